@@ -24,6 +24,7 @@ RATE_PER_S = 100.0
 def a_spec(**options: object) -> MySqlSpec:
     """Return a spec with fixed lags, so that a test can say what is lost, and ``options``."""
     lags: dict[str, object] = {
+        "master": "db01",
         "gtid_mode": True,
         "io_thread_lag": Fixed(IO_LAG_S),
         "sql_thread_lag": Fixed(SQL_LAG_S),

@@ -205,7 +205,7 @@ def _redis_cluster(random: Random, design: Block, hosts: list[str]) -> None:
 def _mysql(random: Random, design: Block, hosts: list[str]) -> None:
     master, *slaves = _some(random, hosts, 3)
     servers = {"master": master, "slaves": slaves, **_restart(random)}
-    design["mysql"] = {"orders": _options(random, "MySqlGroupSpec") | servers}
+    design["mysql"] = {"orders": _options(random, "MySqlSpec") | servers}
     if slaves and random.random() < 0.6:
         design["mysql"]["orders"]["gtid-mode"] = "yes"
         watch = {"of": "orders", "host": random.choice(hosts), "master": master, "slaves": slaves}

@@ -20,7 +20,7 @@ from sengu.models.design.design import DesignSpec
 from sengu.models.dnsmasq.spec import DnsmasqSpec
 from sengu.models.haproxy.spec import PROXY_TIMEOUTS, HaproxySpec, ListenSpec
 from sengu.models.keepalived.spec import VrrpInstanceSpec
-from sengu.models.mysql.spec import MySqlGroupSpec
+from sengu.models.mysql.spec import MySqlSpec
 from sengu.models.mysqlfailover.spec import MonitorSpec
 from sengu.models.names.spec import NamesSpec
 from sengu.models.patroni.spec import PatroniSpec
@@ -321,7 +321,7 @@ NEEDED: Final[Rules] = {
         "between-sites": Rule(_between_sites),
     },
     SentinelSpec: {"quorum": Rule(_majority, "the majority")},
-    MySqlGroupSpec: {"gtid-mode": Rule(_gtids, "its failover needs it")},
+    MySqlSpec: {"gtid-mode": Rule(_gtids, "its failover needs it")},
     MonitorSpec: {
         "of": Rule(lambda at: at.watched_by(at.name)),
         "master": Rule(lambda at: at.under("mysql", str(at.block.get("of"))).get("master")),
@@ -370,7 +370,7 @@ NEEDED: Final[Rules] = {
 
 USUAL: Final[Rules] = {
     DesignSpec: {"operator": Rule(_by_hand, "as nothing promotes a stand-by by itself")},
-    MySqlGroupSpec: {
+    MySqlSpec: {
         "version": Rule(_mysql_version),
         "read-only": Rule(
             lambda at: "yes" if _goes_by_read_only(at) else None, "so that only the source writes"

@@ -19,7 +19,7 @@ from sengu.models.group_replication.spec import GroupReplicationSpec
 from sengu.models.haproxy.spec import HaproxySpec
 from sengu.models.keepalived.spec import VrrpInstanceSpec
 from sengu.models.kubernetes.spec import KubernetesSpec
-from sengu.models.mysql.spec import MySqlGroupSpec
+from sengu.models.mysql.spec import MySqlSpec
 from sengu.models.mysql_router.spec import MySqlRouterSpec
 from sengu.models.mysqlfailover.spec import MonitorSpec
 from sengu.models.names.spec import NamesSpec
@@ -71,7 +71,7 @@ class DesignSpec(StrictModel):
     """The Redis Sentinels that watch a store, under the name of that store."""
     redis_cluster: dict[Name, RedisClusterSpec] = Field(default={})
     """Data stores in shards, each a Redis master and its replicas, which watch each other."""
-    mysql: dict[Name, MySqlGroupSpec] = Field(default={})
+    mysql: dict[Name, MySqlSpec] = Field(default={})
     """Data stores in MySQL, each a master and its slaves."""
     mysqlfailover: dict[Name, MonitorSpec] = Field(default={})
     """Monitors that replace a failed MySQL master."""

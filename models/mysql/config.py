@@ -32,7 +32,7 @@ SERVER: Final = options_of(
     MySqlSpec,
     units={"rpl_semi_sync_master_timeout": "ms"},
     also={"slave": "replica", "master": "source"},
-    but=("rpl_user",),
+    but=("master", "rpl_user"),
 )
 """Names of MySQL 5.6 to 8."""
 

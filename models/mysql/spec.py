@@ -21,7 +21,6 @@ from sengu.models.spec.base import (
     StrictModel,
     SupervisorDelay,
     YesNo,
-    file_key,
 )
 from sengu.models.spec.blocks import Place, require_once
 from sengu.models.system import PlacedProgram
@@ -55,11 +54,36 @@ CRASH_RECOVERY: Final[Law] = Lognormal.from_median_p95(40.0, 360.0)
 # 3000), so that at a random moment the unwritten end is up to that old.
 UNSYNCED_BINLOG: Final[Law] = Uniform(0.0, 30.0)
 
+_IN_OLD_WORDS: Final = (
+    *("master", "slaves", "skip-slave-start", "slave-net-timeout", "master-connect-retry"),
+    *("master-retry-count", "rpl-semi-sync-master-enabled", "rpl-semi-sync-slave-enabled"),
+    *(f"rpl-semi-sync-master-{one}" for one in ("timeout", "wait-point", "wait-no-slave")),
+    "rpl-semi-sync-master-wait-for-slave-count",
+)
+
 
 class MySqlSpec(StrictModel):
-    """One server's my.cnf, and how long things take there."""
+    """A MySQL master and its slaves: options of my.cnf, then how long things take.
+
+    Each key may be written in the words of MySQL 8: `source`, `replicas`, `replica-net-timeout`.
+    """
 
     kind: ClassVar[str] = "mysql"
+    short_form: ClassVar[tuple[str, ...] | None] = ("master", "slaves")
+    other_names: ClassVar[Mapping[str, str]] = {
+        **{
+            key.replace("master", "source").replace("slave", "replica"): key
+            for key in _IN_OLD_WORDS
+        },
+        "primary": "master",
+        "semi-sync": "rpl-semi-sync-master-enabled",
+        "log-slave-updates": "it is taken as on; leave it out",
+        "log-replica-updates": "it is taken as on; leave it out",
+        "relay-log-recovery": "a slave's relay log is taken to survive; leave it out",
+        "slave-parallel-workers": "write instead how far a slave is behind: sql-thread-lag",
+        "replica-parallel-workers": "write instead how far a replica is behind: sql-thread-lag",
+        "slave-skip-errors": "slaves are taken to meet no such errors; leave it out",
+    }
     version: Version = "5.6"
     """The version, which decides some of the defaults below."""
     gtid_mode: YesNo = False
@@ -113,6 +137,14 @@ class MySqlSpec(StrictModel):
     unsynced_binlog: LawField = UNSYNCED_BINLOG
     """With `sync-binlog: 0`: how much of the end of the binary log a power loss takes. The default
     follows from Linux, which writes a change to disk after 30 s."""
+    master: Name = Field(examples=["a"])
+    """The host of the first master."""
+    slaves: tuple[Name, ...] = ()
+    """The hosts of the slaves."""
+    published: HooksSpec | None = None
+    """The names in Consul that the scripts of mysqlfailover or Orchestrator take from a failed
+    master and give to the new one; needs `consul`."""
+    restart: SupervisorDelay = None
 
     @model_validator(mode="after")
     def _version_has_it(self) -> MySqlSpec:
@@ -169,38 +201,6 @@ class MySqlSpec(StrictModel):
         if point is None:
             point = "AFTER_COMMIT" if self.version == "5.6" else "AFTER_SYNC"
         return "after_commit" if point == "AFTER_COMMIT" else "after_sync"
-
-
-class MySqlGroupSpec(MySqlSpec):
-    """A MySQL master and its slaves: options of my.cnf, then how long things take.
-
-    Each key may be written in the words of MySQL 8: `source`, `replicas`, `replica-net-timeout`.
-    """
-
-    short_form: ClassVar[tuple[str, ...] | None] = ("master", "slaves")
-    other_names: ClassVar[Mapping[str, str]] = {
-        **{
-            file_key(name).replace("master", "source").replace("slave", "replica"): file_key(name)
-            for name in ("master", "slaves", *MySqlSpec.model_fields)
-            if "master" in name or "slave" in name
-        },
-        "primary": "master",
-        "semi-sync": "rpl-semi-sync-master-enabled",
-        "log-slave-updates": "it is taken as on; leave it out",
-        "log-replica-updates": "it is taken as on; leave it out",
-        "relay-log-recovery": "a slave's relay log is taken to survive; leave it out",
-        "slave-parallel-workers": "write instead how far a slave is behind: sql-thread-lag",
-        "replica-parallel-workers": "write instead how far a replica is behind: sql-thread-lag",
-        "slave-skip-errors": "slaves are taken to meet no such errors; leave it out",
-    }
-    master: Name = Field(examples=["a"])
-    """The host of the first master."""
-    slaves: tuple[Name, ...] = ()
-    """The hosts of the slaves."""
-    published: HooksSpec | None = None
-    """The names in Consul that the scripts of mysqlfailover or Orchestrator take from a failed
-    master and give to the new one; needs `consul`."""
-    restart: SupervisorDelay = None
 
     @property
     def hosts(self) -> tuple[str, ...]:

@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 from sengu.models.hosts.ground import Ground
 from sengu.models.mysql.acked_writes import AckedWrites, Balance
 from sengu.models.mysql.server import MySqlServer, WriteMeter
-from sengu.models.mysql.spec import MySqlGroupSpec
+from sengu.models.mysql.spec import MySqlSpec
 from sengu.models.network.server import Server
 from sengu.models.stores.store import StoreOf
 from sengu.sim.state import state
@@ -62,7 +62,7 @@ class MySqlStore(StoreOf[MySqlServer]):
     """
 
     write_meter: ClassVar[Callable[..., object]] = WriteMeter
-    spec: Final[MySqlGroupSpec]
+    spec: Final[MySqlSpec]
     group: Final[MySqlGroup]
     line: MySqlServer | None = state(None)
 

@@ -149,7 +149,7 @@ def test_unflushed_innodb_logs_lose_the_last_second() -> None:
 
 def test_the_default_recovery_is_that_of_the_source() -> None:
     """If this fails, crash recovery does not last as long as its source says."""
-    law = MySqlSpec().crash_recovery
+    law = MySqlSpec(master="a").crash_recovery
     assert law.median_s == pytest.approx(40.0)
     assert law.cdf(360.0) == pytest.approx(0.95)
 

@@ -55,23 +55,28 @@ def test_an_attempt_ends_with_the_system_or_the_timeout() -> None:
 
 def test_versions_differ_where_mysql_does() -> None:
     """If this fails, a version does not have its own defaults, or an option does not win."""
-    old, new = MySqlSpec(version="5.6"), MySqlSpec(version="5.7")
+    old, new = MySqlSpec(master="a", version="5.6"), MySqlSpec(master="a", version="5.7")
     assert (old.net_timeout_ns, new.net_timeout_ns) == (from_seconds(3600), from_seconds(60))
     assert (old.commits_per_sync, new.commits_per_sync) == (0, 1)
     assert (old.semi_sync, new.semi_sync) == ("off", "off")
     on = {"rpl_semi_sync_master_enabled": True}
-    assert MySqlSpec.model_validate({"version": "5.6", **on}).semi_sync == "after_commit"
-    assert MySqlSpec.model_validate({"version": "5.7", **on}).semi_sync == "after_sync"
-    given = MySqlSpec.model_validate({"slave-net-timeout": "4s", "sync-binlog": 1})
+    assert (
+        MySqlSpec.model_validate({"master": "a", "version": "5.6", **on}).semi_sync
+        == "after_commit"
+    )
+    assert (
+        MySqlSpec.model_validate({"master": "a", "version": "5.7", **on}).semi_sync == "after_sync"
+    )
+    given = MySqlSpec.model_validate({"master": "a", "slave-net-timeout": "4s", "sync-binlog": 1})
     assert (given.net_timeout_ns, given.commits_per_sync) == (from_seconds(4), 1)
-    endless = MySqlSpec.model_validate({"rpl-semi-sync-master-timeout": "infinite"})
+    endless = MySqlSpec.model_validate({"master": "a", "rpl-semi-sync-master-timeout": "infinite"})
     assert endless.rpl_semi_sync_master_timeout == "infinite"
 
 
 def test_56_has_no_after_sync() -> None:
     """If this fails, a design gets a lossless mode that its version does not have."""
     with pytest.raises(ValidationError, match=r"5\.7\.2"):
-        MySqlSpec(version="5.6", rpl_semi_sync_master_wait_point="AFTER_SYNC")
+        MySqlSpec(master="a", version="5.6", rpl_semi_sync_master_wait_point="AFTER_SYNC")
 
 
 def test_the_sql_thread_applies_at_an_even_pace() -> None:

@@ -258,6 +258,6 @@ def test_servers_in_a_ring_do_not_follow_each_other() -> None:
 
 def test_the_drawn_lag_is_the_mixture_of_the_source() -> None:
     """If this fails, the default law of the I/O thread's lag is not the one of its source."""
-    law = MySqlSpec().io_thread_lag
+    law = MySqlSpec(master="a").io_thread_lag
     assert law.median_s == pytest.approx(0.005, rel=0.05)
     assert 1.0 - law.cdf(10.0) == pytest.approx(0.005, rel=0.01)
