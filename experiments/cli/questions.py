@@ -7,6 +7,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
+from shlex import join
 from typing import TYPE_CHECKING, Annotated, Any, Final, get_args
 
 import typer
@@ -65,6 +66,12 @@ _READ: Final[dict[str, Callable[[str, Any], Any]]] = {
 }
 """How what was typed becomes what the function takes, where that is something else."""
 
+_OF_FILES: Final = ("sites", "versions", "clients")
+"""What the command of a question about one design takes beside configuration files."""
+
+_FROM_FILES: Final = "from-files.yaml"
+"""What the commands that it prints call the design of these."""
+
 _COMPLETED: Final = {"Design": designs_like, "Profile": profiles_like}
 """What the tab key completes, by the type of the argument."""
 
@@ -89,7 +96,7 @@ def _command(question: Question) -> Callable[..., None]:
         given = [one for one in options if is_given(context, one.name)]
         files: Any = typed[subject.name] or []
         if _is_one_design(subject):
-            files = files[0] if len(files) == 1 else _made_of(files)
+            files = _one_design(files, *(typed[name] or [] for name in _OF_FILES))
         asked = {one: typed[_place(one)] for one in question.writes if typed[_place(one)]}
         _refuse(options, given, typed)
         for one, place in asked.items():
@@ -116,6 +123,7 @@ def _command(question: Question) -> Callable[..., None]:
     parameters = [
         _keyword("context", typer.Context, inspect.Parameter.empty),
         *map(_parameter, question.arguments),
+        *(_keyword(name, SHARED[name], None) for name in _OF_FILES if _is_one_design(subject)),
         *(_keyword(_place(one), _written(one), None) for one in question.writes),
         *(_keyword(one.made, _flag(one), False) for one in question.prints),
         _keyword("as_json", AsJson, False),
@@ -128,11 +136,23 @@ def _is_one_design(one: Argument) -> bool:
     return one.name == "of" and one.kind == "DesignLike"
 
 
-def _made_of(files: Sequence[str]) -> object:
-    """The design of several configuration files or folders."""
+def _one_design(
+    files: list[str], sites: list[str], versions: list[str], clients: list[str]
+) -> object:
+    """The design that a word names, or that is made of configuration files and folders."""
+    from sengu.experiments.api.designs import parse_design
     from sengu.experiments.api.given import Given
+    from sengu.experiments.configs.drafts.every import drafted
 
-    return Given.of(files).design
+    told = {"--site": sites, "--version": versions, "--client": clients}
+    words = [*files, *(f"{flag}={one}" for flag, some in told.items() for one in some)]
+    if len(words) == 1:
+        return files[0]
+    known = pairs("--site", sites), pairs("--version", versions)
+    deployment = Given.of(files, *known, (), known_clients("--client", clients)).deployment
+    assert deployment is not None  # beside a design, these options are refused
+    tell(f"what is assumed stands on top of: sengu design {join(words)} > {_FROM_FILES}")
+    return parse_design(drafted(deployment), _FROM_FILES).named("design")
 
 
 def _left(parts: Iterable[Table | str], early: Sequence[str]) -> list[Table | str]:
