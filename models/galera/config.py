@@ -22,6 +22,7 @@ from sengu.models.files.voters import Voters
 from sengu.models.galera.spec import GaleraSpec
 from sengu.models.mysql.config import (
     MYSQL_FILES,
+    STORE,
     is_galera,
     mysql_servers,
     server_files,
@@ -38,7 +39,6 @@ PROVIDER: Final = options_of(GaleraSpec)
 
 ADDRESS: Final = "wsrep-cluster-address"
 _OPTIONS: Final = "wsrep-provider-options"
-_STORE: Final = "mysql"
 
 _PERIOD: Final = re.compile(r"P(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d*\.?\d+)S)?)?", re.IGNORECASE)
 
@@ -56,6 +56,15 @@ def provider_options(server: Directive) -> Iterator[Directive]:
             key = re.sub("[._]", "-", name.strip().lower())
             if equals:
                 yield Directive((key, _plain(value.strip())), line.mark)
+
+
+def provider_name(key: str) -> str:
+    """What Galera calls an option of a design: ``evs.suspect_timeout``."""
+    return key.replace("-", ".", 1).replace("-", "_")
+
+
+def _option(key: str, value: str) -> str:
+    return f"{provider_name(key)}=PT{in_style(value, '1s', 's').upper()}"
 
 
 def _plain(value: str) -> str:
@@ -117,8 +126,8 @@ def _add(draft: Draft) -> None:
         ]
         origin = draft.origin(*(line for line, _ in arbitrators))
         cluster["garbd"] = Sourced([draft.host(name, origin) for name in named], origin)
-    draft.blocks["galera"] = {_STORE: {**cluster, **draft.restart("mysqld")}}
-    draft.stores[_STORE] = {"resolver": "hosts"}
+    draft.blocks["galera"] = {STORE: {**cluster, **draft.restart("mysqld")}}
+    draft.stores[STORE] = {"resolver": "hosts"}
 
 
 def _hosts(draft: Draft, servers: Iterable[Directive]) -> list[tuple[str, Server]]:
@@ -132,7 +141,7 @@ def _hosts(draft: Draft, servers: Iterable[Directive]) -> list[tuple[str, Server
         if line := server.last(ADDRESS):
             members = [one for one in listed(line) if one not in arbitrators]
             roster.add(Server(called([word]), [line]) for word in members)
-    before = [[*some] for some in draft.before(_STORE)]
+    before = [[*some] for some in draft.before(STORE)]
     for some in before:
         roster.add(some)
     found = [*roster.hosts("db")]
@@ -160,8 +169,7 @@ def _own(draft: Draft) -> Iterator[Server]:
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """The value among the provider's options of each node, or a new line below its address."""
-    name = path[-1].replace("-", ".", 1).replace("-", "_")
-    wanted = f"{name}=PT{in_style(value, '1s', 's').upper()}"
+    name, wanted = provider_name(path[-1]), _option(path[-1], value)
     for node in nodes(deployment):
         line = node.last(_OPTIONS)
         if line is not None:
@@ -189,8 +197,7 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """Each node takes it at once, and forgets it at its next start."""
     for path, value in values.items():
         if path[0] == "galera":
-            name = path[-1].replace("-", ".", 1).replace("-", "_")
-            option = f"{name}=PT{in_style(value, '1s', 's').upper()}"
+            option = _option(path[-1], value)
             yield f"mysql -e \"SET GLOBAL wsrep_provider_options = '{option}'\"   # on each node"
 
 

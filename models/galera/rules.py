@@ -7,7 +7,14 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.files.findings import Breach, rule
 from sengu.models.files.values import on
-from sengu.models.galera.config import ADDRESS, GALERA_FILES, listed, nodes, provider_options
+from sengu.models.galera.config import (
+    ADDRESS,
+    GALERA_FILES,
+    listed,
+    nodes,
+    provider_name,
+    provider_options,
+)
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
@@ -82,5 +89,5 @@ def both_parts_go_on(deployment: Deployment) -> Iterator[Breach]:
     for node in nodes(deployment):
         for one in provider_options(node):
             if one.words[0] in ("pc-ignore-sb", "pc-ignore-quorum") and on(one):
-                name = one.words[0].replace("-", ".", 1).replace("-", "_")
+                name = provider_name(one.words[0])
                 yield Breach(one.mark, f"{name}={one.value}", f"{name}=false, and garbd as a third")

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.files.directives import Directive
 from sengu.models.files.drafts import ASSUMED, Sourced, Values
-from sengu.models.files.edits import Edit, in_style, line_after, other_value
+from sengu.models.files.edits import Edit, in_style
 from sengu.models.files.formats.sections import read_ini
 from sengu.models.files.hosts import called, calls
 from sengu.models.files.options import options_of
@@ -18,6 +18,7 @@ from sengu.models.files.voters import Voters
 from sengu.models.group_replication.spec import GroupReplicationSpec
 from sengu.models.mysql.config import (
     MYSQL_FILES,
+    STORE,
     group_servers,
     in_group,
     is_on,
@@ -25,6 +26,7 @@ from sengu.models.mysql.config import (
     routed_groups,
     server_files,
     servers_of,
+    time_out_edit,
 )
 from sengu.models.mysql.listed import version_line
 
@@ -39,7 +41,6 @@ SERVER: Final = options_of(GroupReplicationSpec)
 SEEDS: Final = "group-replication-group-seeds"
 _WEIGHT: Final = "group-replication-member-weight"
 _PORT: Final = 33061
-_STORE: Final = "mysql"
 
 
 def members(deployment: Deployment) -> Iterator[Directive]:
@@ -56,7 +57,7 @@ def _add(draft: Draft) -> None:
     for server in servers:
         if seeds := server.last(SEEDS):
             roster.add(Server(called([word]), [seeds]) for word in _listed(seeds))
-    for listed in draft.before(_STORE):
+    for listed in draft.before(STORE):
         roster.add(listed)
     found = [*roster.hosts("db")]
     hosts = [host for host, _ in found]
@@ -73,8 +74,8 @@ def _add(draft: Draft) -> None:
         group |= draft.options(SERVER, server.inside)
     if weights := {host: one.tags["weight"] for host, one in found if "weight" in one.tags}:
         group["member-weights"] = weights
-    draft.blocks["group-replication"] = {_STORE: {**group, **draft.restart("mysqld")}}
-    draft.stores[_STORE] = {"resolver": "hosts"}
+    draft.blocks["group-replication"] = {STORE: {**group, **draft.restart("mysqld")}}
+    draft.stores[STORE] = {"resolver": "hosts"}
 
 
 def _listed(seeds: Directive) -> Iterator[str]:
@@ -113,22 +114,9 @@ def _own(draft: Draft) -> Iterator[Server]:
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """The line of each member, or a new one below the first that is about its group."""
     key, written = path[-1], in_style(value, "", "s")
-    wanted = f"{key.replace('-', '_')} = {written}"
     for server in members(deployment):
-        found = server.last(key)
-        if found is not None:
-            words = (re.sub("-", "[-_]", key), found.value)
-            yield Edit(found.mark, _other_value(found, words[0], written), wanted)
-        else:
-            first = next(one for one in server.inside if one.words[0].startswith("group-repl"))
-            yield Edit(first.mark, line_after(wanted), wanted)
-
-
-def _other_value(found: Directive, name: str, written: str) -> Any:
-    """Another value behind a name that may have dashes or underscores."""
-    plain = other_value((found.words[0], found.value), written)
-    with_signs = other_value((found.words[0].replace("-", "_"), found.value), written)
-    return lambda line: plain(line) or with_signs(line)
+        first = next((one for one in server.inside if "group" in one.words[0]), server.inside[0])
+        yield time_out_edit(server.last(key), first, key.replace("-", "_"), written)
 
 
 def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:

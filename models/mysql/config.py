@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.models.files.addresses import Address
 from sengu.models.files.directives import Directive
+from sengu.models.files.edits import Edit, by_hand, line_after
 from sengu.models.files.formats.persisted import read_persisted
 from sengu.models.files.formats.sections import read_ini
 from sengu.models.files.options import options_of
@@ -27,6 +28,9 @@ if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
     from sengu.models.configs.from_design import FilesOfDesign
     from sengu.models.configs.reading import Config
+
+STORE: Final = "mysql"
+"""What a draft calls its servers, of whichever kind."""
 
 SERVER: Final = options_of(
     MySqlSpec,
@@ -47,7 +51,7 @@ def mysql_servers(deployment: Deployment) -> Iterator[Directive]:
 def server_files(deployment: Deployment) -> list[Config]:
     """The option files, each with the ``mysqld-auto.cnf`` that lies nearest to it, read last."""
     found = deployment.of(MYSQL_FILES)
-    persisted = [one for one in found if "mysqld-auto" in PurePath(one.name).name]
+    persisted = [one for one in found if _is_persisted(one.name)]
     whole = [one for one in found if one not in persisted]
     if len(whole) < len(persisted):
         return found
@@ -61,6 +65,26 @@ def server_files(deployment: Deployment) -> list[Config]:
             own, root=replace(own.root, inside=own.root.inside + one.root.inside)
         )
     return whole
+
+
+def _is_persisted(file: str) -> bool:
+    return "mysqld-auto" in PurePath(file).name
+
+
+def time_out_edit(line: Directive | None, above: Directive, name: str, written: str) -> Edit:
+    """Another value in the line of a time-out, or a new line below another one.
+
+    A placeholder is left to a person, and so is ``mysqld-auto.cnf``, which only MySQL may write.
+    """
+    wanted, mark = f"{name} = {written}", (line or above).mark
+    if _is_persisted(mark.source):
+        return Edit(mark, by_hand, f"SET PERSIST {wanted}")
+
+    def change(text: str) -> str | None:
+        changed, count = re.subn(r"""(?<=timeout)(\s*=\s*["']?)\d+""", rf"\g<1>{written}", text)
+        return changed if count else None
+
+    return Edit(mark, change if line else line_after(wanted), wanted)
 
 
 def servers_of(root: Directive) -> list[Directive]:

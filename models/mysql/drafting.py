@@ -8,13 +8,14 @@ from typing import TYPE_CHECKING, Any, Final, get_args
 
 from sengu.models.files.directives import Directive
 from sengu.models.files.drafts import ASSUMED, Sourced, Values
-from sengu.models.files.edits import Edit, LineEdit, in_style, line_after
+from sengu.models.files.edits import Edit, in_style
 from sengu.models.files.formats.sections import read_ini
 from sengu.models.files.hosts import calls
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.servers import Roster, Server
 from sengu.models.mysql.config import (
     SERVER,
+    STORE,
     group_servers,
     is_galera,
     is_mariadb,
@@ -22,6 +23,7 @@ from sengu.models.mysql.config import (
     mysql_servers,
     server_files,
     servers_of,
+    time_out_edit,
 )
 from sengu.models.mysql.listed import lines_of, version_line
 from sengu.models.mysql.spec import Version
@@ -30,8 +32,6 @@ from sengu.models.mysql.versions import in_words_of
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
     from sengu.models.configs.draft import Draft
-
-STORE: Final = "mysql"
 
 _READ_ONLY: Final = ("read-only", "super-read-only")
 _TAKEN_OVER: Final = {name: one for name, one in SERVER.items() if name not in _READ_ONLY}
@@ -163,23 +163,10 @@ def _net_timeout_name(deployment: Deployment | None) -> str:
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    written = in_style(value, "", "s")
-    wanted = f"{_net_timeout_name(deployment)} = {written}"
+    name, written = _net_timeout_name(deployment), in_style(value, "", "s")
     for server in mysql_servers(deployment):
-        if line := net_timeout_line(server):
-            yield Edit(line.mark, _with_value(written), wanted)
-        elif server.inside:
-            yield Edit(server.inside[0].mark, line_after(wanted), wanted)
-
-
-def _with_value(written: str) -> LineEdit:
-    """However the name is spelled; a placeholder is left to a person."""
-
-    def change(line: str) -> str | None:
-        changed, count = re.subn(r"""(?<=timeout)(\s*=\s*["']?)\d+""", rf"\g<1>{written}", line)
-        return changed if count else None
-
-    return change
+        if server.inside:
+            yield time_out_edit(net_timeout_line(server), server.inside[0], name, written)
 
 
 def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:

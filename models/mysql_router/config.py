@@ -7,17 +7,43 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.files.addresses import Address
+from sengu.models.files.directives import Directive
+from sengu.models.files.drafts import Sourced
 from sengu.models.files.formats.sections import read_ini
+from sengu.models.files.hosts import called
 from sengu.models.files.options import options_of
 from sengu.models.files.programs import ConfiguredProgram
-from sengu.models.mysql.config import routed_groups
+from sengu.models.files.servers import Server
+from sengu.models.mysql.config import STORE, routed_groups
 from sengu.models.mysql_router.spec import MySqlRouterSpec
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
     from sengu.models.configs.draft import Draft
 
-ROUTER: Final = options_of(MySqlRouterSpec, but=("hosts",))
+ROUTER: Final = options_of(MySqlRouterSpec)
+
+_FOR_WRITERS: Final = ("first-available", "next-available", "read-write")
+
+
+def fixed_routes(deployment: Deployment) -> Iterator[Directive]:
+    """The lists of servers to whose first a Router leads, if it asks no group for the primary.
+
+    ``round-robin``, and ``mode = read-only`` of old files, are for readers.
+    """
+    for config in deployment.of(ROUTER_FILES):
+        routes = [(one, line) for one in config.root.inside if (line := one.last("destinations"))]
+        if any("role=primary" in line.value.lower() for _, line in routes):
+            continue
+        for route, line in routes:
+            how = route.last("routing-strategy") or route.last("mode")
+            if how and how.value in _FOR_WRITERS and "://" not in line.value:
+                yield line
+
+
+def _before(deployment: Deployment, store: str) -> Iterator[list[Server]]:
+    for line in fixed_routes(deployment) if store == "mysql" else ():
+        yield [Server(called([word]), [line]) for word in re.findall(r"[^\s,]+", line.value)]
 
 
 def _add(draft: Draft) -> None:
@@ -25,6 +51,11 @@ def _add(draft: Draft) -> None:
     files = draft.deployment.of(ROUTER_FILES)
     group = next(iter(draft.blocks.get("group-replication", {})), "")
     if not files:
+        return
+    if (line := next(fixed_routes(draft.deployment), None)) and STORE in draft.stores:
+        told = "MySQL Router is left out; clients go to the first server that answers, as it does"
+        draft.doubts.append(f"{draft.place(line)}: {told}")
+        draft.stores[STORE] = {"resolver": Sourced("first-host", draft.origin(line))}
         return
     if not group or not routed_groups(draft.deployment):
         names = ", ".join(draft.label(one.name) for one in files)
@@ -54,4 +85,5 @@ ROUTER_FILES: Final = ConfiguredProgram(
     block="mysql-router",
     add=_add,
     listens=_listens,
+    before=_before,
 )

@@ -16,8 +16,8 @@ from sengu.models.files.hosts import called
 from sengu.models.files.options import options_of
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.servers import Server
-from sengu.models.mysql.config import mysql_servers
-from sengu.models.mysql.drafting import STORE, add_replication, read_only_lines
+from sengu.models.mysql.config import STORE, mysql_servers
+from sengu.models.mysql.drafting import add_replication, read_only_lines
 from sengu.models.mysqlfailover.spec import MysqlFailoverSpec
 from sengu.models.spec.base import file_key
 

@@ -16,7 +16,8 @@ from sengu.models.files.programs import ConfiguredProgram, names
 from sengu.models.files.servers import Server
 from sengu.models.files.values import number, on
 from sengu.models.files.voters import Voters
-from sengu.models.mysql.drafting import STORE, add_replication
+from sengu.models.mysql.config import STORE
+from sengu.models.mysql.drafting import add_replication
 from sengu.models.orchestrator.spec import OrchestratorSpec
 
 if TYPE_CHECKING:

@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.files.directives import Directive
-from sengu.models.files.drafts import ASSUMED, ASSUMED_HOSTS, Sourced
+from sengu.models.files.drafts import Sourced, Values
+from sengu.models.files.edits import Edit, LineEdit, by_hand, in_style, line_before, other_value
 from sengu.models.files.formats.hcl import read_hcl
-from sengu.models.files.hosts import Called, called, host_in_path
+from sengu.models.files.hosts import Called, called
 from sengu.models.files.options import options_of
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.servers import Server
-from sengu.models.proxysql.spec import ProxySqlSpec
+from sengu.models.proxysql.spec import INTERVALS, ProxySqlSpec
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
@@ -86,7 +87,7 @@ def _add(draft: Draft) -> None:
         if not any(map(_hostgroups, files)):
             told = f"{HOSTGROUPS[block]} is taken to stand in ProxySQL's database"
             draft.doubts.append(f"{draft.label(files[0].name)}: {told}")
-        found: dict[str, Any] = {"hosts": _hosts(draft, files)}
+        found: dict[str, Any] = {"hosts": draft.hosts_of_copies(PROXYSQL_FILES)}
         for config in files:
             groups = _hostgroups(config)
             variables = config.root.inside_of("mysql_variables")
@@ -115,14 +116,32 @@ def _weights(draft: Draft, config: Config, cluster: str) -> dict[str, Any]:
     return {"weights": found} if found and "galera" in draft.blocks else {}
 
 
-def _hosts(draft: Draft, files: list[Config]) -> Sourced:
-    """The hosts of which the files are copies; if nothing tells them, those of the application."""
-    names = [draft.machine(called((), host_in_path(one.name))) for one in files]
-    if not all(names):
-        return Sourced([draft.host(host) for host in ASSUMED_HOSTS], ASSUMED)
-    origins = [draft.origin(*one.root.inside[:1]) for one in files]
-    hosts = [draft.host(name, origin) for name, origin in zip(names, origins, strict=True)]
-    return Sourced([*dict.fromkeys(hosts)], "; ".join(origins))
+def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+    """The line among ``mysql_variables``, or a new one where these have a line each."""
+    name, written = path[-1].replace("-", "_"), in_style(value, "", "ms")
+    wanted = f"{name}={written}"
+    for config in deployment.of(PROXYSQL_FILES):
+        variables = config.root.inside_of("mysql_variables")
+        if line := next((one for one in variables if one.words[0] == name), None):
+            yield Edit(line.mark, other_value(line.words, written), wanted)
+        elif variables:
+            yield Edit(variables[-1].mark, _line_before(wanted), wanted)
+        else:
+            yield Edit(config.root.mark, by_hand, f"{wanted}, among mysql_variables")
+
+
+def _line_before(wanted: str) -> LineEdit:
+    return lambda line: None if "{" in line else line_before(wanted)(line)
+
+
+def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
+    """It reads its file only at its very first start (``FAQ.md`` of its source)."""
+    for path, value in values.items():
+        if path[0] == "proxysql":
+            sets = f"SET mysql-{path[-1].replace('-', '_')} = {in_style(value, '', 'ms')}"
+            keeps = "LOAD MYSQL VARIABLES TO RUNTIME; SAVE MYSQL VARIABLES TO DISK"
+            yield "# at each ProxySQL: it has read its file only at its first start"
+            yield f'mysql -h 127.0.0.1 -P 6032 -u admin -p -e "{sets}; {keeps}"'
 
 
 PROXYSQL_FILES: Final = ConfiguredProgram(
@@ -137,4 +156,7 @@ PROXYSQL_FILES: Final = ConfiguredProgram(
     block="proxysql",
     add=_add,
     before=_before,
+    tuned=tuple(INTERVALS.values()),
+    edits=_edits,
+    commands=_commands,
 )

@@ -6,7 +6,7 @@ Source of the defaults: the constructor of ``MySQL_Threads_Handler`` in ``lib/My
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Annotated, ClassVar
+from typing import TYPE_CHECKING, Annotated, ClassVar, Final
 
 from pydantic import Field
 
@@ -20,6 +20,13 @@ if TYPE_CHECKING:
     from sengu.models.design.design import DesignSpec
 
 Weight = Annotated[int, Field(ge=0, le=10_000_000)]
+
+INTERVALS: Final = {
+    "galera": "monitor-galera-healthcheck-interval",
+    "group_replication": "monitor-groupreplication-healthcheck-interval",
+    "mysql": "monitor-read-only-interval",
+}
+"""By the kind of store, how often its servers are asked."""
 
 
 class ProxySqlSpec(StrictModel):
@@ -71,6 +78,13 @@ class ProxySqlSpec(StrictModel):
     connect_timeout_server_max: PositiveDuration = from_seconds(10)
     """How long a request waits for a node, until its client gets an error."""
     restart: SupervisorDelay = None
+
+    def worth_choosing_beside(
+        self, design: DesignSpec, name: str
+    ) -> Iterator[tuple[Place, int, tuple[str, str]]]:
+        """The interval of the one monitor that asks its store."""
+        key = next(key for block, key in INTERVALS.items() if name in getattr(design, block))
+        yield ("proxysql", name, key), getattr(self, key.replace("-", "_")), ("1s", "5s")
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Where it runs."""

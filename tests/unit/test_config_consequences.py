@@ -231,6 +231,14 @@ ADVICE = {
     "even-number-in-group": Advice(
         "3 members", {"my.cnf": group((A, B))}, {"my.cnf": group()}, f"down {B} at 60s for 10min"
     ),
+    "router-knows-no-primary": Advice(
+        "mysqlrouter --bootstrap",
+        {"my.cnf": group(), "router": f"[routing:a]\ndestinations={A},{B},{C}\nmode=read-write"},
+        {
+            "router": "[metadata_cache:c]\n[routing:a]\ndestinations=metadata-cache://c/?role=PRIMARY"
+        },
+        f"kill mysql@{A} at 60s",
+    ),
     "never-comes-back": Advice(
         "group_replication_autorejoin_tries = 3",
         {"my.cnf": group(more="group_replication_autorejoin_tries = 0")},

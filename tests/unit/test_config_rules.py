@@ -413,6 +413,11 @@ CASES = {
         "group_replication_bootstrap_group = ON",
         files(server=f"{GROUP}group_replication_bootstrap_group = OFF"),
     ),
+    "router-knows-no-primary": Case(
+        files(server=GROUP, router="[routing]\ndestinations=a,b\nrouting_strategy=first-available"),
+        "destinations = a,b",
+        files(server=GROUP, router="[routing:a]\ndestinations=a,b\nrouting_strategy=round-robin"),
+    ),
     "never-comes-back": Case(
         files(server=f"{GROUP}group_replication_autorejoin_tries = 0"),
         "group_replication_autorejoin_tries = 0",

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import json
+import shlex
+from pathlib import Path
 
 import pytest
 
 import sengu
 from sengu.experiments.api.configs import check_configs
+from sengu.experiments.cli import main
 from sengu.experiments.configs.drafts.every import drafted
 from sengu.experiments.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.tune.patch import edited, edits_of
 from sengu.models.configs.deployment import Deployment
 from sengu.models.configs.reading import Config, parse_configs
 from sengu.models.design.design import DesignSpec
@@ -162,3 +166,31 @@ def test_an_upgrade_of_a_group_asks_for_no_hand_over() -> None:
     """If this fails, a run-sheet has a command that a real group refuses."""
     short = {"hosts": [*HOSTS, "x"], "group-replication": {"db": [*HOSTS]}, "applications": ["x"]}
     assert "set_as_primary" not in str(sengu.plan(sengu.design(short), upgrade="mysql", trials=2))
+
+
+def test_tune_writes_nothing_into_what_mysql_has_persisted() -> None:
+    """A line of my.cnf would go into mysqld-auto.cnf, and MySQL would not start with that."""
+    files = set_up_by_the_shell()
+    path = ("group-replication", "mysql", "group-replication-member-expel-timeout")
+    edits = edits_of(Deployment(read(files)), path, "0s")
+    assert len(edits) == len(HOSTS)
+    for edit in edits:
+        before = files[edit.mark.source].encode()
+        assert edited(before, [edit]) == (before, [edit])
+        assert edit.wanted == "SET PERSIST group_replication_member_expel_timeout = 0"
+
+
+def test_faults_takes_sites_and_prints_commands_that_run(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    """Who asks what the loss of a room does would need a design first, or get one for one room."""
+    monkeypatch.chdir(tmp_path)
+    Path("my.cnf").write_text(GALERA["my.cnf"])
+    sites = ["--site", "main=one,two", "--site", "annex=three"]
+    assert main(["faults", "my.cnf", *sites, "--repeat", "1", "--workers", "1"]) == 0
+    out, err = capsys.readouterr()
+    make, _, file = err[err.index("sengu design") :].splitlines()[0].partition(" > ")
+    assert main(shlex.split(make)[1:]) == 0
+    Path(file).write_text(capsys.readouterr().out)
+    draws = next(line for line in out.splitlines() if "--fault 'down main" in line)
+    assert main(shlex.split(draws.partition(" --timeline")[0])[1:]) == 0

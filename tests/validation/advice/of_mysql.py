@@ -12,10 +12,14 @@ MONITORED: Final = "mysqlfailover-real"
 
 GROUPED: Final = "mysql-group"
 
+NO_PROGRAM: Final = "only in sengu"
+
 GROUP: Final = (
     "[mysqld]\nserver_id = 1\nsuper_read_only = ON\nplugin_load_add = group_replication.so\n"
     "group_replication_group_seeds = db1:33061,db2:33061,db3:33061\n"
 )
+
+FIXED_ROUTE: Final = "[routing]\ndestinations = db1,db2,db3\nrouting_strategy = first-available\n"
 
 GALERA: Final = (
     "[mysqld]\nwsrep_on = ON\nwsrep_cluster_address = gcomm://192.0.2.11,192.0.2.12,192.0.2.13\n"
@@ -205,6 +209,11 @@ TRIALS: Final[Mapping[str, Trial]] = {
         {"my.cnf": GROUP.replace("super_read_only = ON\n", "")},
         (Change("my.cnf", "plugin", "super_read_only = ON\nplugin"),),
         tried=GROUPED,
+    ),
+    "router-knows-no-primary": Trial(
+        {"my.cnf": GROUP, "mysqlrouter.conf": FIXED_ROUTE},
+        (Change("mysqlrouter.conf", "db1,db2,db3", "metadata-cache://c/?role=PRIMARY", True),),
+        tried=NO_PROGRAM,
     ),
     "same-server-id": Trial(
         {"one.cnf": _MYSQL, "two.cnf": _MYSQL},

@@ -15,6 +15,7 @@ from tests.validation.advice.of_mysql import (
     GROUPED,
     MONITOR,
     MONITORED,
+    NO_PROGRAM,
     ORCHESTRATED,
     WATCHED,
 )
@@ -119,6 +120,11 @@ TUNED: Final[dict[str, Tuned]] = {
         {"my.cnf": GROUP},
         {"group-replication.mysql.group-replication-member-expel-timeout": "10s"},
         GROUPED,
+    ),
+    "proxysql": Tuned(
+        {"proxysql.cnf": "mysql_variables=\n{\n    threads=4\n}\n"},
+        {"proxysql.mysql.monitor-galera-healthcheck-interval": "2s"},
+        NO_PROGRAM,
     ),
     "consul": Tuned(
         {"consul.hcl": CONSUL},

@@ -1,0 +1,31 @@
+"""MySQL Router: writers that it leads past the primary."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from sengu.models.files.findings import Breach, rule
+from sengu.models.mysql.config import group_servers
+from sengu.models.mysql_router.config import fixed_routes
+
+if TYPE_CHECKING:
+    from sengu.models.configs.deployment import Deployment
+
+
+@rule(
+    "error",
+    "MySQL Router does not know which member is the primary",
+    happens="With a fixed list it leads to the first server that lets it in. After a failover that "
+    "may be a secondary, which refuses every write.",
+    source="https://dev.mysql.com/doc/mysql-router/8.0/en/"
+    "mysql-router-configuration-file-example.html",
+)
+def router_knows_no_primary(deployment: Deployment) -> Iterator[Breach]:
+    """``destinations`` lists the members of a group, and no route asks for the primary."""
+    for line in fixed_routes(deployment) if group_servers(deployment) else ():
+        instead = (
+            "the file that `mysqlrouter --bootstrap` writes; before that, in MySQL Shell: "
+            "dba.createCluster('NAME', {adoptFromGR: true})"
+        )
+        yield Breach(line.mark, f"destinations = {line.value}", instead)
