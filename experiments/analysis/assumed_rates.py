@@ -12,12 +12,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import combinations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.spec.assumptions import NETWORK
 from sengu.experiments.spec.durations import remembered
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.spec_json import study_from
 from sengu.experiments.study.storage import read_document
 from sengu.experiments.world.faults import targets_of
+from sengu.models.spec.assumed import NETWORK
 from sengu.models.systems import SYSTEMS
 from sengu.sim.clock import NS_PER_S, parse_duration
 from sengu.sim.laws import Fixed

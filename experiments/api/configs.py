@@ -6,16 +6,13 @@ import re
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.arguments import ArgumentError, known_word
-from sengu.experiments.api.designs import Design
 from sengu.experiments.api.display import html_table
 from sengu.experiments.configs.reports import as_row, as_text, counted
-from sengu.experiments.spec.positions import locate
 from sengu.models.application.config import APPLICATION_FILES, connections
 from sengu.models.configs.deployment import Deployment
-from sengu.models.configs.from_design import deployments_of
 from sengu.models.configs.programs import PROGRAMS
 from sengu.models.configs.reading import (
     Config,
@@ -28,6 +25,9 @@ from sengu.models.configs.rules.every import RULES
 from sengu.models.files.errors import SpecError
 from sengu.models.files.findings import LEVELS, Finding, Level, Rule, find, place_of
 from sengu.models.spec.remarks import remark
+
+if TYPE_CHECKING:
+    from sengu.experiments.api.designs import Design
 
 
 class Findings(Sequence[Finding]):
@@ -150,6 +150,9 @@ def check_configs(
 
 def check_design(design: Design, ignore: Iterable[str] = ()) -> Findings:
     """As :func:`check`, of a design: the same rules hold for it."""
+    from sengu.experiments.spec.positions import locate
+    from sengu.models.configs.from_design import deployments_of
+
     whole, rules = design.whole(), _rules(ignore)
     found = {
         (one.rule.name, one.breach.mark): one

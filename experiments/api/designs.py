@@ -19,11 +19,12 @@ from typing import Any, ClassVar, Generic, Self, TypeVar, cast
 from sengu.experiments.api.arguments import for_python, several
 from sengu.experiments.api.display import html_table
 from sengu.experiments.api.progress import aside
-from sengu.experiments.spec.catalogue import Document, Kind, find, is_path, shipped
+from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import Assumption, in_words, told_beside
 from sengu.experiments.spec.load import read_spec
 from sengu.experiments.spec.positions import Place, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.spec.shipped import Kind, shipped
 from sengu.models.design.design import DesignSpec
 from sengu.models.files.errors import SpecError
 from sengu.models.script.code import Code, giving, remarks

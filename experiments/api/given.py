@@ -13,7 +13,8 @@ from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.api.planning import DesignLike, ProfileLike
 from sengu.experiments.api.progress import aside
 from sengu.experiments.configs.drafts.every import drafted, files_of, left_out
-from sengu.experiments.spec.catalogue import shipped, split_overrides
+from sengu.experiments.spec.catalogue import split_overrides
+from sengu.experiments.spec.shipped import shipped
 from sengu.models.configs.deployment import Deployment
 from sengu.models.configs.reading import read_configs
 

@@ -9,9 +9,9 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.downtime_breakdown import downtime_by_stage
-from sengu.experiments.spec.assumptions import BOOT
 from sengu.experiments.spec.completion import decides, leaves
 from sengu.experiments.spec.nodes import plain
+from sengu.models.spec.assumed import BOOT
 from sengu.models.systems import SYSTEMS
 from sengu.sim.clock import parse_duration, to_seconds
 

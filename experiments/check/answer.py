@@ -11,8 +11,7 @@ from sengu.experiments.api.answer import Answer, Ending
 from sengu.experiments.api.configs import Findings, check_configs, check_design, require_use
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import by_command
-from sengu.experiments.check.documents import configs_in, described
-from sengu.experiments.configs.drafts.every import drafted, files_of
+from sengu.experiments.configs.drafts.every import configs_in, drafted, files_of
 from sengu.experiments.configs.drafts.sites import sites_of_folders
 from sengu.experiments.configs.reports import as_lines, as_text, as_workflow_command, counted
 from sengu.models.configs.deployment import Deployment
@@ -87,8 +86,7 @@ def checked(
             if found := configs_in(word):
                 configs += found
                 continue
-            said, design = described(word)
-            designs[word] = said, check_design(design, ignore) if design else Findings([])
+            designs[word] = _of_design(word, ignore)
         except SpecError as error:
             if isinstance(error, ForeignFileError) and word not in named:
                 foreign.append(error)  # a folder has all kinds of files
@@ -114,6 +112,14 @@ def checked(
     ):
         answer.ending = Ending(1)
     return answer
+
+
+def _of_design(word: str, ignore: Iterable[str]) -> tuple[str, Findings]:
+    """What a design or profile is, and its weak points; this loads the specs of all systems."""
+    from sengu.experiments.check.documents import described
+
+    said, design = described(word)
+    return said, check_design(design, ignore) if design else Findings([])
 
 
 def findings_told(findings: Findings, configs: Sequence[Config]) -> Iterator[str]:

@@ -6,29 +6,20 @@ import os
 from collections import Counter
 from collections.abc import Iterable
 from difflib import get_close_matches
-from pathlib import Path
 from typing import Final
 
 from sengu.experiments.api.designs import Design, Profile
-from sengu.experiments.spec.catalogue import Document, Kind, find, is_path, shipped
+from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import in_words
 from sengu.experiments.spec.phrases import counted
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.spec.shipped import Kind, shipped
 from sengu.experiments.spec.yaml_document import parse_document
-from sengu.models.configs.reading import Config, ForeignFileError, read_configs
+from sengu.models.configs.reading import ForeignFileError
 from sengu.models.design.design import DesignSpec
-from sengu.models.files.errors import SpecError
 from sengu.models.spec.quantities import nearest
 from sengu.models.spec.shapes import known_keys
 from sengu.models.systems import SYSTEMS
-
-
-def configs_in(word: str) -> list[Config]:
-    """The configurations in a file; none for a design, a profile or the name of one."""
-    if Path(word).is_dir() and word not in (*shipped("design"), *shipped("profile")):
-        told = "there is no file in this folder"
-        raise SpecError(word, 0, 0, told)
-    return read_configs(word) if "://" in word or Path(word).is_file() else []
 
 
 def described(word: str) -> tuple[str, Design | None]:

@@ -105,7 +105,7 @@ class Commands(TyperGroup):
 
     def _misspelt(self, args: list[str]) -> list[str]:
         """The same words; raises Problem if the first is nearly the name of a design."""
-        from sengu.experiments.spec.catalogue import shipped
+        from sengu.experiments.spec.shipped import shipped
         from sengu.models.spec.quantities import nearest
 
         known = [*shipped("design"), *shipped("profile")]
@@ -144,7 +144,7 @@ def _is_known(word: str) -> bool:
     """Whether it is a file, or the name of a design or profile."""
     if Path(word).is_file():
         return True
-    from sengu.experiments.spec.catalogue import shipped
+    from sengu.experiments.spec.shipped import shipped
 
     return word in {*shipped("design"), *shipped("profile")}
 

@@ -6,29 +6,27 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from importlib.resources import files
 from itertools import islice
 from pathlib import Path
 from typing import Final
+
+from sengu.experiments.spec.shipped import Kind, shipped
 
 _MOST: Final = 200
 
 
 def designs_like(incomplete: str) -> list[str]:
     """The designs that begin so."""
-    return [*_shipped("designs", incomplete), *_files(incomplete)]
+    return [*_shipped("design", incomplete), *_files(incomplete)]
 
 
 def profiles_like(incomplete: str) -> list[str]:
     """The profiles that begin so."""
-    return [*_shipped("profiles", incomplete), *_files(incomplete)]
+    return [*_shipped("profile", incomplete), *_files(incomplete)]
 
 
-def _shipped(folder: str, incomplete: str) -> list[str]:
-    # Not by `catalogue.shipped`: who presses a key does not wait for pydantic.
-    names = (one.name for one in (files("sengu.experiments") / folder).iterdir())
-    found = (name.removesuffix(".yaml") for name in names if name.endswith(".yaml"))
-    return sorted(name for name in found if name.startswith(incomplete))
+def _shipped(kind: Kind, incomplete: str) -> list[str]:
+    return [name for name in shipped(kind) if name.startswith(incomplete)]
 
 
 def _files(incomplete: str) -> Iterator[str]:

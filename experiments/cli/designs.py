@@ -36,7 +36,8 @@ def list_shipped() -> None:
     Example: `sengu list`
     """
     from sengu.experiments.api.display import width
-    from sengu.experiments.spec.catalogue import load_design, load_profile, shipped
+    from sengu.experiments.spec.catalogue import load_design, load_profile
+    from sengu.experiments.spec.shipped import shipped
 
     designs = {name: load_design(name)[1].title for name in shipped("design")}
     profiles = {name: load_profile(name)[1].title for name in shipped("profile")}
@@ -72,9 +73,10 @@ def show(
     Example: `sengu show deck-redis --profile cloud-2015 > my-design.yaml`
     """
     from sengu.experiments.check.documents import document_of, kind_of
-    from sengu.experiments.spec.catalogue import find, load_profile, shipped, split_overrides
+    from sengu.experiments.spec.catalogue import find, load_profile, split_overrides
     from sengu.experiments.spec.completion import told_beside
     from sengu.experiments.spec.load import read_spec
+    from sengu.experiments.spec.shipped import shipped
     from sengu.experiments.study.spec_json import SPEC
     from sengu.models.design.design import DesignSpec
 

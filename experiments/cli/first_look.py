@@ -112,7 +112,8 @@ def _read(files: list[str]) -> tuple[dict[str, list[Config]], list[str]]:
 
     Raises ForeignFileError if there is nothing else.
     """
-    from sengu.experiments.check.documents import configs_in, document_of, kind_of
+    from sengu.experiments.check.documents import document_of, kind_of
+    from sengu.experiments.configs.drafts.every import configs_in
     from sengu.models.configs.reading import ForeignFileError, left_out_of
 
     read: dict[str, list[Config]] = {}

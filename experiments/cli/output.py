@@ -21,13 +21,15 @@ PICTURES: Final = (".png", ".svg", ".pdf")
 
 def show(parts: Iterable[Table | str]) -> None:
     """Print tables, and paragraphs of text, in lines that fit."""
-    from rich.console import Console
+    from sengu.experiments.api.display import Verbatim, fitted, print_part, width
 
-    from sengu.experiments.api.display import fitted, print_part, width
+    for part in fitted(parts, width()):
+        if isinstance(part, Verbatim) and part.replace("\n", "").isprintable():
+            typer.echo(part)  # rich would print the same, and takes long to load
+        else:
+            from rich.console import Console
 
-    console = Console(width=width())
-    for part in fitted(parts, console.width):
-        print_part(console, part)
+            print_part(Console(width=width()), part)
 
 
 def show_json(document: object) -> None:

@@ -37,7 +37,7 @@ mysql:
     restart: 1s
     published: {master-name: foo-db-master, slave-name: foo-db-slave}
 consul:
-  era: "2015"
+  version: 0.5.2
   servers: [admin01, consul01, consul02]
   restart: 30s
   external-nodes: {foo-db-master: db01, foo-db-slave: db02}

@@ -33,7 +33,7 @@ orchestrator:
     delay-master-promotion-if-sql-thread-not-up-to-date: yes
     restart: 1s
 consul:
-  era: "2015"
+  version: 0.5.2
   servers: [admin01, consul01, consul02]
   restart: 30s
   external-nodes: {foo-db-master: db01, foo-db-slave: db02}

@@ -39,7 +39,7 @@ mysqlfailover:
     exec-before: deregister-master-db.sh
     exec-after: register-master-db.sh
 consul:
-  era: "2015"
+  version: 0.5.2
   servers: [admin01, consul01, consul02]
   restart: 30s
   external-nodes: {foo-db-master: db01, foo-db-slave: db02}

@@ -22,7 +22,7 @@ network:
   between-sites: 5ms
   tcp-syn-linear-timeouts: 0
 consul:
-  era: "2015"
+  version: 0.5.2
   servers: [consul01, consul02, consul03]
   restart: 30s
   services:

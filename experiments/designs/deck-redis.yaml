@@ -34,7 +34,7 @@ sentinel:
     processes: {s1: a01, s2: a02, s3: a02}
     restart: 30s
 consul:
-  era: "2015"
+  version: 0.5.2
   servers: [admin01, consul01, consul02]
   restart: 30s
   services:

@@ -10,7 +10,7 @@ from typing import Final
 
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.configs.drafts.every import files_of
-from sengu.experiments.spec.catalogue import shipped
+from sengu.experiments.spec.shipped import shipped
 from sengu.models.design.design import DesignSpec
 from sengu.models.files.hosts import names_site
 from sengu.sim.laws.mapping import decoded

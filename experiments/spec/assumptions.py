@@ -1,8 +1,9 @@
-"""What is assumed of a design that does not say it: the one place for each of these values.
+"""What is assumed of a design that does not say it.
 
 NEEDED is what every design must have. USUAL is what most systems of today have and a design may
 leave out. It is assumed of a design in short forms, and of one that lacks something needed. One
-that says all of it at length is taken at its word. Drafts of configuration files assume the same.
+that says all of it at length is taken at its word. The values that drafts of configuration
+files assume too are in ``models/spec/assumed.py``.
 """
 
 from __future__ import annotations
@@ -14,11 +15,11 @@ from sengu.experiments.spec.unchecked import Around, block_at, names_in
 from sengu.models.application.block import ApplicationGroupSpec
 from sengu.models.application.clients import CLIENTS
 from sengu.models.application.spec import CallSpec, StoreUseSpec
-from sengu.models.consul.spec import PAGE, CheckSpec, ConsulServiceSpec, ConsulSpec, HttpCheckSpec
+from sengu.models.consul.spec import CheckSpec, ConsulServiceSpec, ConsulSpec, HttpCheckSpec
 from sengu.models.design.blocks import HostSpec, NetworkSpec
 from sengu.models.design.design import DesignSpec
 from sengu.models.dnsmasq.spec import DnsmasqSpec
-from sengu.models.haproxy.spec import PROXY_TIMEOUTS, HaproxySpec, ListenSpec
+from sengu.models.haproxy.spec import HaproxySpec, ListenSpec
 from sengu.models.keepalived.spec import VrrpInstanceSpec
 from sengu.models.mysql.spec import MySqlSpec
 from sengu.models.mysqlfailover.spec import MonitorSpec
@@ -26,18 +27,19 @@ from sengu.models.names.spec import NamesSpec
 from sengu.models.patroni.spec import PatroniSpec
 from sengu.models.postgresql.spec import PostgresqlSpec
 from sengu.models.sentinel.spec import SentinelSpec
+from sengu.models.spec.assumed import (
+    BOOT,
+    NETWORK,
+    PAGE,
+    PROXY_TIMEOUTS,
+    RATE,
+    STARTED_AGAIN,
+    TIMEOUTS,
+)
 from sengu.models.spec.base import StrictModel
 from sengu.models.vip_manager.spec import VipManagerSpec
 
 SITE: Final = "site1"
-BOOT: Final = "2min"
-NETWORK: Final = {"within-site": "0.25ms", "between-sites": "5ms"}
-RATE: Final = "50/s"
-TIMEOUTS: Final = {"connect-timeout": "1s", "read-timeout": "1s", "retry-interval": "1s"}
-
-STARTED_AGAIN: Final = "100ms"
-"""As Debian's units of Redis, HAProxy and Patroni start them again: ``Restart=always`` or
-``on-failure``, without ``RestartSec``, which is 100 ms by default (systemd.service(5))."""
 
 
 class Rule(NamedTuple):

@@ -9,21 +9,18 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from importlib.resources import files
-from importlib.resources.abc import Traversable
 from pathlib import Path
-from typing import Final, Literal, TypeVar
+from typing import Final, TypeVar
 
 from sengu.experiments.spec.load import read_spec
 from sengu.experiments.spec.nodes import Entry, MappingNode, ScalarNode, moved, plain
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.spec.shipped import Kind, folder_of, shipped
 from sengu.experiments.spec.yaml_document import decode, parse_document, read_text
 from sengu.models.design.design import DesignSpec
 from sengu.models.files.errors import Mark, SpecError
 from sengu.models.spec.base import StrictModel
 from sengu.models.spec.quantities import did_you_mean, shown
-
-Kind = Literal["design", "profile"]
 
 PROFILE_PREFIX: Final = "profile."
 """Begins the path of an override that is meant for the profile."""
@@ -31,7 +28,6 @@ PROFILE_PREFIX: Final = "profile."
 EXTENDS: Final = "extends"
 """The key by which a profile names another, of which it has all that it does not say itself."""
 
-_FOLDERS: Final[dict[Kind, str]] = {"design": "designs", "profile": "profiles"}
 _ENDINGS: Final = (".yaml", ".yml")
 
 _MOST_NAMES: Final = 1000
@@ -108,12 +104,6 @@ def is_path(word: str) -> bool:
     return word.endswith(_ENDINGS) or any(sign in word for sign in {"/", os.sep})
 
 
-def shipped(kind: Kind) -> tuple[str, ...]:
-    """The names of the shipped designs or profiles, sorted."""
-    found = (entry.name for entry in _folder(kind).iterdir())
-    return tuple(sorted(name.removesuffix(".yaml") for name in found if name.endswith(".yaml")))
-
-
 def find(kind: Kind, word: str) -> Document:
     """The design or profile that ``word`` names; raises SpecError if there is none."""
     if is_path(word):
@@ -122,10 +112,9 @@ def find(kind: Kind, word: str) -> Document:
     names = shipped(kind)
     if word not in names:
         raise SpecError(f"{kind} {shown(word)}", 0, 0, _unknown(kind, word, names))
-    resource = _folder(kind) / f"{word}.yaml"
-    label = f"{_FOLDERS[kind]}/{word}.yaml"
-    folder = resource.parent if isinstance(resource, Path) else None
-    return Document(word, label, decode(resource.read_bytes(), label), folder, kind=kind)
+    resource = folder_of(kind) / f"{word}.yaml"
+    label = f"{kind}s/{word}.yaml"
+    return Document(word, label, decode(resource.read_bytes(), label), resource.parent, kind=kind)
 
 
 def load_design(word: str, overrides: Sequence[str] = ()) -> tuple[str, DesignSpec]:
@@ -161,10 +150,6 @@ def with_profile_prefix(error: SpecError) -> SpecError:
     file = f"--set {PROFILE_PREFIX}{error.file.removeprefix('--set ')}"
     message = error.message.replace("--set ", f"--set {PROFILE_PREFIX}")
     return SpecError(file, error.line, error.column, message)
-
-
-def _folder(kind: Kind) -> Traversable:
-    return files("sengu.experiments") / _FOLDERS[kind]
 
 
 def _unknown(kind: Kind, word: str, names: Sequence[str]) -> str:

@@ -8,14 +8,14 @@ from __future__ import annotations
 
 import io
 from collections.abc import Mapping
-from typing import Any, Final
+from typing import Any
 
 from ruamel.yaml import YAML
 from ruamel.yaml.comments import CommentedMap, CommentedSeq
 from ruamel.yaml.scalarstring import LiteralScalarString
 
 from sengu.models.spec.base import StrictModel, file_key
-from sengu.models.spec.host_ranges import folded, in_short
+from sengu.models.spec.host_ranges import MANY, folded, in_short
 from sengu.sim.clock import format_duration, from_seconds
 from sengu.sim.laws import (
     Counted,
@@ -34,9 +34,6 @@ from sengu.sim.laws import (
 )
 
 Path = tuple[str, ...]
-
-MANY: Final = 5
-"""Hosts that stand in one entry if they are equal: a few are clearer one by one."""
 
 
 def resolved_yaml(
@@ -149,7 +146,8 @@ def _written(value: Any, dumped: Any, *, brief: bool) -> Any:
         keys = {
             name: file_key(name)
             for name, field in type(value).model_fields.items()
-            if not brief or getattr(value, name) != field.default
+            if field.json_schema_extra != {"deprecated": True}
+            and (not brief or getattr(value, name) != field.default)
         }
         return CommentedMap(
             {

@@ -9,8 +9,9 @@ from __future__ import annotations
 
 import math
 import re
+from typing import TypeAlias
 
-from sengu.experiments.spec.nodes import Scalar
+Scalar: TypeAlias = str | int | float | bool | None
 
 _WORDS: dict[str, bool | None] = {
     "": None,

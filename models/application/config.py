@@ -12,8 +12,6 @@ from sengu.models.application.clients import CLIENTS
 from sengu.models.application.connections.driver import ENDS_SILENCE, Driver, Option
 from sengu.models.application.connections.drivers import DRIVERS, POOLS
 from sengu.models.application.connections.reading import TELLING, read_connections
-from sengu.models.application.silence import Silence
-from sengu.models.application.spec import StoreUseSpec
 from sengu.models.files.addresses import address_of
 from sengu.models.files.directives import Directive
 from sengu.models.files.drafts import ASSUMED, Sourced
@@ -25,6 +23,7 @@ from sengu.models.files.values import read_time
 from sengu.sim.clock import format_duration, from_seconds, to_seconds
 
 if TYPE_CHECKING:
+    from sengu.models.application.spec import StoreUseSpec
     from sengu.models.configs.deployment import Deployment
     from sengu.models.configs.draft import Draft
 
@@ -35,6 +34,8 @@ _SYSTEM: Final = CLIENTS["sqlalchemy"].values
 @lru_cache(maxsize=1000)
 def _pool(values: tuple[tuple[str, Any], ...]) -> StoreUseSpec:
     """The pool with these values; the many URLs of a file mostly have the same."""
+    from sengu.models.application.spec import StoreUseSpec
+
     return StoreUseSpec.model_validate(dict(values))
 
 
@@ -153,6 +154,8 @@ class Connection:
     @property
     def hangs_s(self) -> float:
         """How long its users wait at most when the server falls silent."""
+        from sengu.models.application.silence import Silence
+
         patience_ns = min(self.spec.read_timeout, self.spec.tcp_user_timeout)
         if not self.client:
             return to_seconds(patience_ns)

@@ -9,11 +9,10 @@ import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.models.cloudnative_pg.spec import CloudNativePgSpec, SynchronousSpec
 from sengu.models.files.directives import Directive
 from sengu.models.files.drafts import ASSUMED, RESTART, Sourced
 from sengu.models.files.formats.mappings import read_yaml
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.values import number
 from sengu.models.kubernetes.config import MANIFESTS, add_control_plane, add_service, running_pods
@@ -22,8 +21,8 @@ from sengu.models.postgresql.config import SERVER
 if TYPE_CHECKING:
     from sengu.models.configs.draft import Draft
 
-OPTIONS: Final = options_of(CloudNativePgSpec)
-SYNCHRONOUS: Final = options_of(SynchronousSpec)
+OPTIONS: Final = Options("cloudnative_pg.CloudNativePgSpec")
+SYNCHRONOUS: Final = Options("cloudnative_pg.SynchronousSpec")
 
 UNSIMULATED: Final = (
     "spec.replica.enabled",

@@ -6,7 +6,6 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.models.consul.spec import PAGE, ConsulSpec, DnsConfigSpec, GossipSpec, HttpCheckSpec
 from sengu.models.files.directives import Directive
 from sengu.models.files.drafts import ASSUMED, Sourced, as_name
 from sengu.models.files.edits import Edit, by_hand, in_style, other_value
@@ -14,10 +13,11 @@ from sengu.models.files.errors import Mark
 from sengu.models.files.formats.hcl import read_hcl
 from sengu.models.files.formats.lines import numbered
 from sengu.models.files.hosts import called, calls, host_of
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.programs import ConfiguredProgram, names
 from sengu.models.files.values import number, on
 from sengu.models.files.voters import Voters
+from sengu.models.spec.assumed import PAGE
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
@@ -25,12 +25,12 @@ if TYPE_CHECKING:
     from sengu.models.configs.from_design import FilesOfDesign
     from sengu.models.configs.reading import Config
 
-AGENT: Final = options_of(ConsulSpec, sign="_", but=("era", "commit_time"))
+AGENT: Final = Options("consul.ConsulSpec", sign="_", but=("era", "commit_time"))
 """Of the agent, and of its section ``performance``."""
 
-GOSSIP: Final = options_of(GossipSpec, sign="_")
-DNS: Final = options_of(DnsConfigSpec, sign="_")
-CHECK: Final = options_of(HttpCheckSpec, sign="_", but=("name", "id"))
+GOSSIP: Final = Options("consul.GossipSpec", sign="_")
+DNS: Final = Options("consul.DnsConfigSpec", sign="_")
+CHECK: Final = Options("consul.HttpCheckSpec", sign="_", but=("name", "id"))
 
 
 def _add(draft: Draft) -> None:
@@ -40,7 +40,7 @@ def _add(draft: Draft) -> None:
     if not agents:
         return
     block: dict[str, Any] = {
-        "era": Sourced("2015" if draft.deployment.older("consul", "1") else "new", ASSUMED),
+        **draft.version("consul", "1.19.2"),
         "servers": _servers(draft, configs),
     }
     for config in configs if draft.deployment.copies else ():

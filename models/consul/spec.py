@@ -1,6 +1,6 @@
 """What a Consul deployment is configured with, under Consul's own option names.
 
-``era: "2015"`` is Consul 0.5.2 with the memberlist, serf and raft that it pins; ``era: "new"`` is
+The era ``2015`` is Consul 0.5.2 with the memberlist, serf and raft that it pins; ``new`` is
 1.19.2. What an era fixes is a property here and not an option. Sources: ``command/agent/check.go``
 (0.5.2), ``agent/checks/check.go`` (1.19.2), ``DefaultLANConfig`` in memberlist's ``config.go``.
 """
@@ -8,9 +8,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, ClassVar, Final, Literal
+from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
 
-from pydantic import Field, model_validator
+from pydantic import BeforeValidator, Field, model_validator
 
 from sengu.models.consul.system import CONSUL
 from sengu.models.spec.base import (
@@ -23,11 +23,14 @@ from sengu.models.spec.base import (
     YesNo,
 )
 from sengu.models.spec.blocks import Place, listed
+from sengu.models.spec.releases import RELEASE_SCHEMA, Releases
 from sengu.models.system import PlacedProgram
 from sengu.sim.clock import from_seconds
 
 if TYPE_CHECKING:
     from sengu.models.design.design import DesignSpec
+
+RELEASES: Final = Releases("Consul", {}, oldest="0.5.2", newest="1.19.2")
 
 Era = Literal["2015", "new"]
 Status = Literal["passing", "warning", "critical"]
@@ -37,10 +40,6 @@ Script = Literal["three-conditions", "role-only", "yield"]
 _SCRIPT_TIMEOUT_NS = from_seconds(30)
 # An HTTP check, likewise.
 _HTTP_TIMEOUT_NS = from_seconds(10)
-
-
-PAGE: Final = {"interval": "10s", "latency": "10ms"}
-"""How Consul is assumed to check an application's page."""
 
 
 class HooksSpec(StrictModel):
@@ -152,7 +151,7 @@ class GossipSpec(StrictModel):
     """Time between two probes of an agent."""
     suspicion_mult: int | None = Field(default=None, ge=1)
     """Factor on the time for which a silent agent is suspected before it counts as dead; with up to
-    nine agents it is that many seconds. Default: `5` in 2015, `4` in `new`"""
+    nine agents it is that many seconds. Default: `5` before 1.0, else `4`"""
 
 
 class DnsConfigSpec(StrictModel):
@@ -166,10 +165,10 @@ class DnsConfigSpec(StrictModel):
     }
     allow_stale: YesNo | None = None
     """Let any server answer, also one that has lost the leader; otherwise there are no answers
-    without a leader. Default: no in 2015, yes in `new`"""
+    without a leader. Default: no before 1.0, else yes"""
     max_stale: PositiveDuration | None = None
-    """How long after its last word from the leader such a server still answers. Default: `5s` in
-    2015, ten years in `new`"""
+    """How long after its last word from the leader such a server still answers. Default: `5s`
+    before 1.0, else ten years"""
 
 
 class ConsulServiceSpec(StrictModel):
@@ -206,14 +205,19 @@ class ConsulSpec(StrictModel):
 
     kind: ClassVar[str] = "consul"
     short_form: ClassVar[tuple[str, ...] | None] = ("servers",)
-    # `version` elsewhere. Kept studies, `--set` and sweeps have this name, and would need both.
-    era: Era = "new"
-    """The version: Consul 0.5.2 of the talk (`2015`), or 1.19.2 (`new`). It sets all timers that
-    are not options."""
+    in_place_of: ClassVar[Mapping[str, tuple[str, ...]]] = {
+        "version": ("era",),
+        "era": ("version",),
+    }
+    version: Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA] = RELEASES.newest
+    """The release. One before 1.0 is simulated like `0.5.2` of the talk, any other like `1.19.2`.
+    It sets all timers that are not options."""
+    era: Era = Field(default="new", json_schema_extra={"deprecated": True})
+    """An older way to say `version`: `2015` is 0.5.2, and `new` is 1.19.2."""
     servers: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b", "c"]])
     """The hosts whose agent is a server; the others are clients."""
     raft_multiplier: int | None = Field(default=None, ge=1, le=10)
-    """Factor on all Raft timers. Default: `1` in 2015, `5` in `new`"""
+    """Factor on all Raft timers. Default: `1` before 1.0, else `5`"""
     datacenter: Name = "dc1"
     """Part of every name."""
     gossip: GossipSpec = GossipSpec()
@@ -236,6 +240,18 @@ class ConsulSpec(StrictModel):
     services: dict[Name, ConsulServiceSpec] = Field(default={})
     """What is registered and checked."""
     restart: SupervisorDelay = None
+
+    @model_validator(mode="after")
+    def _version_and_era(self) -> ConsulSpec:
+        """Each follows from the other: the models go by the era, and kept studies have only it."""
+        given = self.model_fields_set
+        if "version" not in given and self.era == "2015":
+            object.__setattr__(self, "version", RELEASES.oldest)
+        era = "2015" if self.version.startswith("0.") else "new"
+        if "era" in given and self.era != era:
+            raise AtPath(("era",), f"version {self.version} says otherwise; leave era out")
+        object.__setattr__(self, "era", era)
+        return self
 
     @property
     def multiplier(self) -> int:

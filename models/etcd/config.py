@@ -6,13 +6,12 @@ import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.etcd.spec import EtcdSpec
 from sengu.models.files.directives import Directive
 from sengu.models.files.drafts import Sourced
 from sengu.models.files.errors import Mark
 from sengu.models.files.formats.lines import numbered
 from sengu.models.files.hosts import called, host_of, names_nobody
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.placeholders import is_placeholder
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.voters import Voters
@@ -39,7 +38,7 @@ def read_etcd(text: str, name: str) -> Directive:
     return Directive((), Mark(name, 1, 1), tuple(found))
 
 
-ETCD_MEMBER: Final = options_of(EtcdSpec, "ms")
+ETCD_MEMBER: Final = Options("etcd.EtcdSpec")
 
 
 def members_of(draft: Draft) -> Sourced | None:

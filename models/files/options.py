@@ -1,8 +1,7 @@
 """The options of a program's file, as a design has them: each table is made from its spec.
 
-The spec has the name and the type of each option. A table adds what only the file knows: how names
-are written, and the unit of a number that has none. It serves both ways, from files to a design and
-back.
+The spec has the name, the type and the unit of each option. A table adds what only the file knows:
+how names are written. It serves both ways, from files to a design and back.
 """
 
 from __future__ import annotations
@@ -10,7 +9,8 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Collection, Iterator, Mapping
-from functools import cache
+from functools import cache, cached_property
+from pkgutil import resolve_name
 from typing import Annotated, Any, Final, Literal, NamedTuple, get_origin
 
 from pydantic import TypeAdapter, ValidationError
@@ -18,7 +18,7 @@ from pydantic import TypeAdapter, ValidationError
 from sengu.models.files.directives import Directive
 from sengu.models.files.values import on, read_time
 from sengu.models.spec.base import StrictModel, file_key
-from sengu.models.spec.shapes import shape_of
+from sengu.models.spec.shapes import shape_of, unit_of
 from sengu.sim.clock import format_duration, from_seconds, parse_duration, to_seconds
 
 Read = Callable[[Directive], Any]
@@ -32,9 +32,6 @@ class Option(NamedTuple):
     read: Read
     unit: str
 
-
-Options = Mapping[str, Option]
-"""Options by their names in the file."""
 
 _NUMBER: Final = re.compile(r"-?\d{1,18}")
 _SIZE: Final = re.compile(r"(\d{1,18})([kmg]b?|b)", re.IGNORECASE)
@@ -55,40 +52,63 @@ _OF_DESIGNS: Final = ("version", "restart")
 """What a design says of a program, and its file does not."""
 
 
-def options_of(
-    spec: type[StrictModel],
-    unit: str = "s",
-    *,
-    sign: str = "-",
-    units: Mapping[str, str] | None = None,
-    also: Mapping[str, str] | None = None,
-    but: Collection[str] = (),
-    **by_hand: Read,
-) -> Options:
-    """The table of a spec's options: those that are a single value.
+class Options(Mapping[str, Option]):
+    """The options of a spec that are a single value, by their names in the file.
+
+    The spec is loaded when the table is first read: a check of Sentinel's file does not wait for
+    the specs of twenty other programs.
 
     Args:
-        spec: has the options as its fields.
-        unit: of a time that is a number alone; ``units``: of single options that differ.
+        spec: has the options as its fields; its folder and class, such as ``etcd.EtcdSpec``. A time
+            that is a number alone is in seconds, unless its ``units`` say otherwise.
         sign: stands between the words of a name.
         also: words that older or newer versions have in place of others, in all names.
         but: fields that are no option of the file, or that are read elsewhere.
         by_hand: readers of single options whose values are written in a way of their own.
     """
-    table: dict[str, Option] = {}
-    for name, field in spec.model_fields.items():
-        if name in ("version", "restart", *but) or not (
-            name in by_hand or _is_single(field.annotation)
-        ):
-            continue
-        own = (units or {}).get(name, unit)
-        read = by_hand.get(name) or _reader(spec, name, own)
-        other = name
-        for word, instead in (also or {}).items():
-            other = other.replace(word, instead)
-        for one in (name, other):
-            table[one.replace("_", sign)] = Option(file_key(name), read, own)
-    return table
+
+    def __init__(
+        self,
+        spec: str,
+        *,
+        sign: str = "-",
+        also: Mapping[str, str] | None = None,
+        but: Collection[str] = (),
+        **by_hand: Read,
+    ) -> None:
+        self._spec, self._sign = spec, sign
+        self._also, self._but, self._by_hand = also or {}, (*_OF_DESIGNS, *but), by_hand
+
+    def __getitem__(self, name: str) -> Option:
+        return self._table[name]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._table)
+
+    def __len__(self) -> int:
+        return len(self._table)
+
+    @property
+    def spec(self) -> type[StrictModel]:
+        """The class whose fields the options are."""
+        folder, name = self._spec.split(".")
+        found: type[StrictModel] = resolve_name(f"sengu.models.{folder}.spec:{name}")
+        return found
+
+    @cached_property
+    def _table(self) -> dict[str, Option]:
+        spec, table = self.spec, {}
+        for name, field in spec.model_fields.items():
+            if name in self._but or not (name in self._by_hand or _is_single(field.annotation)):
+                continue
+            unit = unit_of(file_key(name), (spec,)) or "s"
+            read = self._by_hand.get(name) or _reader(spec, name, unit)
+            other = name
+            for word, instead in self._also.items():
+                other = other.replace(word, instead)
+            for one in (name, other):
+                table[one.replace("_", self._sign)] = Option(file_key(name), read, unit)
+        return table
 
 
 def _is_single(annotation: Any) -> bool:

@@ -15,11 +15,10 @@ from sengu.models.files.drafts import ASSUMED, Sourced, Values
 from sengu.models.files.edits import Edit, LineEdit, in_style, line_after
 from sengu.models.files.formats.sections import read_ini
 from sengu.models.files.hosts import called, calls, host_in_path, host_of
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.servers import Roster, Server
 from sengu.models.files.voters import Voters
-from sengu.models.galera.spec import GaleraSpec
 from sengu.models.mysql.config import (
     MYSQL_FILES,
     STORE,
@@ -35,7 +34,7 @@ if TYPE_CHECKING:
     from sengu.models.configs.from_design import FilesOfDesign
     from sengu.models.configs.reading import Config
 
-PROVIDER: Final = options_of(GaleraSpec)
+PROVIDER: Final = Options("galera.GaleraSpec")
 
 ADDRESS: Final = "wsrep-cluster-address"
 _OPTIONS: Final = "wsrep-provider-options"

@@ -11,11 +11,10 @@ from sengu.models.files.drafts import ASSUMED, Sourced, Values
 from sengu.models.files.edits import Edit, in_style
 from sengu.models.files.formats.sections import read_ini
 from sengu.models.files.hosts import called, calls
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.servers import Roster, Server
 from sengu.models.files.voters import Voters
-from sengu.models.group_replication.spec import GroupReplicationSpec
 from sengu.models.mysql.config import (
     MYSQL_FILES,
     STORE,
@@ -36,7 +35,7 @@ if TYPE_CHECKING:
     from sengu.models.configs.from_design import FilesOfDesign
     from sengu.models.configs.reading import Config
 
-SERVER: Final = options_of(GroupReplicationSpec)
+SERVER: Final = Options("group_replication.GroupReplicationSpec")
 
 SEEDS: Final = "group-replication-group-seeds"
 _WEIGHT: Final = "group-replication-member-weight"

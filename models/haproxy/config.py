@@ -16,13 +16,13 @@ from sengu.models.files.edits import Edit, behind, in_style, line_before, other_
 from sengu.models.files.formats.lines import numbered, words_of
 from sengu.models.files.formats.sections import closed
 from sengu.models.files.hosts import Called, called, host_of, names_nobody
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.placeholders import is_placeholder
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.servers import Server
 from sengu.models.haproxy.backends import Backend, ServerLine, sections_of, store_of
-from sengu.models.haproxy.spec import PROXY_TIMEOUTS, HaproxySpec, ListenSpec
 from sengu.models.patroni.config import PATRONI_FILES, rest_apis
+from sengu.models.spec.assumed import PROXY_TIMEOUTS
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
@@ -33,8 +33,8 @@ if TYPE_CHECKING:
 
 _CHECKS: Final = ("redis-check", "mysql-check", "pgsql-check")
 
-PROXY: Final = options_of(HaproxySpec, "ms")
-SERVER: Final = options_of(ListenSpec, "ms", but=("of", "check", "expect", "uri"))
+PROXY: Final = Options("haproxy.HaproxySpec")
+SERVER: Final = Options("haproxy.ListenSpec", but=("of", "check", "expect", "uri"))
 
 _SECTIONS: Final = re.compile(
     "global|defaults|frontend|backend|listen|peers|resolvers|mailers|userlist|program|cache|ring"

@@ -9,7 +9,8 @@ from __future__ import annotations
 
 from typing import Final, Literal
 
-from sengu.models.haproxy.spec import HaproxySpec, ListenSpec, connects_for
+from sengu.models.haproxy.spec import HaproxySpec, ListenSpec
+from sengu.models.haproxy.system import connects_for
 from sengu.models.hosts.process import Process
 from sengu.models.network.connection import Port, call_now
 from sengu.sim.grid import Regular

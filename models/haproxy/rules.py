@@ -11,7 +11,7 @@ from sengu.models.files.placeholders import is_filled_in
 from sengu.models.files.values import Time, number, seconds, time
 from sengu.models.haproxy.backends import Backend, ServerLine
 from sengu.models.haproxy.config import backends
-from sengu.models.haproxy.spec import connects_for
+from sengu.models.haproxy.system import connects_for
 from sengu.models.patroni.config import PATRONI_FILES, rest_apis, timer
 from sengu.models.redis.config import REDIS_FILES, all_take_writes
 from sengu.models.sentinel.config import SENTINEL_FILES

@@ -6,7 +6,7 @@ Source: HAProxy 2.6, ``doc/configuration.txt`` and ``include/haproxy/defaults.h`
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, ClassVar, Final, Literal, TypeVar
+from typing import TYPE_CHECKING, ClassVar, Final, Literal
 
 from pydantic import Field, model_validator
 
@@ -31,10 +31,6 @@ CheckOption = Literal[
 
 ASKS: Final[dict[CheckOption, str]] = {"tcp-check": "expect", "httpchk": "uri"}
 """The checks that ask something, each with the option that says what."""
-
-
-PROXY_TIMEOUTS: Final = {"timeout-connect": "5s", "timeout-server": "1min"}
-"""What is assumed where nobody says it: HAProxy alone would wait for ever."""
 
 
 class ListenSpec(StrictModel):
@@ -104,17 +100,6 @@ _ASKED: Final = {
     "pgsql-check": "postgresql",
 }
 """The blocks whose servers understand a health check; all others suit everybody."""
-
-
-_Time = TypeVar("_Time", int, float)
-
-
-def connects_for(inter: _Time, timeout_connect: _Time, *, timeout_check: object) -> _Time:
-    """Return how long a health check waits for a connection; ``timeout_check``: whether one is set.
-
-    Source: ``src/check.c``; manual, ``timeout check``.
-    """
-    return min(inter, timeout_connect) if timeout_check else inter
 
 
 class HaproxySpec(StrictModel):

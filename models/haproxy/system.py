@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, TypeVar
 
 from sengu.models.changes import started_again
 from sengu.models.haproxy.log_lines import HAPROXY_LOG
@@ -11,6 +11,17 @@ from sengu.models.system import HALTED, Fields, ProposedChange, System
 
 if TYPE_CHECKING:
     from sengu.models.design.design import DesignSpec
+
+
+_Time = TypeVar("_Time", int, float)
+
+
+def connects_for(inter: _Time, timeout_connect: _Time, *, timeout_check: object) -> _Time:
+    """Return how long a health check waits for a connection; ``timeout_check``: whether one is set.
+
+    Source: ``src/check.c``; manual, ``timeout check``.
+    """
+    return min(inter, timeout_connect) if timeout_check else inter
 
 
 def _marked(event: str, fields: Fields) -> str:

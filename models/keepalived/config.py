@@ -15,14 +15,13 @@ from sengu.models.files.directives import Directive
 from sengu.models.files.drafts import ASSUMED, Sourced, Values, as_name
 from sengu.models.files.edits import Edit, by_hand, in_style, line_before, other_value
 from sengu.models.files.hosts import called, host_in_path, names_site
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.placeholders import is_filled_in
 from sengu.models.files.programs import ConfiguredProgram, lines
 from sengu.models.files.servers import Server
 from sengu.models.files.values import number
 from sengu.models.haproxy.config import HAPROXY_FILES, backends
 from sengu.models.keepalived.braces import read_braces
-from sengu.models.keepalived.spec import TrackScriptSpec, VrrpInstanceSpec
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
@@ -30,8 +29,8 @@ if TYPE_CHECKING:
     from sengu.models.configs.from_design import FilesOfDesign
     from sengu.models.configs.reading import Config
 
-INSTANCE: Final = options_of(VrrpInstanceSpec, sign="_", but=("nopreempt",))
-SCRIPT: Final = options_of(TrackScriptSpec, sign="_", but=("of", "asks"))
+INSTANCE: Final = Options("keepalived.VrrpInstanceSpec", sign="_", but=("nopreempt",))
+SCRIPT: Final = Options("keepalived.TrackScriptSpec", sign="_", but=("of", "asks"))
 _LEADER: Final = re.compile("primary|master|leader|read-write", re.IGNORECASE)
 """What a script asks for, or is called, that lets only the primary have the address."""
 

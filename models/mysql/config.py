@@ -18,11 +18,10 @@ from sengu.models.files.directives import Directive
 from sengu.models.files.edits import Edit, by_hand, line_after
 from sengu.models.files.formats.persisted import read_persisted
 from sengu.models.files.formats.sections import read_ini
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.placeholders import is_filled_in
 from sengu.models.files.programs import ConfiguredProgram, NewWords
 from sengu.models.files.values import on
-from sengu.models.mysql.spec import MySqlSpec
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
@@ -32,9 +31,8 @@ if TYPE_CHECKING:
 STORE: Final = "mysql"
 """What a draft calls its servers, of whichever kind."""
 
-SERVER: Final = options_of(
-    MySqlSpec,
-    units={"rpl_semi_sync_master_timeout": "ms"},
+SERVER: Final = Options(
+    "mysql.MySqlSpec",
     also={"slave": "replica", "master": "source"},
     but=("master", "rpl_user"),
 )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final, get_args
 
 from sengu.models.files.directives import Directive
@@ -26,15 +26,13 @@ from sengu.models.mysql.config import (
     time_out_edit,
 )
 from sengu.models.mysql.listed import lines_of, version_line
-from sengu.models.mysql.spec import Version
-from sengu.models.mysql.versions import in_words_of
+from sengu.models.mysql.versions import Version, in_words_of
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
     from sengu.models.configs.draft import Draft
 
 _READ_ONLY: Final = ("read-only", "super-read-only")
-_TAKEN_OVER: Final = {name: one for name, one in SERVER.items() if name not in _READ_ONLY}
 
 _OWN: Final = ("server-id", "report-host", "log-bin", "relay-log", "read-only", "gtid-mode")
 """Options of which one server has values of its own; other files are for all servers."""
@@ -66,9 +64,9 @@ def add_replication(draft: Draft, named: Sequence[Server]) -> dict[str, Any] | N
         for one in section.inside:
             if one.words[0].startswith("ndbcluster"):
                 raise one.mark.error("NDB Cluster is not simulated")
-        group |= draft.options(_TAKEN_OVER, section.inside)
+        group |= _taken_over(draft, section.inside)
     acknowledging = (line for one in sections for line in _semi_sync(one, "slave", "replica"))
-    group |= draft.options(_TAKEN_OVER, (*acknowledging, *lines_of(draft.deployment)))
+    group |= _taken_over(draft, (*acknowledging, *lines_of(draft.deployment)))
     lines = [read_only_lines(one) for one in sections]
     if any(lines):
         writable = any(_is_own(one) and not said for one, said in zip(sections, lines, strict=True))
@@ -144,6 +142,10 @@ def _own(draft: Draft) -> Iterator[Server]:
                     port=port.value if port else "",
                     first=False if read_only_lines(server) else None,
                 )
+
+
+def _taken_over(draft: Draft, lines: Iterable[Directive]) -> dict[str, Sourced]:
+    return draft.options(SERVER, (one for one in lines if one.words[0] not in _READ_ONLY))
 
 
 def read_only_lines(server: Directive) -> list[Directive]:

@@ -13,6 +13,7 @@ from pydantic import Field, model_validator
 
 from sengu.models.consul.spec import HooksSpec
 from sengu.models.mysql.system import MYSQL
+from sengu.models.mysql.versions import Version
 from sengu.models.spec.base import (
     AtPath,
     LawField,
@@ -30,7 +31,6 @@ from sengu.sim.laws import Law, Lognormal, Mixture, Uniform
 if TYPE_CHECKING:
     from sengu.models.design.design import DesignSpec
 
-Version = Literal["5.6", "5.7", "8.0", "8.4"]
 SemiSyncMode = Literal["off", "after_commit", "after_sync"]
 
 # MySQL WL#8320: 3600 s until 5.7.6, 60 s from 5.7.7 on.
@@ -84,6 +84,7 @@ class MySqlSpec(StrictModel):
         "replica-parallel-workers": "write instead how far a replica is behind: sql-thread-lag",
         "slave-skip-errors": "slaves are taken to meet no such errors; leave it out",
     }
+    units: ClassVar[Mapping[str, str]] = {"rpl-semi-sync-master-timeout": "ms"}
     version: Version = "5.6"
     """The version, which decides some of the defaults below."""
     gtid_mode: YesNo = False

@@ -6,7 +6,9 @@ Source: "CHANGE REPLICATION SOURCE TO" and "What Is New in MySQL 8.4" in its man
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, Literal
+
+Version = Literal["5.6", "5.7", "8.0", "8.4"]
 
 _SINCE_8: Final = {
     "CHANGE MASTER TO": "CHANGE REPLICATION SOURCE TO",

@@ -11,17 +11,16 @@ from sengu.models.files.directives import Directive
 from sengu.models.files.drafts import Sourced
 from sengu.models.files.formats.sections import read_ini
 from sengu.models.files.hosts import called
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.servers import Server
 from sengu.models.mysql.config import STORE, routed_groups
-from sengu.models.mysql_router.spec import MySqlRouterSpec
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
     from sengu.models.configs.draft import Draft
 
-ROUTER: Final = options_of(MySqlRouterSpec)
+ROUTER: Final = Options("mysql_router.MySqlRouterSpec")
 
 _FOR_WRITERS: Final = ("first-available", "next-available", "read-write")
 

@@ -13,12 +13,11 @@ from sengu.models.files.edits import Edit, behind, in_style, other_value
 from sengu.models.files.errors import Mark
 from sengu.models.files.formats.lines import numbered, words_of
 from sengu.models.files.hosts import called
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.servers import Server
 from sengu.models.mysql.config import STORE, mysql_servers
 from sengu.models.mysql.drafting import add_replication, read_only_lines
-from sengu.models.mysqlfailover.spec import MysqlFailoverSpec
 from sengu.models.spec.base import file_key
 
 if TYPE_CHECKING:
@@ -27,8 +26,8 @@ if TYPE_CHECKING:
     from sengu.models.configs.from_design import FilesOfDesign
     from sengu.models.configs.reading import Config
 
-MONITOR: Final = options_of(
-    MysqlFailoverSpec,
+MONITOR: Final = Options(
+    "mysqlfailover.MysqlFailoverSpec",
     but=("master", "ping_answered", "connector_timeout", "tcp_syn_retries", "tcp_retries2"),
     daemon=lambda _: "yes",
 )
@@ -94,8 +93,9 @@ def _monitor(draft: Draft, call: Directive, group: dict[str, Any]) -> dict[str, 
     }
 
 
-_HARMLESS: Final = {*map(file_key, MysqlFailoverSpec.model_fields)} - {"discover-slaves-login"}
-"""Options whose values are kept; others may hold the password of an account."""
+def _is_harmless(option: str) -> bool:
+    """Whether its value is kept; others may hold the password of an account."""
+    return option != "discover-slaves-login" and option in map(file_key, MONITOR.spec.model_fields)
 
 
 def _read(text: str, name: str) -> Directive:
@@ -112,7 +112,7 @@ def _read(text: str, name: str) -> Directive:
                 call.append(Directive((key,), Mark(name, mark.line, column)))
             else:
                 value = word
-            if value and call and call[-1].words[0] in _HARMLESS:
+            if value and call and _is_harmless(call[-1].words[0]):
                 servers = _without_accounts(value)
                 call[-1] = Directive((call[-1].words[0], *servers), call[-1].mark)
         if call:

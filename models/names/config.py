@@ -14,18 +14,17 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.models.consul.config import CONSUL_SCRIPTS
 from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
-from sengu.models.consul_template.spec import WaitSpec
 from sengu.models.dnsmasq.config import DNSMASQ_FILES
 from sengu.models.files.directives import Directive
 from sengu.models.files.drafts import ASSUMED, Sourced, as_name
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
 from sengu.models.sentinel.config import SENTINEL_FILES
 
 if TYPE_CHECKING:
     from sengu.models.configs.draft import Draft
 
-_WAIT: Final = options_of(WaitSpec)
+_WAIT: Final = Options("consul_template.WaitSpec")
 
 
 class Caller(NamedTuple):

@@ -11,14 +11,13 @@ from sengu.models.files.drafts import ASSUMED, Sourced
 from sengu.models.files.edits import Edit, entry_before, in_style, other_value
 from sengu.models.files.formats.hcl import read_hcl
 from sengu.models.files.hosts import called, host_in_path, host_of
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.programs import ConfiguredProgram, names
 from sengu.models.files.servers import Server
 from sengu.models.files.values import number, on
 from sengu.models.files.voters import Voters
 from sengu.models.mysql.config import STORE
 from sengu.models.mysql.drafting import add_replication
-from sengu.models.orchestrator.spec import OrchestratorSpec
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
@@ -28,8 +27,8 @@ if TYPE_CHECKING:
 
 FILTERS: Final = "recovermasterclusterfilters"
 
-OPTIONS: Final = options_of(
-    OrchestratorSpec,
+OPTIONS: Final = Options(
+    "orchestrator.OrchestratorSpec",
     sign="",
     also={"replication_lag_query": "slave_lag_query"},
     but=("raft_enabled", "recover_master_cluster_filters"),

@@ -16,17 +16,16 @@ from sengu.models.files.edits import Edit, entry_before, entry_within, in_style,
 from sengu.models.files.errors import Mark
 from sengu.models.files.formats.mappings import read_yaml
 from sengu.models.files.hosts import called, calls, host_of, names_nobody
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.placeholders import is_placeholder
 from sengu.models.files.programs import ConfiguredProgram, keys
 from sengu.models.files.servers import Roster, Server, of_servers
 from sengu.models.files.values import Time, number, on, time
 from sengu.models.files.voters import Voters
 from sengu.models.kubernetes.config import add_control_plane, add_service
-from sengu.models.patroni.spec import PatroniSpec, RewindSpec, TagsSpec, WatchdogSpec
 from sengu.models.patroni.system import PATRONICTL
+from sengu.models.patroni.timers import DEFAULTS_S
 from sengu.models.postgresql.config import SERVER
-from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
@@ -34,10 +33,10 @@ if TYPE_CHECKING:
     from sengu.models.configs.from_design import FilesOfDesign
     from sengu.models.configs.reading import Config
 
-DYNAMIC: Final = options_of(PatroniSpec, sign="_", also={"primary": "master"})
-REWIND: Final = options_of(RewindSpec, sign="_")
-WATCHDOG: Final = options_of(WatchdogSpec, sign="_")
-TAGS: Final = options_of(TagsSpec, sign="_")
+DYNAMIC: Final = Options("patroni.PatroniSpec", sign="_", also={"primary": "master"})
+REWIND: Final = Options("patroni.RewindSpec", sign="_")
+WATCHDOG: Final = Options("patroni.WatchdogSpec", sign="_")
+TAGS: Final = Options("patroni.TagsSpec", sign="_")
 
 TUNED: Final = ("ttl", "loop-wait", "retry-timeout")
 """What ``patronictl edit-config`` takes by the name of the design."""
@@ -54,9 +53,6 @@ _OTHERWISE: Final = (
 
 _STORES: Final = ("exhibitor", "raft", "zookeeper")
 """Those of them that keep the leader's key."""
-
-_TIMES: Final = ("ttl", "loop_wait", "retry_timeout", "primary_start_timeout")
-DEFAULTS_S: Final = {name: PatroniSpec.model_fields[name].default // NS_PER_S for name in _TIMES}
 
 
 def dynamic(config: Config, name: str) -> Directive | None:
@@ -240,7 +236,7 @@ def _add_keys(draft: Draft, configs: Iterable[Config], hosts: list[str]) -> None
     draft.origin(*consul.everywhere())
     if not draft.deployment.of(CONSUL_FILES):
         servers = _members(draft, files, hosts, "consul")
-        block = {"era": Sourced("new", ASSUMED), "servers": servers}
+        block = {**draft.version("consul", "1.19.2"), "servers": servers}
         draft.blocks["consul"] = {**block, **draft.restart("consul")}
 
 

@@ -10,8 +10,8 @@ from sengu.models.files.errors import Mark
 from sengu.models.files.findings import Breach, rule
 from sengu.models.files.placeholders import is_filled_in
 from sengu.models.files.values import Time, on, seconds, time
-from sengu.models.patroni.config import DEFAULTS_S, PATRONI_FILES, dynamic, setting, timer
-from sengu.models.patroni.spec import LEAST_TIMERS
+from sengu.models.patroni.config import PATRONI_FILES, dynamic, setting, timer
+from sengu.models.patroni.timers import DEFAULTS_S, LEAST_TIMERS
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:

@@ -7,13 +7,13 @@ Source: ``config.py`` (``__DEFAULT_CONFIG``), ``global_config.py`` and ``validat
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from functools import cache
-from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal, NamedTuple
+from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
 
 from pydantic import BeforeValidator, Field, WithJsonSchema, model_validator
 
 from sengu.models.patroni.system import PATRONI
-from sengu.models.patroni.versions import CORRECTS_TIMERS, HAS_QUORUM_COMMIT, PatroniVersion
+from sengu.models.patroni.timers import DEFAULTS_S, Timers, timers_in_force
+from sengu.models.patroni.versions import HAS_QUORUM_COMMIT, PatroniVersion
 from sengu.models.spec.base import (
     AtPath,
     Duration,
@@ -46,36 +46,6 @@ SynchronousModeField = Annotated[
         {"title": "yes, no or quorum", "enum": ["yes", "no", "on", "off", "quorum", True, False]}
     ),
 ]
-
-
-class Timers(NamedTuple):
-    """The three timers that Patroni goes by, ns."""
-
-    ttl_ns: int
-    loop_wait_ns: int
-    retry_timeout_ns: int
-
-
-LEAST_TIMERS: Final = Timers(20 * NS_PER_S, NS_PER_S, 3 * NS_PER_S)
-"""What Patroni takes at least."""
-
-
-@cache
-def timers_in_force(version: str, written: Timers) -> Timers:
-    """Return what Patroni makes of the timers that are written.
-
-    Since 3.2.0 it raises each to its least value, and then shortens ``loop_wait``, if need be also
-    ``retry_timeout``, until ``loop_wait + 2 * retry_timeout <= ttl`` (``config.py``,
-    ``_validate_and_adjust_timeouts``). Before, it took them as they were.
-    """
-    if not CORRECTS_TIMERS.holds(version):
-        return written
-    ttl_ns, loop_wait_ns, retry_timeout_ns = map(max, written, LEAST_TIMERS)
-    least_loop_ns = LEAST_TIMERS.loop_wait_ns
-    if least_loop_ns + 2 * retry_timeout_ns > ttl_ns:
-        whole_s = (ttl_ns - least_loop_ns) // NS_PER_S // 2
-        return Timers(ttl_ns, least_loop_ns, whole_s * NS_PER_S)
-    return Timers(ttl_ns, min(loop_wait_ns, ttl_ns - 2 * retry_timeout_ns), retry_timeout_ns)
 
 
 class WatchdogSpec(StrictModel):
@@ -158,15 +128,15 @@ class PatroniSpec(StrictModel):
     }
     version: PatroniVersion = "4.1"
     """Such as `3.2.2`. `4.1` stands for 4.1.5, and `3.0` for 3.0.2, which Debian 12 has."""
-    ttl: PositiveDuration = from_seconds(30)
+    ttl: PositiveDuration = from_seconds(DEFAULTS_S["ttl"])
     """How long the leader's key lasts after it was renewed last."""
-    loop_wait: PositiveDuration = from_seconds(10)
+    loop_wait: PositiveDuration = from_seconds(DEFAULTS_S["loop_wait"])
     """Time from one look at everything to the next one."""
-    retry_timeout: PositiveDuration = from_seconds(10)
+    retry_timeout: PositiveDuration = from_seconds(DEFAULTS_S["retry_timeout"])
     """How long a call to the DCS is repeated. After that a primary steps down."""
     maximum_lag_on_failover: int = Field(default=1_048_576, ge=0)
     """A replica that lacks more bytes than this does not become the primary."""
-    primary_start_timeout: Duration = from_seconds(300)
+    primary_start_timeout: Duration = from_seconds(DEFAULTS_S["primary_start_timeout"])
     """How long a crashed primary may take to start before a replica replaces it; 0s: at once."""
     synchronous_mode: SynchronousModeField = False
     """Keep a standby synchronous, and let only that one take over. `quorum`: a commit waits for any

@@ -17,21 +17,18 @@ from sengu.models.files.drafts import Sourced
 from sengu.models.files.errors import Mark
 from sengu.models.files.formats.lines import numbered
 from sengu.models.files.hosts import called
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.servers import Roster, Server
-from sengu.models.postgresql.spec import PostgresqlSpec
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
     from sengu.models.configs.draft import Draft
     from sengu.models.configs.reading import Config
 
-SERVER: Final = options_of(
-    PostgresqlSpec,
-    "ms",
+SERVER: Final = Options(
+    "postgresql.PostgresqlSpec",
     sign="_",
-    units={"wal_receiver_status_interval": "s"},
     but=("wal_per_write", "primary"),
 )
 

@@ -11,17 +11,17 @@ from sengu.models.files.drafts import Sourced, Values
 from sengu.models.files.edits import Edit, LineEdit, by_hand, in_style, line_before, other_value
 from sengu.models.files.formats.hcl import read_hcl
 from sengu.models.files.hosts import Called, called
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.servers import Server
-from sengu.models.proxysql.spec import INTERVALS, ProxySqlSpec
+from sengu.models.proxysql.system import INTERVALS
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
     from sengu.models.configs.draft import Draft
     from sengu.models.configs.reading import Config
 
-PROXY: Final = options_of(ProxySqlSpec, "ms", sign="_")
+PROXY: Final = Options("proxysql.ProxySqlSpec", sign="_")
 
 HOSTGROUPS: Final = {
     "galera": "mysql_galera_hostgroups",

@@ -6,11 +6,11 @@ Source of the defaults: the constructor of ``MySQL_Threads_Handler`` in ``lib/My
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Annotated, ClassVar, Final
+from typing import TYPE_CHECKING, Annotated, ClassVar
 
 from pydantic import Field
 
-from sengu.models.proxysql.system import PROXYSQL
+from sengu.models.proxysql.system import INTERVALS, PROXYSQL
 from sengu.models.spec.base import AtPath, Name, PositiveDuration, StrictModel, SupervisorDelay
 from sengu.models.spec.blocks import Place, had_before, listed, require_server
 from sengu.models.system import PlacedProgram
@@ -20,13 +20,6 @@ if TYPE_CHECKING:
     from sengu.models.design.design import DesignSpec
 
 Weight = Annotated[int, Field(ge=0, le=10_000_000)]
-
-INTERVALS: Final = {
-    "galera": "monitor-galera-healthcheck-interval",
-    "group_replication": "monitor-groupreplication-healthcheck-interval",
-    "mysql": "monitor-read-only-interval",
-}
-"""By the kind of store, how often its servers are asked."""
 
 
 class ProxySqlSpec(StrictModel):

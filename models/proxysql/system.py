@@ -7,6 +7,13 @@ from typing import Final
 from sengu.models.changes import started_again
 from sengu.models.system import HALTED, System, leads_to
 
+INTERVALS: Final = {
+    "galera": "monitor-galera-healthcheck-interval",
+    "group_replication": "monitor-groupreplication-healthcheck-interval",
+    "mysql": "monitor-read-only-interval",
+}
+"""By the kind of store, how often its servers are asked."""
+
 PROXYSQL: Final = System(
     singular="ProxySQL",
     plural="ProxySQLs",

@@ -14,12 +14,11 @@ from sengu.models.files.directives import Directive
 from sengu.models.files.drafts import Sourced
 from sengu.models.files.formats.lines import read_lines
 from sengu.models.files.hosts import called, calls
-from sengu.models.files.options import Options, options_of
+from sengu.models.files.options import Options
 from sengu.models.files.placeholders import is_placeholder
 from sengu.models.files.programs import ConfiguredProgram, NewWords, lines
 from sengu.models.files.servers import Roster, Server, of_servers
 from sengu.models.files.values import on
-from sengu.models.redis.spec import RedisSpec
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
@@ -27,7 +26,7 @@ if TYPE_CHECKING:
     from sengu.models.configs.from_design import FilesOfDesign
     from sengu.models.configs.reading import Config
 
-SERVER: Final = options_of(RedisSpec, also={"replica": "slave"})
+SERVER: Final = Options("redis.RedisSpec", also={"replica": "slave"})
 
 _PORT: Final = ("replica-announce-port", "slave-announce-port", "port")
 

@@ -12,12 +12,11 @@ from sengu.models.files.drafts import Sourced, Values
 from sengu.models.files.edits import Edit, in_style, line_after, other_value
 from sengu.models.files.formats.lines import read_lines
 from sengu.models.files.hosts import names_nobody
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.values import on
 from sengu.models.files.voters import Voters
 from sengu.models.redis.config import REDIS_FILES, server_options
-from sengu.models.redis_cluster.spec import RedisClusterSpec
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
@@ -25,9 +24,8 @@ if TYPE_CHECKING:
     from sengu.models.configs.from_design import FilesOfDesign
     from sengu.models.configs.reading import Config
 
-SERVER: Final = options_of(
-    RedisClusterSpec,
-    units={"cluster_node_timeout": "ms"},
+SERVER: Final = Options(
+    "redis_cluster.RedisClusterSpec",
     also={"replica": "slave"},
 )
 

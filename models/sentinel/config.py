@@ -17,7 +17,7 @@ from sengu.models.files.drafts import ASSUMED, MOST_HOSTS, Sourced, Values, as_n
 from sengu.models.files.edits import Edit, by_hand, in_style, line_after, other_value
 from sengu.models.files.formats.lines import read_lines
 from sengu.models.files.hosts import called, calls, names_nobody
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.placeholders import is_placeholder
 from sengu.models.files.programs import ConfiguredProgram, NewWords
 from sengu.models.files.servers import Server
@@ -33,7 +33,6 @@ from sengu.models.redis.config import (
     server_in,
     server_options,
 )
-from sengu.models.sentinel.spec import SentinelSpec
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
@@ -44,7 +43,7 @@ if TYPE_CHECKING:
 TUNED: Final = ("down-after-milliseconds", "failover-timeout", "parallel-syncs", "quorum")
 """What ``sentinel set`` takes."""
 
-MASTER: Final = options_of(SentinelSpec, "ms", but=("quorum", "started_apart", "started_ago"))
+MASTER: Final = Options("sentinel.SentinelSpec", but=("quorum", "started_apart", "started_ago"))
 
 
 @dataclass

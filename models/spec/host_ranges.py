@@ -16,6 +16,9 @@ from sengu.models.spec.quantities import shown
 MOST: Final = 10_000
 """Names that one text may stand for."""
 
+MANY: Final = 5
+"""Hosts that stand in one entry if they are equal: a few are clearer one by one."""
+
 _BRACKETS: Final = re.compile(r"\[([^][]*)\]")
 _NUMBERED: Final = re.compile(r"(.*?)([0-9]{1,9})([^0-9]*)")
 """A name: what stands before its last number, that number, and what follows."""

@@ -107,11 +107,17 @@ def with_unit(key: str, value: object, shape: Shape) -> object:
     """
     if not isinstance(value, int) or isinstance(value, bool):
         return value
-    if key.endswith("-milliseconds"):
-        return f"{value}ms"
-    unit = next((one.units[key] for one in models_of(shape) if key in one.units), "")
+    unit = unit_of(key, shape)
     # Who writes `inter: 2` may well mean seconds, and is asked.
-    return f"{value}{unit}" if unit and not (unit == "ms" and 0 < value < 50) else value
+    is_doubtful = unit == "ms" and 0 < value < 50 and not key.endswith("-milliseconds")
+    return f"{value}{unit}" if unit and not is_doubtful else value
+
+
+def unit_of(key: str, shape: Shape) -> str:
+    """The unit in which the program counts this option, if its name or its spec says so."""
+    if key.endswith("-milliseconds"):
+        return "ms"
+    return next((one.units[key] for one in models_of(shape) if key in one.units), "")
 
 
 def is_table(shape: Shape) -> bool:

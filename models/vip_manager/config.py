@@ -8,10 +8,9 @@ from sengu.models.files.directives import Directive
 from sengu.models.files.drafts import ASSUMED, Sourced
 from sengu.models.files.formats.mappings import read_yaml
 from sengu.models.files.hosts import called
-from sengu.models.files.options import options_of
+from sengu.models.files.options import Options
 from sengu.models.files.placeholders import is_placeholder
 from sengu.models.files.programs import ConfiguredProgram, keys
-from sengu.models.vip_manager.spec import VipManagerSpec
 
 if TYPE_CHECKING:
     from sengu.models.configs.draft import Draft
@@ -23,10 +22,11 @@ def _dcs_type(found: Directive) -> str | None:
     return kind if kind in ("etcd", "consul", "patroni") else None
 
 
-OPTIONS: Final = options_of(
-    VipManagerSpec, "ms", but=("trigger_key", "trigger_value"), dcs_type=_dcs_type
+OPTIONS: Final = Options(
+    "vip_manager.VipManagerSpec", but=("trigger_key", "trigger_value"), dcs_type=_dcs_type
 )
-PAGE: Final = options_of(VipManagerSpec)
+PAGE: Final = Options("vip_manager.VipManagerSpec", dcs_type=_dcs_type)
+"""Where it asks Patroni, key and value are those of a page, and a design has them as they are."""
 
 
 def _add(draft: Draft) -> None:

@@ -11,9 +11,10 @@ import pytest
 
 from sengu.experiments.cli import main
 from sengu.experiments.results.parquet import read_tables
-from sengu.experiments.spec.catalogue import find, load_design, shipped
+from sengu.experiments.spec.catalogue import find, load_design
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.resolved import resolved_yaml
+from sengu.experiments.spec.shipped import shipped
 from sengu.models.design.design import DesignSpec
 from tests.validation.registry import VALIDATIONS
 
@@ -32,6 +33,22 @@ def test_help_imports_nothing_heavy() -> None:
     assert (done.returncode, done.stderr) == (0, "")
     for command in ("list", "show", "check", "run", "resume", "inject", "faults", "explain"):
         assert f" {command} " in done.stdout
+
+
+def test_check_of_a_file_loads_only_its_own_spec(tmp_path: Path) -> None:
+    """Every check would wait for the specs of all systems, for the kernel and for tables."""
+    file = tmp_path / "sentinel.conf"
+    file.write_text("sentinel monitor shop 10.0.0.1 6379 2\nsentinel failover-timeout shop 9000\n")
+    code = (
+        "import sys; from sengu.experiments.cli import main; main(['check', sys.argv[1]]);"
+        "specs = {one.split('.')[2] for one in sys.modules if one.count('.') == 3 and "
+        "one.endswith('.spec')} - {'sentinel', 'redis'};"
+        "sys.exit(', '.join(specs | {'rich', 'ruamel', 'simpy'} & {*sys.modules}) or 0)"
+    )
+    words = [sys.executable, "-c", code, file]
+    done = subprocess.run(words, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    assert "sentinel.conf (Redis Sentinel)" in done.stdout
 
 
 def test_check_of_a_design_does_not_load_numpy() -> None:

@@ -6,7 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from sengu.experiments.spec.catalogue import load_design, shipped
+from sengu.experiments.spec.catalogue import load_design
+from sengu.experiments.spec.shipped import shipped
 from sengu.sim.laws import Exponential
 from sengu.sim.streams import Streams
 from tests.shipped_specs import profile_of

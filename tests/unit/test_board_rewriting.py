@@ -7,7 +7,7 @@ from sengu.experiments.api.designs import parse_design
 from sengu.experiments.board.rewriting import with_settings
 from sengu.experiments.board.sketch import sketch_of
 from sengu.experiments.board.steps import changed
-from sengu.experiments.spec.catalogue import shipped
+from sengu.experiments.spec.shipped import shipped
 from sengu.models.files.errors import SpecError
 
 TEXT = """\

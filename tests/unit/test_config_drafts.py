@@ -312,6 +312,16 @@ def test_vip_manager_leads_to_patroni(scope: str) -> None:
     assert ("vip.yml:5 asks for" in text) == (scope != "pg")
 
 
+def test_vip_manager_that_asks_patroni_counts_in_milliseconds() -> None:
+    """It would look every 2000 s, and a failover would take half an hour."""
+    files = {
+        "patroni.yml": "scope: pg\netcd3: {hosts: 'e1:2379,e2:2379,e3:2379'}\n",
+        "vip.yml": "interval: 2000\ndcs-type: patroni\ntrigger-key: /leader\ntrigger-value: 200\n",
+    }
+    address = yaml.safe_load(drafted(deployment(files)))["vip-manager"]["address"]
+    assert (address["interval"], address["trigger-key"]) == ("2s", "/leader")
+
+
 def test_proxies_stand_beside_consul() -> None:
     """Patroni with Consul, HAProxy and keepalived ended in a traceback."""
     keys = PATRONI.replace("etcd3:", "x:") + "consul: {host: '127.0.0.1:8500'}\n"

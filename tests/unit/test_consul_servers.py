@@ -6,6 +6,8 @@ import statistics
 
 import pytest
 
+import sengu
+from sengu.experiments.spec.catalogue import find, load_design
 from sengu.models.consul.raft import Server
 from sengu.sim.clock import from_seconds, to_seconds
 from tests.consul_worlds import ConsulWorld
@@ -118,3 +120,33 @@ def test_slow_fsync_costs_the_leadership() -> None:
     world.run(120.0)
     assert ("reason", "slow-fsync") in world.events("leader-lost")[0].fields
     assert _leader(world).host != leader.host
+
+
+@pytest.mark.parametrize(
+    ("settings", "version", "era"),
+    [
+        ((), "0.5.2", "2015"),
+        (("consul.version=1.16.1",), "1.16.1", "new"),
+        (("consul.era=new",), "1.19.2", "new"),
+        (("consul.era='2015'",), "0.5.2", "2015"),
+    ],
+)
+def test_version_and_era_say_the_same(settings: tuple[str, ...], version: str, era: str) -> None:
+    """A design with the older key would be refused, or simulated with another Consul."""
+    consul = load_design("deck-names", settings)[1].consul
+    assert consul is not None
+    assert (consul.version, consul.era) == (version, era)
+
+
+def test_a_new_version_ends_the_era_of_a_file() -> None:
+    """Who has a file with the older key could not try another Consul."""
+    text = find("design", "deck-names").text.replace("version: 0.5.2", 'era: "2015"')
+    older = sengu.parse_design(text)
+    assert older.spec == load_design("deck-names")[1]
+    assert older.set("consul.version", "1.7").spec.consul.era == "new"
+
+
+def test_an_era_that_contradicts_the_version_is_refused() -> None:
+    """One of the two would be dropped in silence."""
+    with pytest.raises(sengu.SpecError, match="leave era out"):
+        load_design("deck-names", ["consul={era: new, version: 0.5.2, servers: [consul01]}"])

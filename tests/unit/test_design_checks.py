@@ -15,8 +15,9 @@ import pytest
 from pydantic import ValidationError
 
 from sengu import models
-from sengu.experiments.spec.catalogue import load_design, shipped
+from sengu.experiments.spec.catalogue import load_design
 from sengu.experiments.spec.load import parse_spec
+from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.trials.trial import no_faults
 from sengu.experiments.world.building import build_world
 from sengu.experiments.world.kinds import MANAGERS

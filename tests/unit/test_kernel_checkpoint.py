@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from sengu.experiments.spec.catalogue import shipped
+from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.trials.rig import Rig
 from sengu.experiments.trials.trial import TrialOrder, parse_script, run_trial
 from sengu.sim.checkpoint import CannotGoBack, Checkpoint

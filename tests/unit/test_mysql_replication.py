@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.models.mysql.spec import MySqlSpec, Version
+from sengu.models.mysql.spec import MySqlSpec
+from sengu.models.mysql.versions import Version
 from sengu.sim.clock import from_seconds
 from sengu.sim.laws import Fixed
 from tests.mysql_worlds import IO_LAG_S, RATE_PER_S, SQL_LAG_S, MySqlWorld, a_spec

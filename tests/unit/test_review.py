@@ -34,10 +34,11 @@ from sengu.experiments.review.page import whole_names
 from sengu.experiments.review.sensitivity import Swing, tornado
 from sengu.experiments.review.sheet import deciding
 from sengu.experiments.review.writing import page_plan
-from sengu.experiments.spec.catalogue import load_design, load_profile, shipped
+from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.experiments.spec.durations import clock, lasting
 from sengu.experiments.spec.phrases import listed
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.statistics.interval import Interval
 from sengu.experiments.statistics.means import mean
 from sengu.experiments.study.plan import Study, StudyPoint

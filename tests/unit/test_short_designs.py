@@ -15,12 +15,13 @@ from pydantic import ValidationError
 
 import sengu
 from sengu.experiments.api.designs import parse_design
-from sengu.experiments.spec.catalogue import find, shipped
+from sengu.experiments.spec.catalogue import find
 from sengu.experiments.spec.completion import completed
 from sengu.experiments.spec.json_schema import editor_schema
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.nodes import plain
 from sengu.experiments.spec.resolved import resolved_yaml
+from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.design.design import DesignSpec
 from sengu.models.files.errors import SpecError

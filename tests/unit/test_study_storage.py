@@ -19,8 +19,9 @@ from sengu.experiments.results.parquet import (
     to_arrow,
 )
 from sengu.experiments.results.schema import TABLES
-from sengu.experiments.spec.catalogue import load_design, load_profile, shipped
+from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study import execution
 from sengu.experiments.study.chunk_files import ChunkFiles, PackedChunk, runs_in
 from sengu.experiments.study.claiming import claim_directory

@@ -3,30 +3,33 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from importlib.resources import files
 from pathlib import Path
 from typing import Final
 
 from sengu.experiments.configs.drafts.writing import written
-from sengu.experiments.spec.catalogue import shipped
-from sengu.models.application.config import connections
+from sengu.experiments.spec.shipped import shipped
+from sengu.models.application.config import APPLICATION_FILES, connections
 from sengu.models.configs.deployment import Deployment
 from sengu.models.configs.draft import Draft
 from sengu.models.configs.programs import OF_STORES, PROGRAMS
 from sengu.models.configs.reading import Config, ForeignFileError, left_out_of, read_configs
-from sengu.models.design.design import DesignSpec
 from sengu.models.files.drafts import ASSUMED
 from sengu.models.files.errors import SpecError
 from sengu.models.haproxy.config import HAPROXY_FILES
 from sengu.models.names.config import add_names
 from sengu.models.spec.base import file_key
+from sengu.models.systems import SYSTEMS
 
-_TEMPLATES: Final = files("sengu.experiments.configs") / "templates"
+_TEMPLATES: Final = Path(__file__).parents[1] / "templates"
 
-_ADDING: Final = {program.block: program.add for program in PROGRAMS} | {"names": add_names}
-
-SYSTEMS: Final = tuple(
-    _ADDING[block] for block in map(file_key, DesignSpec.model_fields) if block in _ADDING
+_ADDING: Final = {program.block: program.add for program in PROGRAMS} | {
+    "consul-template": add_names,
+    "application": APPLICATION_FILES.add,
+}
+_ADDS: Final = tuple(
+    _ADDING[name]
+    for name in dict.fromkeys(file_key(one.name) for one in SYSTEMS)
+    if name in _ADDING
 )
 """What adds the blocks of one system to a draft, if its files are there."""
 
@@ -42,6 +45,14 @@ def files_of(word: str | Path) -> list[str]:
         return [str(word)]
     files = (path for path in sorted(Path(word).rglob("*")) if path.is_file())
     return [str(one) for one in files if one.name[0] != "." and not one.match("my-design*.yaml")]
+
+
+def configs_in(word: str) -> list[Config]:
+    """The configurations in a file; none for a design, a profile or the name of one."""
+    if Path(word).is_dir() and word not in (*shipped("design"), *shipped("profile")):
+        told = "there is no file in this folder"
+        raise SpecError(word, 0, 0, told)
+    return read_configs(word) if "://" in word or Path(word).is_file() else []
 
 
 def deployment_in(folder: str | Path) -> Deployment:
@@ -92,7 +103,7 @@ def _drafted(deployment: Deployment) -> tuple[str, Draft]:
         for one in deployment.configs
     ]
     draft = Draft(replace(deployment, configs=configs))
-    for add in SYSTEMS:
+    for add in _ADDS:
         add(draft)
     programs = [*dict.fromkeys(config.program.name for config in deployment.configs)]
     if not draft.stores and not draft.called:

@@ -14,13 +14,12 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
 from sengu.experiments.configs.drafts.sites import sites_of
-from sengu.experiments.spec.assumptions import BOOT, NETWORK, RATE, STARTED_AGAIN, TIMEOUTS
-from sengu.experiments.spec.resolved import MANY
 from sengu.experiments.spec.scalars import unquoted
 from sengu.models.configs.draft import Draft
 from sengu.models.files.drafts import ASSUMED_HOSTS, RESTART, Sourced
 from sengu.models.files.placeholders import is_placeholder
-from sengu.models.spec.host_ranges import by_number, folded
+from sengu.models.spec.assumed import BOOT, NETWORK, RATE, STARTED_AGAIN, TIMEOUTS
+from sengu.models.spec.host_ranges import MANY, by_number, folded
 from sengu.models.spec.quantities import NAME_PATTERN
 
 _WIDTH: Final = 98

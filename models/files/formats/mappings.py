@@ -10,13 +10,9 @@ import re
 from collections.abc import Iterator
 from typing import Any, Final
 
-from ruamel.yaml import YAML, MappingNode, ScalarNode, SequenceNode
-from ruamel.yaml.error import MarkedYAMLError
-
 from sengu.models.files.directives import Directive
 from sengu.models.files.errors import Mark, SpecError
 from sengu.models.files.formats.hcl import read_hcl
-from sengu.models.files.syntax_errors import MAX_CHARACTERS, odd_space
 
 _MOST: Final = 100_000
 """Directives: a few lines of aliases could make more than any memory holds."""
@@ -37,6 +33,11 @@ def read_yaml(text: str, name: str) -> Directive:
 
 def read_documents(text: str, name: str) -> list[Directive]:
     """The mapping of each document in the file; raises SpecError as :func:`read_yaml` does."""
+    from ruamel.yaml import YAML
+    from ruamel.yaml.error import MarkedYAMLError
+
+    from sengu.models.files.syntax_errors import MAX_CHARACTERS, odd_space
+
     if text.lstrip().startswith("{"):
         return [read_hcl(text, name)]
     top = Mark(name, 1, 1)
@@ -48,7 +49,7 @@ def read_documents(text: str, name: str) -> list[Directive]:
         return [
             Directive((), builder.mark(node), tuple(builder.entries(node)))
             for node in YAML(typ="safe", pure=True).compose_all(text)
-            if isinstance(node, MappingNode)
+            if node.id == "mapping"
         ]
     except MarkedYAMLError as error:
         at = error.problem_mark or error.context_mark
@@ -69,10 +70,10 @@ class _Builder:
 
     def entries(self, node: Any) -> Iterator[Directive]:
         for key, value in node.value:
-            if not isinstance(key, ScalarNode):
+            if key.id != "scalar":
                 continue
             if key.value == "<<":
-                merged = value.value if isinstance(value, SequenceNode) else [value]
+                merged = value.value if value.id == "sequence" else [value]
                 for one in merged:
                     yield from self.entries(one)
             else:
@@ -83,9 +84,9 @@ class _Builder:
         self.left -= 1
         if self.left < 0:
             raise mark.error(f"more than {_MOST:,} values, aliases written out")
-        if isinstance(node, ScalarNode):
+        if node.id == "scalar":
             yield Directive((key, node.value) if node.value else (key,), mark)
-        elif isinstance(node, MappingNode):
+        elif node.id == "mapping":
             yield Directive((key,), mark, tuple(self.entries(node)))
         else:
             for item in node.value:

@@ -16,8 +16,8 @@ from typing import Final
 from sengu.experiments.recording.driven_world import RunOrder
 from sengu.experiments.recording.rows import Row
 from sengu.experiments.recording.simulation import RunRecord, simulate
-from sengu.experiments.spec.catalogue import shipped
 from sengu.experiments.spec.profile import ProfileSpec
+from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.workers import map_in_order, process_pool
 from sengu.sim.clock import from_seconds
 from sengu.sim.engine import Engine

@@ -16,7 +16,7 @@ from typing import Final, NamedTuple
 from sengu.experiments.recording.driven_world import RunOrder
 from sengu.experiments.recording.garbage import collect_after_run
 from sengu.experiments.recording.simulation import simulate
-from sengu.experiments.spec.catalogue import shipped
+from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.workers import map_in_order, process_pool
 from tests.shipped_specs import design_of, profile_of
 from tests.validation.report import Fact, Report
