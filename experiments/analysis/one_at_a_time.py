@@ -30,6 +30,7 @@ from sengu.experiments.statistics.interval import Interval
 if TYPE_CHECKING:
     import pandas as pd
 
+    from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.result import StudyResult
 
 AS_IT_IS: Final = "as it is"
@@ -103,15 +104,26 @@ class Effect(NamedTuple):
         return max(means) - min(means)
 
 
+def runs_of(result: StudyResult, metric: str) -> pd.DataFrame:
+    """What `effects_among` needs of the runs of a study."""
+    columns = ("design", "profile", "replication", "status", "horizon_s", MEASURES[metric].column)
+    return result.only("runs", columns).runs
+
+
 def effects(result: StudyResult, ranges: Sequence[Range], metric: str) -> list[Effect]:
     """What each range does, the greatest first; without those that no run has finished."""
-    measure, summaries = MEASURES[metric], result.summaries()
+    return effects_among(runs_of(result, metric), result.summaries(), ranges, metric)
+
+
+def effects_among(
+    runs: pd.DataFrame, summaries: Sequence[DesignSummary], ranges: Sequence[Range], metric: str
+) -> list[Effect]:
+    """The same, of runs and summaries whose designs are called as in `end_points`."""
+    measure = MEASURES[metric]
     numbers = {one.design: one.numbers.get(measure.number) for one in summaries}
     base = numbers[AS_IT_IS]
     if base is None:
         return []
-    columns = ("design", "profile", "replication", "status", "horizon_s", measure.column)
-    runs = result.only("runs", columns).runs
 
     def end(path: str, value: str) -> End | None:
         name = f"{path}={value}"

@@ -23,6 +23,7 @@ from sengu.experiments.study.decision import DECIDABLE, Decision
 if TYPE_CHECKING:
     import pandas as pd
 
+    from sengu.experiments.analysis.ranges import Range
     from sengu.experiments.faults.survey import FaultOutcome
     from sengu.experiments.review.sensitivity import Swing
     from sengu.experiments.review.weak_points import Advice
@@ -46,7 +47,7 @@ class Material:
         runs: rows of the table ``runs`` (design, profile, horizon_s, downtime_s, ...).
         stages, causes: minutes down by either (``experiments/results/downtime_breakdown.py``).
         incidents: those to show, with their timelines.
-        swings: what varying one value does; empty if nothing was varied.
+        ranges, swings: the values that were varied, and what each of their ends does.
         command: the line that reproduces the page, together with ``deciding``.
         faults: what follows from the single faults of each design; empty if none was tried.
         deciding: the words of the command by which the study was to decide something, if it was.
@@ -66,7 +67,6 @@ class Material:
     stages: pd.DataFrame
     causes: pd.DataFrame
     incidents: tuple[ShownIncident, ...]
-    swings: tuple[Swing, ...]
     command: str
     faults: Mapping[str, Sequence[FaultOutcome]] = field(default_factory=dict)
     advice: Mapping[str, Sequence[Advice]] = field(default_factory=dict)
@@ -76,6 +76,8 @@ class Material:
     promises: Sequence[Promise] = ()
     unsaid: Sequence[str] = ()
     prices: Prices = NO_PRICES
+    ranges: Sequence[Range] = ()
+    swings: Sequence[Swing] = ()
 
     @property
     def designs(self) -> tuple[str, ...]:
@@ -146,7 +148,6 @@ def gathered(
     *,
     incidents_each: int = 2,
     faults: Mapping[str, Sequence[FaultOutcome]] = MappingProxyType({}),
-    swings: Sequence[Swing] = (),
     command: str = "",
     deciding: str = "",
     files: Mapping[str, str] = MappingProxyType({}),
@@ -175,7 +176,6 @@ def gathered(
                 result.directory, point.design_name, point.profile_name, incidents_each
             )
         ),
-        swings=tuple(swings),
         command=command,
         faults=faults,
         deciding=deciding,

@@ -3,33 +3,30 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.analysis.one_at_a_time import AS_IT_IS, as_frame, effects_among
 from sengu.experiments.figures.tornado import plot_tornado
 from sengu.experiments.review.charts import Chart, chart_of
 from sengu.experiments.review.numbers import Cell, cell_of
 from sengu.experiments.statistics.interval import Interval
 
 if TYPE_CHECKING:
+    import pandas as pd
+
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.review.material import Material
 
 DOWNTIME = "downtime_minutes_per_year"
 
 
-@dataclass(frozen=True)
-class Swing:
-    """A path of the spec set to one value: what comes out for each point.
+class Swing(NamedTuple):
+    """What comes out with one value, ``path=value``: in the points and years of the page's own."""
 
-    ``end`` is "low" or "high"; ``value`` is the text that was given; ``summaries`` are of the same
-    points and years as the page's own.
-    """
-
-    path: str
-    end: str
-    value: str
+    setting: str
     summaries: tuple[DesignSummary, ...]
+    runs: pd.DataFrame
 
     def downtime(self, design: str, profile: str) -> Interval | None:
         """Minutes down a year of a point, if runs of it finished."""
@@ -39,8 +36,8 @@ class Swing:
         return None
 
 
-def best_changes(swings: Sequence[Swing], best: str, profile: str) -> list[Swing]:
-    """The swings under which another design than ``best`` has the least downtime."""
+def best_changes(swings: Sequence[Swing], best: str, profile: str) -> list[str]:
+    """The settings under which another design than ``best`` has the least downtime."""
     found = []
     for swing in swings:
         values = {
@@ -49,7 +46,7 @@ def best_changes(swings: Sequence[Swing], best: str, profile: str) -> list[Swing
             if one.profile == profile and one.numbers
         }
         if values and min(values, key=lambda name: (values[name], name)) != best:
-            found.append(swing)
+            found.append(swing.setting)
     return found
 
 
@@ -86,9 +83,9 @@ def _table(material: Material, profile: str) -> Table:
     ]
     rows = [
         Row(
-            f"{swing.path} = {swing.value}",
+            swing.setting.replace("=", " = ", 1),
             [cell_of(swing.downtime(design, profile)) for design in designs],
-            swing in changed,
+            swing.setting in changed,
         )
         for swing in material.swings
     ]
@@ -109,19 +106,18 @@ def tornado(material: Material, design: str, profile: str) -> Chart | None:
     """
     import pandas as pd
 
-    ends: dict[str, dict[str, object]] = {}
-    for swing in material.swings:
-        value = swing.downtime(design, profile)
-        if value is not None:
-            row = ends.setdefault(swing.path, {"parameter": swing.path})
-            at = f"at_{swing.end}"
-            row |= {swing.end: swing.value, at: value.estimate}
-            row |= {f"{at}_low": value.low, f"{at}_high": value.high}
-    base = material.summary(design, profile).numbers.get(DOWNTIME)
-    whole = [row for row in ends.values() if {"at_low", "at_high"} <= row.keys()]
-    if base is None or not whole:
+    runs, summaries = [], []
+    for name, of_all, years in (
+        Swing(AS_IT_IS, material.summaries, material.runs),
+        *material.swings,
+    ):
+        own = (one for one in of_all if (one.design, one.profile) == (design, profile))
+        summaries += [replace(one, design=name) for one in own]
+        is_own = (years["design"] == design) & (years["profile"] == profile)
+        runs.append(years[is_own].assign(design=name))
+    table = as_frame(effects_among(pd.concat(runs), summaries, material.ranges, "downtime"))
+    if table.empty:
         return None
-    table = pd.DataFrame([{**row, "base": base.estimate, "metric": DOWNTIME} for row in whole])
     return chart_of(
         lambda ax: plot_tornado(table, ax, sample=f"{design} under {profile}"),
         min(7.5, 3.6 + 0.7 * len(table)),

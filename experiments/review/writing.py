@@ -9,7 +9,9 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.analysis.one_at_a_time import end_points, runs_of
 from sengu.experiments.analysis.promise import AT_MOST
+from sengu.experiments.analysis.ranges import Range
 from sengu.experiments.analysis.sweep import Variation
 from sengu.experiments.api.arguments import ArgumentError, several, whole_number
 from sengu.experiments.api.planning import (
@@ -56,15 +58,6 @@ _RUNS: Final = 240
 """Runs of all points, if nobody says how many years: of the largest, two minutes on two cores."""
 
 
-class End(NamedTuple):
-    """A value at the "low" or the "high" end of its range, and the study with it."""
-
-    path: str
-    end: str
-    value: str
-    study: Study
-
-
 class Written(NamedTuple):
     """A page, the result of its study and those of others, and the years of each design."""
 
@@ -85,7 +78,8 @@ class PagePlan:
     """
 
     study: Study
-    ends: tuple[End, ...]
+    ranges: Sequence[Range]
+    ends: Mapping[str, Study]
     incidents: int
     command: str
     deciding: str
@@ -119,7 +113,10 @@ class PagePlan:
             others.append(simulated(replace(study, replications=min(years, most)), how))
             return tuple(others[-1].summaries())
 
-        swings = [Swing(one.path, one.end, one.value, summaries(one.study)) for one in self.ends]
+        swings = [
+            Swing(setting, summaries(study), runs_of(others[-1], "downtime"))
+            for setting, study in self.ends.items()
+        ]
         advice = {
             name: [*self._advice(name, designs[name], found, summaries, survey)]
             for name, found in faults.items()
@@ -129,14 +126,14 @@ class PagePlan:
             result,
             incidents_each=self.incidents,
             faults=faults,
-            swings=swings,
             command=self.command,
             deciding=self.deciding,
             files=self.files,
             asked=self.asked,
         )
         unsaid = tuple(decisive(self.study, result))
-        page = review_page(replace(material, unsaid=unsaid, advice=advice, prices=self.prices))
+        material = replace(material, unsaid=unsaid, advice=advice, prices=self.prices)
+        page = review_page(replace(material, ranges=self.ranges, swings=swings))
         return Written(page, result, others, years)
 
     def _advice(
@@ -203,18 +200,19 @@ def page_plan(
         years = min(200, max(30, _RUNS // max(1, len(named) * len(under))))
     planned = partial(study_of, profiles=under, years=years, seed=seed, horizon=horizon, note=note)
     study = planned(named, settings=settings, decide=decide, worth=worth, max_years=max_years)
-    ends = tuple(
-        End(path, end, value, planned(named, settings=[*settings, f"{path}={value}"]))
-        for path, low, high in map(_ends, variations_of(varied, "sensitivity") if varied else ())
-        for end, value in (("low", low), ("high", high))
-    )
+    ranges = [*map(_range, variations_of(varied, "sensitivity") if varied else ())]
+    ends = {
+        name: planned(named, settings=[*settings, setting])
+        for name, setting in end_points(ranges)
+        if setting
+    }
     words = ["sengu", "review", *map(_word, named)]
     words += [word for profile in under for word in ("--profile", _word(profile))]
     words += ["--years", str(years), "--seed", str(seed)]
     words += ["--horizon", horizon] if horizon != "1y" else []
     words += [word for one in settings for word in ("--set", one)]
-    for low, high in zip(ends[::2], ends[1::2], strict=True):
-        words += ["--sensitivity", f"{low.path}={low.value},{high.value}"]
+    for one in ranges:
+        words += ["--sensitivity", f"{one.path}={one.low},{one.high}"]
     if asked is not None:
         words += ["--promise", f"{100 * asked.share:.10g}%"]
         words += [] if asked.at_most == AT_MOST else ["--at-most", f"{100 * asked.at_most:.10g}%"]
@@ -233,7 +231,7 @@ def page_plan(
         return planned([by_name[name]], settings=[*settings, *values], note=lambda text: None)
 
     return PagePlan(
-        study, ends, incidents, shlex.join(words), deciding, files, changed, asked, prices
+        study, ranges, ends, incidents, shlex.join(words), deciding, files, changed, asked, prices
     )
 
 
@@ -245,11 +243,11 @@ def _deciding(decide: str, worth: float, max_years: int | None) -> str:
     return words + ("" if is_usual else f" --max-years {max_years}")
 
 
-def _ends(one: Variation) -> tuple[str, str, str]:
-    """A path and the two values of it."""
+def _range(one: Variation) -> Range:
+    """Two values in any order: nothing between them is tried."""
     if len(one.values) != 2:
         raise ArgumentError("sensitivity", f"{one.path}: expected PATH=low,high")
-    return one.path, *one.values
+    return Range(one.path, one.values[0], one.values[1], "")
 
 
 def _word(source: DesignLike | ProfileLike) -> str:

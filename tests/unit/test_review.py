@@ -10,12 +10,14 @@ import pandas as pd
 import pytest
 
 from sengu.experiments.analysis.paired_comparison import NEEDED, rankings
+from sengu.experiments.analysis.ranges import Range
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.drawings.drawing import chips_of, sketches_of
 from sengu.experiments.drawings.layout import SKETCH, WHOLE, Box, Measures, layout_of
 from sengu.experiments.drawings.topology import topology_of
 from sengu.experiments.results.downtime_breakdown import COLUMNS
 from sengu.experiments.results.metrics import DOWNTIME
+from sengu.experiments.results.sample import YEAR_S
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.tables import Tables, table_from_rows
@@ -270,7 +272,7 @@ def test_minutes_by_stage_are_drawn_if_there_are_any() -> None:
     ]
     stages = pd.DataFrame(parts, columns=["design", "profile", "stage", *COLUMNS])
     nothing = pd.DataFrame()
-    material = Material(study, 0, (), (), nothing, stages, nothing, (), (), "")
+    material = Material(study, 0, (), (), nothing, stages, nothing, (), "")
     drawn = stage_chart(material, "p")
     assert drawn is not None
     assert drawn.image.startswith("data:image/svg+xml;base64,")
@@ -287,12 +289,18 @@ def test_a_varied_value_whose_runs_failed_has_no_bar() -> None:
 
     failed = DesignSummary("d", "p", 0, 9, 0.0, "run", 0)
     point = StudyPoint("d", load_design("deck-redis", [])[1], "p", ProfileSpec(title="p"))
-    material = Material(Study((point,), 9), 0, (summary(9.0),), (), pd.DataFrame(), None, None, (),
-                        (Swing("x", "low", "1", (summary(5.0),)),
-                         Swing("x", "high", "2", (failed,))), "")  # fmt: skip
-    assert not tornado(material, "d", "p")
-    whole = (*material.swings, Swing("x", "high", "2", (summary(20.0),)))
-    assert tornado(replace(material, swings=whole), "d", "p")
+    years = {"design": "d", "profile": "p", "replication": range(9), "horizon_s": YEAR_S}
+
+    def swing(setting: str, minutes: float) -> Swing:
+        runs = pd.DataFrame({**years, "status": "ok", "downtime_s": 60.0 * minutes})
+        return Swing(setting, (summary(minutes),), runs)
+
+    _, summaries, runs = swing("", 9.0)
+    low, lost = swing("x=1", 5.0), Swing("x=2", (failed,), runs.assign(status="failed"))
+    material = Material(Study((point,), 9), 0, summaries, (), runs, None, None, (), "")
+    material = replace(material, ranges=[Range("x", "1", "2", "")])
+    assert not tornado(replace(material, swings=(low, lost)), "d", "p")
+    assert tornado(replace(material, swings=(low, swing("x=2", 20.0))), "d", "p")
 
 
 def incident(intervals: list[tuple[str, str, str, float, float]], **marks: float) -> Timeline:
