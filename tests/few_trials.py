@@ -14,10 +14,10 @@ def one_trial_each() -> Iterator[None]:
 
     What strikes a year is tried at two of its moments.
     """
-    from sengu.experiments.cli import first_look
     from sengu.experiments.compare import answer as comparison
     from sengu.experiments.faults import answer as faults
     from sengu.experiments.faults import single_incidents
+    from sengu.experiments.look import answer as look
     from sengu.experiments.review import writing
 
     with pytest.MonkeyPatch.context() as patch:
@@ -25,6 +25,6 @@ def one_trial_each() -> Iterator[None]:
         patch.setattr(comparison, "TRIALS", 1)
         patch.setattr(writing, "TRIALS", 1)
         patch.setattr(writing, "TRIALS_OF_REMEDIES", 1)
-        patch.setattr(first_look, "YEARS", 1)
+        patch.setattr(look, "YEARS", 1)
         patch.setattr(single_incidents, "PARTS", 2)
         yield

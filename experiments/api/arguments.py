@@ -10,6 +10,7 @@ import shlex
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import wraps
+from pathlib import Path
 from typing import Any, Final, ParamSpec, TypeVar
 
 from sengu.models.files.errors import SpecError
@@ -82,6 +83,15 @@ def pairs_of(
         if len(pair) < 2 or not all(one.strip() for one in pair):
             raise ArgumentError(name, f"expected something such as {example}, got {shown(text)}")
         yield [one.strip() for one in pair]
+
+
+@contextmanager
+def writing_to(argument: str, path: Path) -> Iterator[None]:
+    """In the block, what the system refuses is an error of the argument that names the file."""
+    try:
+        yield
+    except OSError as error:
+        raise ArgumentError(argument, f"{path}: {(error.strerror or str(error)).lower()}") from None
 
 
 def known_word(name: str, word: object, known: Sequence[W]) -> W:

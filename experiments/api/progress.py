@@ -10,12 +10,13 @@ from contextvars import ContextVar
 from dataclasses import replace
 from functools import lru_cache, partial
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from sengu.experiments.study.pace import Pace
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
+    from rich.table import Table
 
     from sengu.experiments.study.execution import Execution
 
@@ -75,14 +76,16 @@ class Progress:
         return replace(how, finished=self.finished, left=self.left, expected=self.expected)
 
 
-Listener = Callable[[str], object]
+Part: TypeAlias = "Table | str"
+Listener = Callable[[Part], object]
 
 
-def _unheard(said: str) -> None:
+def _unheard(said: Part) -> None:
     """Take what is said early to a program, which has all of it in the end."""
 
 
 _LISTENER: Final = ContextVar[Listener | None]("listener", default=_unheard)
+_OVERHEARD: Final = ContextVar[tuple[list[Part], ...]]("overheard", default=())
 
 
 @contextmanager
@@ -98,10 +101,24 @@ def heard_by(listener: Listener | None) -> Iterator[None]:
         _LISTENER.reset(before)
 
 
-def tell(said: str) -> None:
-    """Tell a part of the answer as soon as it is known, if somebody reads along."""
+@contextmanager
+def overheard() -> Iterator[list[Part]]:
+    """Yield a list that has what is told early in the block."""
+    early: list[Part] = []
+    before = _OVERHEARD.set((*_OVERHEARD.get(), early))
+    try:
+        yield early
+    finally:
+        _OVERHEARD.reset(before)
+
+
+def tell(*parts: Part) -> None:
+    """Tell parts of the answer as soon as they are known, if somebody reads along."""
     if listener := _LISTENER.get():
-        listener(said)
+        for early in _OVERHEARD.get():
+            early.extend(parts)
+        for part in parts:
+            listener(part)
 
 
 def remark(said: str) -> None:

@@ -27,6 +27,9 @@ TYPED: Final[Mapping[str, str]] = {
 }
 """How arguments are typed whose option has another name, in all questions."""
 
+FILES: Final = "FILE..."
+"""What the help calls the command that is typed without a name."""
+
 Share = float
 """A share such as 0.05; typed, it is ``5%`` as well."""
 
@@ -119,6 +122,7 @@ class Question(NamedTuple):
         typed: how an argument is typed, such as ``--host HOST``, where its name does not tell.
         writes: the files that the command can write.
         prints: other ways to print the answer.
+        without_name: whether its files stand in the place of a command; it has no ``--json``.
     """
 
     function: Callable[..., Any]
@@ -127,11 +131,12 @@ class Question(NamedTuple):
     typed: Mapping[str, str]
     writes: Sequence[Written]
     prints: Sequence[Printed]
+    without_name: bool
 
     @property
     def name(self) -> str:
         """The name of the function, and of the command."""
-        return self.function.__name__
+        return FILES if self.without_name else self.function.__name__
 
     @property
     def text(self) -> str:
@@ -181,6 +186,7 @@ def question(
     typed: Mapping[str, str] | None = None,
     writes: Sequence[Written] = (),
     prints: Sequence[Printed] = (),
+    without_name: bool = False,
 ) -> Callable[[Callable[P, T]], Callable[P, T]]:
     """Make a function a question; the arguments are those of `Question`."""
 
@@ -191,7 +197,7 @@ def question(
 
             return for_python(function)(*args, **named)
 
-        asked_by = Question(function, examples, also, typed or {}, writes, prints)
+        asked_by = Question(function, examples, also, typed or {}, writes, prints, without_name)
         vars(called)["question"] = asked_by
         return called
 

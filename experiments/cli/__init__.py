@@ -1,8 +1,8 @@
 """The `sengu` command: reads words, calls what `import sengu` calls, prints.
 
-Each command has a file here and imports what it needs when it is called: ``sengu --help`` must not
-wait for pandas. What a user can do wrong ends in one line on stderr and exit code 2; what else is
-raised is a defect of sengu. Exit code 1: the command did its work, and the result is not well.
+Most commands are made from questions. Each imports what it needs when it is called: ``--help`` must
+not wait for pandas. What a user can do wrong ends in one line on stderr and exit code 2; what else
+is raised is a defect of sengu. Exit code 1: the command did its work, and the result is not well.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from typing import Annotated
 
 import typer
 
-from sengu.experiments.cli import demo, designs, first_look, plot, questions, validate
+from sengu.experiments.cli import demo, designs, questions, validate
 from sengu.experiments.cli.command_group import Commands
 from sengu.experiments.cli.errors import defect_told, ready_streams, refusal_told, say
 from sengu.experiments.cli.options import ASK, HIDDEN, PANELS
@@ -35,7 +35,7 @@ def application(only: str = "") -> typer.Typer:
     app.callback()(sengu)
     asked = [one for one in questions.QUESTIONS if one.name == only]
     questions.register(app, asked or questions.QUESTIONS)
-    for commands in () if asked else (first_look, demo, designs, plot, validate):
+    for commands in () if asked else (demo, designs, validate):
         commands.register(app)
     shown = {name: panel for panel, names in PANELS.items() for name in names}
     for command in app.registered_commands:

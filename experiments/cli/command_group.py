@@ -16,14 +16,13 @@ from typing import Any, Final
 import typer
 from typer.core import TyperGroup
 
+from sengu.experiments.api.question import FILES
 from sengu.experiments.cli.errors import Problem, Stopped
-from sengu.experiments.cli.first_look import NAME as LOOK
 from sengu.experiments.cli.options import refuse_repeated_options
 from sengu.experiments.cli.questions import QUESTIONS
 from sengu.experiments.study.interruption import Terminated, terminations_raised
 
 _CALLED_ELSE: Final = {
-    **dict.fromkeys(("draw", "graph", "chart"), "plot"),
     **dict.fromkeys(("ls", "designs", "profiles"), "list"),
     **dict.fromkeys(("cat", "print"), "show"),
     **{word: one.name for one in QUESTIONS for word in one.also},
@@ -68,7 +67,7 @@ class Commands(TyperGroup):
         if not ctx.resilient_parsing:
             refuse_repeated_options(command, ctx, rest)
         # A file stands where the name of a command would.
-        return "" if name == LOOK else name, command, rest
+        return "" if name == FILES else name, command, rest
 
     def _meant(self, ctx: Any, args: list[str]) -> list[str]:
         word, *rest = args
@@ -76,7 +75,7 @@ class Commands(TyperGroup):
             typed = f"sengu learn {shlex.quote(word)} --design my-design.yaml"
             raise Problem(f"{word}: is a table; if it lists your outages, make a profile: {typed}")
         if _is_known(word):
-            return [LOOK, *args]
+            return [FILES, *args]
         if ctx.resilient_parsing:
             return args
         if word == "help":
@@ -94,7 +93,7 @@ class Commands(TyperGroup):
         if (Path(word) / "spec.json").is_file():
             raise Problem(f"{word}: is a study; to read it: sengu resume {shlex.quote(word)}")
         if Path(word).is_dir():
-            return [LOOK, *args]
+            return [FILES, *args]
         if Path(word).suffix in _ENDINGS or "/" in word:
             from sengu.models.files.errors import without_secrets
             from sengu.models.spec.quantities import did_you_mean
@@ -115,7 +114,7 @@ class Commands(TyperGroup):
 
     def shell_complete(self, ctx: Any, incomplete: str) -> Any:
         """The commands; where none begins so, the shell completes files."""
-        return [one for one in super().shell_complete(ctx, incomplete) if one.value != LOOK]
+        return [one for one in super().shell_complete(ctx, incomplete) if one.value != FILES]
 
     def invoke(self, ctx: Any) -> Any:
         """Run the command, and end it in one line if a signal comes."""

@@ -11,8 +11,8 @@ import shlex
 import sys
 import tempfile
 import traceback
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Sequence
+from contextlib import suppress
 from io import TextIOWrapper
 from typing import Any, Final, TextIO, cast
 
@@ -47,15 +47,6 @@ _EXIT_CODES: Final = {
     "StudyError": 1,
 }
 """Errors of sengu that are told in one line. By name: importing them all would take a second."""
-
-
-@contextmanager
-def reading(option: str) -> Iterator[None]:
-    """In the block, a ValueError is about the value of this option."""
-    try:
-        yield
-    except ValueError as error:
-        raise Problem(f"{option}: {error}") from None
 
 
 def say(error: Exception) -> int | None:

@@ -8,16 +8,16 @@ from __future__ import annotations
 import inspect
 from collections.abc import Callable, Mapping, Sequence
 from functools import wraps
-from pathlib import Path
 from typing import Annotated, Any, Final
 
 import typer
 
+from sengu.experiments.api.question import FILES
 from sengu.experiments.cli.completion import profiles_like
 from sengu.experiments.cli.errors import Problem
 
 PANELS: Final[Mapping[str, Sequence[str]]] = {
-    "Begin here": ("FILE...", "demo"),
+    "Begin here": (FILES, "demo"),
     "Ask about your design": ("faults", "improve", "tune", "compare", "plan", "board", "review"),
     "Ask what really happened": ("explain", "learn"),
     "Check, make and read files": ("check", "design", "show", "list"),
@@ -42,9 +42,6 @@ SET: Final = (
     "profile.people.crew=2. May be given several times."
 )
 
-Directory = Annotated[
-    Path, typer.Argument(metavar="DIR", help="A study: the --out of sengu run, compare or sweep.")
-]
 Profile = Annotated[
     str,
     typer.Option("--profile", metavar="PROFILE", help=PROFILE, autocompletion=profiles_like),

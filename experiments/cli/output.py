@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -43,13 +42,14 @@ def require_writable(option: str, path: Path | None, endings: Sequence[str] = ()
     Called before the work. ``endings``: one of which it must have. Nothing is left behind, and what
     is there stays.
     """
+    from sengu.experiments.api.arguments import writing_to
     from sengu.experiments.results.atomic_write import beside, is_no_file
 
     if path is None:
         return
     if endings and path.suffix.lower() not in endings:
         raise Problem(f"{option}: {path}: figures are written as {' or '.join(endings)}")
-    with writing(option, path):
+    with writing_to(option.removeprefix("--"), path):
         if not path.absolute().parent.is_dir():
             raise Problem(f"{option}: {path}: no such directory")
         if path.is_dir():
@@ -60,21 +60,3 @@ def require_writable(option: str, path: Path | None, endings: Sequence[str] = ()
         tried = beside(path)
         tried.touch()
         tried.unlink()
-
-
-@contextmanager
-def writing(option: str, path: Path) -> Iterator[None]:
-    """In the block, what the system refuses is a problem of the file that ``option`` names."""
-    try:
-        yield
-    except OSError as error:
-        raise Problem(f"{option}: {path}: {(error.strerror or str(error)).lower()}") from None
-
-
-def write_text(option: str, path: Path | None, text: Callable[[], str]) -> None:
-    """Write a text whole or not at all, if a file was asked for."""
-    from sengu.experiments.results.atomic_write import atomic_write
-
-    if path is not None:
-        with writing(option, path), atomic_write(path) as beside:
-            beside.write_text(text(), encoding="utf-8")

@@ -19,7 +19,7 @@ from sengu.experiments.cli.completion import designs_like, profiles_like
 from sengu.experiments.cli.errors import Problem
 from sengu.experiments.cli.file_options import known_clients, pairs
 from sengu.experiments.cli.options import AsJson, is_given, read_share, refuse_repeated_paths
-from sengu.experiments.cli.output import PICTURES, require_writable, show, show_json, writing
+from sengu.experiments.cli.output import PICTURES, require_writable, show, show_json
 from sengu.experiments.cli.rare_options import takes_estimators, takes_ways
 from sengu.experiments.cli.scripts import takes_scripts
 from sengu.experiments.cli.shared_options import NEEDS, SHARED
@@ -32,7 +32,9 @@ from sengu.experiments.improve.question import improve
 from sengu.experiments.incidents.question import incidents, replay, shrink
 from sengu.experiments.inject.question import inject
 from sengu.experiments.learn.question import learn
+from sengu.experiments.look.question import look
 from sengu.experiments.plan.question import plan
+from sengu.experiments.plot.question import plot
 from sengu.experiments.review.question import review
 from sengu.experiments.run.question import adjust, resume, run
 from sengu.experiments.sensitivity.question import sensitivity
@@ -47,8 +49,8 @@ if TYPE_CHECKING:
 QUESTIONS: Final[tuple[Question, ...]] = tuple(
     vars(one)["question"]
     for one in (
-        *(faults, improve, tune, compare, plan, board, review, explain, learn, check, design),
-        *(run, sweep, sensitivity, inject, resume, adjust, incidents, replay, shrink),
+        *(look, faults, improve, tune, compare, plan, board, review, explain, learn, check, design),
+        *(run, sweep, sensitivity, inject, resume, adjust, incidents, replay, shrink, plot),
     )
 )
 
@@ -92,7 +94,7 @@ def _command(question: Question) -> Callable[..., None]:
     """The function that typer calls, with a parameter for each argument of the question."""
     subject, *options = question.arguments
 
-    def ask(*, context: typer.Context, as_json: bool, **typed: Any) -> None:
+    def ask(*, context: typer.Context, as_json: bool = False, **typed: Any) -> None:
         given = [one for one in options if is_given(context, one.name)]
         files: Any = typed[subject.name] or []
         if _is_one_design(subject):
@@ -126,7 +128,7 @@ def _command(question: Question) -> Callable[..., None]:
         *(_keyword(name, SHARED[name], None) for name in _OF_FILES if _is_one_design(subject)),
         *(_keyword(_place(one), _written(one), None) for one in question.writes),
         *(_keyword(one.made, _flag(one), False) for one in question.prints),
-        _keyword("as_json", AsJson, False),
+        *(() if question.without_name else [_keyword("as_json", AsJson, False)]),
     ]
     ask.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined]
     return ask
@@ -155,12 +157,12 @@ def _one_design(
     return parse_design(drafted(deployment), _FROM_FILES).named("design")
 
 
-def _left(parts: Iterable[Table | str], early: Sequence[str]) -> list[Table | str]:
+def _left(parts: Iterable[Table | str], early: Sequence[Table | str]) -> list[Table | str]:
     """What is still to be printed: what was told early is not told again."""
     every = [*parts]
     left = [one for one in every if not (isinstance(one, str) and one in early)]
     # What came early stands apart, unless the rest goes on with it.
-    return left if not early or len(left) < len(every) else ["", *left]
+    return left if not (early and left) or len(left) < len(every) else ["", *left]
 
 
 def _parameter(one: Argument) -> inspect.Parameter:
@@ -232,11 +234,14 @@ def _refuse(
             refuse_repeated_paths(one.flag, typed[one.name])
     for one in options:
         if one.metavar == "FILE":
-            require_writable(one.flag, typed[one.name])
+            for place in filter(None, typed[one.name] or () if one.several else [typed[one.name]]):
+                require_writable(one.flag, Path(place), PICTURES if ".png" in one.meaning else ())
 
 
 def _require(one: Written, place: Path, files: Sequence[str], given: Sequence[str]) -> None:
     """Raise Problem if the file could not be written in the end."""
+    from sengu.experiments.api.arguments import writing_to
+
     if one.not_with in given:
         raise Problem(f"--{one.not_with}: cannot be combined with {one.flag}; leave one out")
     if one.of_files:
@@ -245,7 +250,7 @@ def _require(one: Written, place: Path, files: Sequence[str], given: Sequence[st
         if is_design(files):
             raise Problem(f"{one.flag}: is for configuration files, and this is a design")
     if one.typed.endswith(" DIR"):
-        with writing(one.flag, place):
+        with writing_to(one.name, place):
             place.mkdir(parents=True, exist_ok=True)
     else:
         require_writable(one.flag, place, PICTURES if one.is_picture else ())
@@ -253,9 +258,11 @@ def _require(one: Written, place: Path, files: Sequence[str], given: Sequence[st
 
 def _write_all(found: Answer, asked: Mapping[Written, Path]) -> None:
     """Write the files that were asked for, and say so."""
+    from sengu.experiments.api.arguments import writing_to
+
     if asked and found.has_files:
         for one, place in asked.items():
-            with writing(one.flag, place):
+            with writing_to(one.name, place):
                 _write(found, one, place)
         for line in found.next_steps({one.name: place for one, place in asked.items()}):
             tell(line)

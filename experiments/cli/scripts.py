@@ -39,10 +39,3 @@ def takes_scripts(command: Callable[..., None]) -> Callable[..., None]:
                     tell(f"note: {remark}")
 
     return with_options(command, with_code, {"scripts": (_Scripts, None)})
-
-
-def words_of_scripts() -> list[str]:
-    """The option as it was typed, for commands that are printed."""
-    from sengu.models.script.code import given_files, option_for
-
-    return option_for(given_files())

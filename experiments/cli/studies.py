@@ -10,7 +10,7 @@ from shlex import join
 
 import typer
 
-from sengu.experiments.api.progress import heard_by
+from sengu.experiments.api.progress import Part, heard_by, overheard
 from sengu.experiments.cli.errors import Stopped
 from sengu.experiments.cli.output import show
 from sengu.experiments.study.interruption import Terminated
@@ -22,19 +22,17 @@ def tell(line: str) -> None:
 
 
 @contextmanager
-def read_along(*, silent: bool = False) -> Iterator[list[str]]:
+def read_along(*, silent: bool = False) -> Iterator[list[Part]]:
     """In the block, print what is told early, and say in one line what ends it.
 
-    Yields the lines that were printed; with ``silent`` only the result is wanted.
+    Yields the parts that were printed; with ``silent`` only the result is wanted.
     """
-    early: list[str] = []
 
-    def at_once(said: str) -> None:
-        early.append(said)
+    def at_once(said: Part) -> None:
         show([said])
         sys.stdout.flush()  # for who reads it through a pipe
 
-    with endings_told(), heard_by(None if silent else at_once):
+    with endings_told(), heard_by(None if silent else at_once), overheard() as early:
         yield early
 
 
