@@ -7,7 +7,7 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
-from sengu.experiments.analysis.sweep import Variation, read_variation
+from sengu.experiments.analysis.sweep import Variation
 from sengu.sim.clock import parse_duration
 
 DECADE: Final = 10.0
@@ -47,11 +47,6 @@ class Range:
 
     def _ends(self) -> tuple[float, float]:
         return _value(self.kind, self.low), _value(self.kind, self.high)
-
-
-def read_range(text: str) -> Range:
-    """Read ``path=low,high``; raises ValueError, one line, for anything else."""
-    return range_of(read_variation(text))
 
 
 def range_of(variation: Variation) -> Range:

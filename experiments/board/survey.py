@@ -21,7 +21,7 @@ from sengu.experiments.compare.commits import commits_told
 from sengu.experiments.faults.apart import QUOTED, told_apart
 from sengu.experiments.faults.possible import REPAIRED_NS, PossibleFault, possible_faults
 from sengu.experiments.faults.sentences import hosts_of_masters, what_breaks, when_a_master_dies
-from sengu.experiments.faults.single_incidents import LOOKS, Look, look_at, sources_of
+from sengu.experiments.faults.single_incidents import LOOKS, YearSample, look_at, sources_of
 from sengu.experiments.faults.survey import FaultOutcome, Work, findings_by
 from sengu.experiments.faults.wording import SOME_TIME, told
 from sengu.experiments.faults.yearly import Yearly, brought
@@ -49,7 +49,7 @@ _OLD, _NEW = "the old design", "the new design"
 _SOON_S: Final = 0.2
 """Chosen: more often nobody can read."""
 
-_NONE: Final[tuple[tuple[str, str], Mapping[int, Future[Look]]]] = ("", ""), {}
+_NONE: Final[tuple[tuple[str, str], Mapping[int, Future[YearSample]]]] = ("", ""), {}
 """No year is being simulated; else there is the design and its profile, and what is waited for."""
 
 _KEPT: Final = 20_000
@@ -146,13 +146,15 @@ class Surveyor:
         key = plain(design.spec), profile.spec.model_dump_json()
         sources = sources_of(design.spec, profile.spec)
         work = partial(look_at, design.spec, profile.spec, sources, 0)
-        looks: list[Look] = []
+        looks: list[YearSample] = []
         for look in self._looks(key, work):
             looks.append(look)
             if len(looks) in (LOOKS // 2, LOOKS):
                 yield Yearly(tuple(brought(sources, looks)))
 
-    def _looks(self, key: tuple[str, str], work: Callable[[int], Look]) -> Iterator[Look]:
+    def _looks(
+        self, key: tuple[str, str], work: Callable[[int], YearSample]
+    ) -> Iterator[YearSample]:
         """Do the work of a year, unless it is done, or somebody waits for it already."""
         missing = [number for number in range(LOOKS) if (key, number) not in self._found]
         if self._is_closed:
@@ -170,7 +172,7 @@ class Surveyor:
                 self._keep((key, number), self._result(self._year[1][number]))
             yield self._found[key, number]
 
-    def _keep_look(self, key: object, future: Future[Look]) -> None:
+    def _keep_look(self, key: object, future: Future[YearSample]) -> None:
         if not future.cancelled() and future.exception() is None:
             self._keep(key, future.result())
 

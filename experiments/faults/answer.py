@@ -37,7 +37,7 @@ from sengu.experiments.faults.yearly import (
 )
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import listed
-from sengu.experiments.study.mapping import mapping
+from sengu.experiments.study.worker_map import worker_map
 from sengu.models.script.code import given_files, option_for
 from sengu.sim.clock import NS_PER_S
 
@@ -184,7 +184,7 @@ def a_year_of(
     chosen, under = Design.of(of, for_design), Profile.of(profile, for_profile)
     chosen.require_service()
     first, processes = whole_number("seed", seed), read_workers(workers)
-    with shown_progress(0) as progress, mapping(processes, dask) as map_over:
+    with shown_progress(0) as progress, worker_map(processes, dask) as map_over:
         finished = progress.finished_of(LOOKS)
         found = yearly_faults(chosen.spec, under.spec, first, map_over, finished)
     return YearlyFaults(chosen, under, found)

@@ -50,7 +50,7 @@ class Equals:
         return replace(struck, target=self.first(struck.target))
 
 
-class Parts:
+class DesignParts:
     """The parts of a design: hosts that may come to talk to each other, and what runs there.
 
     Stores that have nothing to do with each other do not notice each other's faults. A trial with

@@ -134,7 +134,7 @@ class YearlyHarm:
         )
 
 
-class Look(NamedTuple):
+class YearSample(NamedTuple):
     """What some incidents have brought.
 
     Attributes:
@@ -179,7 +179,7 @@ def look_at(
     number: int,
     *,
     by_time_outs: bool = False,
-) -> Look:
+) -> YearSample:
     """Simulate an incident of each source in each of a few worlds; each number has others.
 
     Every design meets the same ones: faults of the same lengths, at the same moments. Of equal
@@ -211,7 +211,7 @@ def look_at(
         del stage
         collect_after_run()
     numbers = (source.number for source in sources)
-    return Look(
+    return YearSample(
         tuple(waits), {one: a_year[first] for one, first in zip(numbers, stands_for, strict=True)}
     )
 

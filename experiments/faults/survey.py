@@ -16,10 +16,10 @@ from sengu.experiments.faults.consequences import (
     Unserved,
     Witness,
 )
-from sengu.experiments.faults.equals import Equals, Parts
+from sengu.experiments.faults.equals import DesignParts, Equals
 from sengu.experiments.faults.possible import THEN, PossibleFault
 from sengu.experiments.recording.garbage import collect_after_run
-from sengu.experiments.study.mapping import mapping
+from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.study.workers import MapInOrder
 from sengu.experiments.trials.rig import Rig
 from sengu.experiments.trials.trial import TrialOrder
@@ -191,7 +191,7 @@ def findings(
 
     ``finished`` hears of every few trials that are done, ``known`` of each fault when all are.
     """
-    with mapping(workers, dask, short=True) as map_over:
+    with worker_map(workers, dask, short=True) as map_over:
         found = findings_by(map_over, design, faults, range(seed, seed + trials), finished, known)
     _BENCH.clear()
     return found
@@ -258,7 +258,7 @@ class Work(NamedTuple):
 
 def _works(design: DesignSpec, faults: Iterable[PossibleFault], seeds: range) -> Iterator[Work]:
     """Yield all that is to be tried; works in the same worlds follow each other."""
-    parts, struck = Parts(design), defaultdict(list)
+    parts, struck = DesignParts(design), defaultdict(list)
     for fault in faults:
         part = parts.struck_by(fault)
         struck[id(part)].append((part, fault))

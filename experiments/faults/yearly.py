@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.faults.single_incidents import (
     LOOKS,
     PARTS,
-    Look,
     Source,
     YearlyHarm,
+    YearSample,
     look_at,
     sources_of,
 )
@@ -200,7 +200,7 @@ def yearly_faults(
     return brought(sources, looks)
 
 
-def brought(sources: Iterable[Source], looks: Sequence[Look]) -> list[YearlyFault]:
+def brought(sources: Iterable[Source], looks: Sequence[YearSample]) -> list[YearlyFault]:
     """What each source has brought in some looks, the most first."""
     return by_weight(
         YearlyFault(one, tuple(look.a_year[one.number] for look in looks)) for one in sources

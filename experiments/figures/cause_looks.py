@@ -14,7 +14,7 @@ from sengu.experiments.figures.style import (
     VERMILLION,
     WHITE,
     YELLOW,
-    Look,
+    Style,
 )
 
 KNOWN: Final = (
@@ -43,14 +43,14 @@ FACES: Final = (
 HATCHES: Final = ("", "//", "..", "\\\\", "xx", "||", "--")
 
 LOOKS: Final = tuple(
-    Look(face, HATCHES[number % len(HATCHES)], hatch, words)
+    Style(face, HATCHES[number % len(HATCHES)], hatch, words)
     for number in range(len(FACES) * len(HATCHES))
     for face, hatch, words in [FACES[number % len(FACES)]]
 )
 """Each face with each hatch, once: their numbers have no common divisor."""
 
 
-def cause_looks(names: Sequence[str]) -> dict[str, Look]:
+def cause_looks(names: Sequence[str]) -> dict[str, Style]:
     """The look of each cause.
 
     One that no shipped profile has gets its look by its name. Only where two of these would look

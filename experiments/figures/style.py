@@ -15,7 +15,7 @@ from typing import Final
 
 from sengu.experiments.figures.size import SLIDE_POINTS
 from sengu.experiments.timeline.states import STATES
-from sengu.models.system import Look as StateLook
+from sengu.models.system import Look
 
 BLACK = "#000000"
 ORANGE = "#E69F00"
@@ -58,7 +58,7 @@ RC: dict[str, object] = {
 
 
 @dataclass(frozen=True)
-class Look:
+class Style:
     """How a state is drawn: the face, a hatch ("" for none) and the colours of hatch and text."""
 
     face: str
@@ -67,34 +67,34 @@ class Look:
     text: str = BLACK
 
 
-NOMINAL = Look(PALE)
-FAILED = Look(VERMILLION, "//", "#FFD9C2")
-UNKNOWN = Look(WHITE, "--", GREY)
+NOMINAL = Style(PALE)
+FAILED = Style(VERMILLION, "//", "#FFD9C2")
+UNKNOWN = Style(WHITE, "--", GREY)
 """For a state without an entry below: white, and named in the legend."""
 
-PALETTE: dict[StateLook, Look] = {
+PALETTE: dict[Look, Style] = {
     "nominal": NOMINAL,
-    "leading": Look(BLUE, text=WHITE),
-    "following": Look("#BFE0F5"),
-    "idle": Look(WHITE),
-    "acting": Look(BLUE, text=WHITE),
-    "starting": Look(SKY, "..", "#2B7CAB"),
-    "recovering": Look(YELLOW, "..", "#A39A10"),
-    "suspicious": Look(YELLOW),
-    "alarmed": Look(ORANGE),
-    "impaired": Look(PURPLE, "..", "#8F4A70"),
-    "isolated": Look(ORANGE, "||", "#9C6B00"),
-    "cut": Look(YELLOW, "\\\\", "#A39A10"),
-    "wrong": Look(ORANGE, "\\\\", "#9C6B00"),
-    "absent": Look(WHITE, "..", GREY),
-    "doubled": Look(BLACK, text=WHITE),
-    "confused": Look(PURPLE, "xx", "#8F4A70"),
-    "frozen": Look(SKY, "xx", "#2B7CAB"),
+    "leading": Style(BLUE, text=WHITE),
+    "following": Style("#BFE0F5"),
+    "idle": Style(WHITE),
+    "acting": Style(BLUE, text=WHITE),
+    "starting": Style(SKY, "..", "#2B7CAB"),
+    "recovering": Style(YELLOW, "..", "#A39A10"),
+    "suspicious": Style(YELLOW),
+    "alarmed": Style(ORANGE),
+    "impaired": Style(PURPLE, "..", "#8F4A70"),
+    "isolated": Style(ORANGE, "||", "#9C6B00"),
+    "cut": Style(YELLOW, "\\\\", "#A39A10"),
+    "wrong": Style(ORANGE, "\\\\", "#9C6B00"),
+    "absent": Style(WHITE, "..", GREY),
+    "doubled": Style(BLACK, text=WHITE),
+    "confused": Style(PURPLE, "xx", "#8F4A70"),
+    "frozen": Style(SKY, "xx", "#2B7CAB"),
     "failed": FAILED,
 }
 """Classes darken from good to split-brain."""
 
-LOOKS: dict[str, dict[str, Look]] = {
+LOOKS: dict[str, dict[str, Style]] = {
     kind: {state: PALETTE[name] for state, name in states.items()}
     for kind, states in STATES.items()
 }
@@ -115,7 +115,7 @@ def series(number: int) -> tuple[str, LineStyle]:
     return _COLOURS[place], _LINES[(place + turn) % len(_LINES)]
 
 
-def look(kind: str, state: str) -> Look:
+def look(kind: str, state: str) -> Style:
     """The look of a state in a lane of that kind; `UNKNOWN` for one that has none."""
     return LOOKS.get(kind, {}).get(state, UNKNOWN)
 

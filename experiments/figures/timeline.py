@@ -15,10 +15,10 @@ from typing import TYPE_CHECKING
 from sengu.experiments.figures.labels import head, legend_below, text_width_px
 from sengu.experiments.figures.picture import NotDrawable, Place, picture_on
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import BLACK, WHITE, Look, house_style, look
+from sengu.experiments.figures.style import BLACK, WHITE, Style, house_style, look
 from sengu.experiments.figures.timeline_layout import BAR, Lane, laid_out, line_px, told_once
 from sengu.experiments.results.wording import USERS
-from sengu.experiments.timeline.timeline import Timeline, trial_timeline
+from sengu.experiments.timeline.timeline import Timeline
 from sengu.experiments.trials.trial import TrialOrder
 from sengu.sim.clock import format_duration
 
@@ -135,12 +135,12 @@ def _draw_marks(ax: Axes, lane: Lane, half_line: float) -> None:
                         fontsize="small", zorder=5, path_effects=halo)  # fmt: skip
 
 
-def legend_entries(states: Mapping[tuple[str, str], Look]) -> dict[Look, str]:
+def legend_entries(states: Mapping[tuple[str, str], Style]) -> dict[Style, str]:
     """What each look that was drawn stands for: the names of its states, each once.
 
     ``states``: the look by (kind of lane, state).
     """
-    entries: dict[Look, list[str]] = {}
+    entries: dict[Style, list[str]] = {}
     for (_, state), face in states.items():
         names = entries.setdefault(face, [])
         if state not in names:
@@ -148,7 +148,7 @@ def legend_entries(states: Mapping[tuple[str, str], Look]) -> dict[Look, str]:
     return {face: ", ".join(names) for face, names in entries.items()}
 
 
-def _legend(ax: Axes, states: Mapping[tuple[str, str], Look]) -> None:
+def _legend(ax: Axes, states: Mapping[tuple[str, str], Style]) -> None:
     """Names every look under the axes, so that no colour is left to be guessed."""
     from matplotlib.patches import Patch
 
@@ -173,12 +173,6 @@ def drawn(timeline: Timeline, place: Place, *, title: str = "") -> Axes:
 def draw(timeline: Timeline, path: Path, *, title: str = "") -> Path:
     """Write a timeline of the size of a slide; raises ValueError for an ending that is unknown."""
     return picture_on(drawn(timeline, Place(), title=title), title).save(path)
-
-
-def draw_trial(order: TrialOrder, path: Path) -> Path:
-    """Run a trial and write its timeline; the axis counts from the start of the script."""
-    _, timeline = trial_timeline(order)
-    return draw(timeline, path, title=title_of(order))
 
 
 def title_of(order: TrialOrder) -> str:

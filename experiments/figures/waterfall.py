@@ -32,7 +32,7 @@ from sengu.experiments.figures.style import (
     VERMILLION,
     WHITE,
     YELLOW,
-    Look,
+    Style,
     house_style,
 )
 from sengu.experiments.results.wording import CAUSES, METRICS
@@ -49,22 +49,22 @@ if TYPE_CHECKING:
 By = Literal["stage", "cause"]
 
 STAGE_LOOKS: Final = (
-    Look(YELLOW),
-    Look(SKY, "//", "#2B7CAB"),
-    Look(BLUE, text=WHITE),
-    Look(ORANGE, "\\\\", "#9C6B00"),
-    Look(PURPLE, "..", "#8F4A70"),
-    Look(GREEN, text=WHITE),
-    Look("#BFE0F5"),
-    Look(VERMILLION, "//", "#FFD9C2"),
-    Look(BLACK, text=WHITE),
-    Look(WHITE, "xx", GREY),
-    Look("#8FD3BC", "..", "#1C6B54"),
-    Look("#E8C9A0", "||", "#8A6A3C"),
+    Style(YELLOW),
+    Style(SKY, "//", "#2B7CAB"),
+    Style(BLUE, text=WHITE),
+    Style(ORANGE, "\\\\", "#9C6B00"),
+    Style(PURPLE, "..", "#8F4A70"),
+    Style(GREEN, text=WHITE),
+    Style("#BFE0F5"),
+    Style(VERMILLION, "//", "#FFD9C2"),
+    Style(BLACK, text=WHITE),
+    Style(WHITE, "xx", GREY),
+    Style("#8FD3BC", "..", "#1C6B54"),
+    Style("#E8C9A0", "||", "#8A6A3C"),
 )
 """The looks of the stages in their order: neighbours differ in lightness."""
 
-OTHER: Final = Look("#D9D9D9", "--", GREY)
+OTHER: Final = Style("#D9D9D9", "--", GREY)
 """Of all that are too many to be told apart."""
 
 MOST_CAUSES: Final = 5
@@ -125,7 +125,7 @@ def plot_waterfall(
     return ax
 
 
-class Parts(NamedTuple):
+class BarParts(NamedTuple):
     """What the bars are made of: a row a bar, a column a part in the order of drawing.
 
     Attributes:
@@ -143,7 +143,7 @@ class Parts(NamedTuple):
     leading: pd.Series[str]
 
 
-def wide_parts(parts: pd.DataFrame, by: By) -> Parts:
+def wide_parts(parts: pd.DataFrame, by: By) -> BarParts:
     """The parts of each bar; causes that are too many are one."""
     named = parts.assign(bar=point_names(parts))
     minutes = _wide(named, by, "downtime_min_per_year", 0.0)
@@ -163,7 +163,7 @@ def wide_parts(parts: pd.DataFrame, by: By) -> Parts:
         minutes[other] = minutes[rest].sum(axis=1)
         said[other], thin[other] = "", True
         order = [*order[:MOST_CAUSES], other]
-    return Parts(
+    return BarParts(
         minutes[order], said[order], thin[order], of_bar["whole"].first(), leading[minutes.index]
     )
 
@@ -175,7 +175,7 @@ def _wide(named: pd.DataFrame, by: By, value: str, fill: Any) -> pd.DataFrame:
     return table.loc[list(dict.fromkeys(named["bar"]))].rename(columns=str)
 
 
-def part_looks(names: list[str], by: By) -> dict[str, Look]:
+def part_looks(names: list[str], by: By) -> dict[str, Style]:
     """The look of each part: it has the same in every picture."""
     if by == "stage":
         order: list[str] = [*STAGES, *(name for name in names if name not in STAGES)]
@@ -184,7 +184,7 @@ def part_looks(names: list[str], by: By) -> dict[str, Look]:
     return cause_looks(names[:MOST_CAUSES]) | dict.fromkeys(gathered, OTHER)
 
 
-def _steps(ax: Axes, wide: Parts, looks: dict[str, Look]) -> None:
+def _steps(ax: Axes, wide: BarParts, looks: dict[str, Style]) -> None:
     """One design: a row a part, each beginning where the one above ends, and the sum below."""
     minutes = wide.minutes.iloc[0]
     total, start = float(minutes.sum()), 0.0
@@ -197,11 +197,11 @@ def _steps(ax: Axes, wide: Parts, looks: dict[str, Look]) -> None:
         start += value
         _say(ax, start, number, text)
         ax.plot([start, start], [number, number + 1], color=GREY, linewidth=0.8, zorder=0)
-    _bar(ax, len(names) - 1, 0.0, total, Look("#595959"), ALL)
+    _bar(ax, len(names) - 1, 0.0, total, Style("#595959"), ALL)
     _say(ax, total, len(names) - 1, str(wide.whole.iloc[0]), weight="bold")
 
 
-def _stacks(ax: Axes, wide: Parts, looks: dict[str, Look]) -> None:
+def _stacks(ax: Axes, wide: BarParts, looks: dict[str, Style]) -> None:
     """Several designs: a bar each, its parts from left to right, its sum at the end."""
     table = wide.minutes
     _leave_room(ax, table.sum(axis=1).tolist(), [str(one) for one in wide.whole])
@@ -232,7 +232,7 @@ def _say(ax: Axes, end: float, row: int, text: str, weight: str = "normal") -> N
     label.set_in_layout(False)
 
 
-def _bar(ax: Axes, row: int, left: float, width: float, face: Look, name: str) -> None:
+def _bar(ax: Axes, row: int, left: float, width: float, face: Style, name: str) -> None:
     from matplotlib.patches import Rectangle
 
     corner, size = (left, row - BAR / 2), (width, BAR)
@@ -242,7 +242,7 @@ def _bar(ax: Axes, row: int, left: float, width: float, face: Look, name: str) -
 
 
 def _name_part(
-    ax: Axes, row: int, left: float, width: float, texts: Sequence[str], face: Look
+    ax: Axes, row: int, left: float, width: float, texts: Sequence[str], face: Style
 ) -> None:
     """Write the first of these texts into the part's bar for which there is room."""
     (x0, y0), (x1, y1) = ax.transData.transform(
@@ -259,7 +259,7 @@ def _name_part(
             return
 
 
-def _legend(ax: Axes, table: pd.DataFrame, looks: dict[str, Look]) -> None:
+def _legend(ax: Axes, table: pd.DataFrame, looks: dict[str, Style]) -> None:
     from matplotlib.patches import Patch
 
     handles = [
@@ -281,7 +281,7 @@ def in_words(part: str) -> str:
     return STAGE_WORDS.get(part) or CAUSES.get(part, part)
 
 
-def waterfall_title(wide: Parts, by: By) -> str:
+def waterfall_title(wide: BarParts, by: By) -> str:
     """What the largest part is, in one design or in most, where that is more than chance."""
     plain = "Where the downtime goes" if by == "stage" else "What causes the downtime"
     leading = [in_words(part) for part in wide.leading]
@@ -300,7 +300,7 @@ def waterfall_title(wide: Parts, by: By) -> str:
     return f"Largest part of the downtime: {'; '.join(said)}"
 
 
-def _notes(wide: Parts) -> str:
+def _notes(wide: BarParts) -> str:
     table = wide.minutes
     notes = ["Means of a year, in brackets their 95 % intervals."]
     small = [in_words(name) for name in too_small(table)]

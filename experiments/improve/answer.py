@@ -33,7 +33,7 @@ from sengu.experiments.improve.wording import (
     saved,
 )
 from sengu.experiments.results.atomic_write import atomic_write
-from sengu.experiments.study.mapping import mapping
+from sengu.experiments.study.worker_map import worker_map
 from sengu.models.files.errors import SpecError
 
 if TYPE_CHECKING:
@@ -75,7 +75,7 @@ def improved(
         made = changed(chosen, settings)
         return None if made is None else made.spec
 
-    with shown_progress(0) as progress, mapping(read_workers(workers)) as map_over:
+    with shown_progress(0) as progress, worker_map(read_workers(workers)) as map_over:
         search = Search(
             chosen.spec,
             profile.spec,

@@ -12,7 +12,7 @@ from itertools import combinations
 from typing import Final, NamedTuple
 
 from sengu.experiments.faults.remedies import proposed_changes
-from sengu.experiments.faults.single_incidents import LOOKS, Look, Source, look_at, sources_of
+from sengu.experiments.faults.single_incidents import LOOKS, Source, YearSample, look_at, sources_of
 from sengu.experiments.faults.yearly import YearlyFault, by_weight
 from sengu.experiments.improve.variant import LEAST, NOTABLE, Variant, could_gain
 from sengu.experiments.spec.profile import ProfileSpec
@@ -70,7 +70,7 @@ class Search:
         self._design, self._profile, self._built = design, profile, built
         self._map_over, self._finished_of = map_over, finished_of
         self._told, self._sure = told, sure
-        self._seed, self._looks = seed, dict[tuple[Changes, int], Look]()
+        self._seed, self._looks = seed, dict[tuple[Changes, int], YearSample]()
         self._sources: dict[Changes, list[Source]] = {}
         self._designs: dict[Changes, DesignSpec] = {(): design}
 
@@ -189,7 +189,7 @@ class Search:
 
 def _look(
     profile: ProfileSpec, seed: int, order: tuple[DesignSpec, int]
-) -> tuple[list[Source], Look]:
+) -> tuple[list[Source], YearSample]:
     design, number = order
     sources = sources_of(design, profile)
     return sources, look_at(design, profile, sources, seed, number)

@@ -26,7 +26,7 @@ from sengu.experiments.inject.tables import csv_of, said_of_users, spread_table
 from sengu.experiments.logs.forms import FORMS, Form
 from sengu.experiments.recording.garbage import collect_after_run
 from sengu.experiments.spec.catalogue import split_overrides
-from sengu.experiments.study.mapping import mapping
+from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.trials.event_log import Milestones, as_events
 from sengu.experiments.trials.harm import Struck, classes_told, harm_of, lost_told
 from sengu.experiments.trials.trial import Trial, TrialOrder, parse_script, run_trial
@@ -138,7 +138,10 @@ class Trials(Answer):
             self.rows: list[Milestones] = [outcome(self._seen[0])]
             return
         numbered, found = list(enumerate(orders)), dict[int, Milestones]()
-        with shown_progress(0, silent=silent) as progress, mapping(workers, short=True) as map_over:
+        with (
+            shown_progress(0, silent=silent) as progress,
+            worker_map(workers, short=True) as map_over,
+        ):
             finished = progress.finished_of(len(orders))
             works = [numbered[first::_SHARES] for first in range(min(_SHARES, len(orders)))]
             for some in map_over(_outcomes, works):

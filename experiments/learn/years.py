@@ -17,7 +17,7 @@ from sengu.experiments.recording.driven_world import RunOrder
 from sengu.experiments.recording.garbage import collect_after_run
 from sengu.experiments.recording.simulation import simulate
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.mapping import mapping
+from sengu.experiments.study.worker_map import worker_map
 
 YEARS: Final = 200
 """Chosen: where there are four outages a year, their number is known to 4 %."""
@@ -51,7 +51,7 @@ def seen_in_years(trying: Trying, profile: ProfileSpec, least_s: float) -> Mappi
     orders = (
         RunOrder("", trying.design, "", profile, trying.seed, number) for number in range(YEARS)
     )
-    with mapping(trying.workers) as map_over:
+    with worker_map(trying.workers) as map_over:
         for faults, outages in map_over(partial(_year, least_s), orders):
             came += faults
             noticed += outages

@@ -15,7 +15,7 @@ from sengu.experiments.plan.first import Saving
 from sengu.experiments.plan.markdown import markdown
 from sengu.experiments.plan.names import Names
 from sengu.experiments.plan.run_sheet import Line, healthy_again, masters_at_first, run_sheet
-from sengu.experiments.plan.search import Tried, longest
+from sengu.experiments.plan.search import Way, longest
 from sengu.experiments.spec.durations import roughly
 from sengu.experiments.spec.phrases import counted
 
@@ -27,7 +27,7 @@ _NOTE: Final = "Wait after each step until {waits}, and this tells that all is w
 _BY_NAME: Final = "one host after the other by name, and the next as soon as one answers."
 
 
-def _at_worst(way: Tried) -> str:
+def _at_worst(way: Way) -> str:
     return f"at worst {round(max(longest(one.writes) for one in way.courses), 1):g} s"
 
 
@@ -76,8 +76,8 @@ class Plan(Rows):
     def __init__(
         self,
         chosen: Design,
-        careless: Tried,
-        best: Tried,
+        careless: Way,
+        best: Way,
         found: dict[str, tuple[str, ...]],
         names: Names | None = None,
         beside: Beside | None = None,

@@ -1,13 +1,18 @@
-"""One round of planned work in a design at rest, and what clients notice of it."""
+"""One round of planned work in a design at rest, and what clients notice of it.
+
+It is a trial like any other, with people in the place of a script. No time here is called *down*:
+a sheet tells how long an average client waits, also where too few wait for the service to be down.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import count
 from typing import Final, NamedTuple
 
-from sengu.experiments.trials.trial import Trial, TrialOrder, trial_at_rest
+from sengu.experiments.trials.trial import Trial, TrialOrder, strike, trial_at_rest
 from sengu.experiments.world.planned_rounds import Manner, Round, Step, Work, consuls_leader
 from sengu.experiments.world.world import World
 from sengu.models.application.application import Application
@@ -23,6 +28,10 @@ _AFTER_NS: Final = 300 * NS_PER_S
 _LONGEST_NS: Final = 24 * 3600 * NS_PER_S
 _APART: Final = 10_000
 """A world draws its leaders. One that has another than wanted is drawn anew, beyond all trials."""
+
+
+Held = Sequence[tuple[float, int, int]]
+"""The intervals of a meter: its value, and from when to when, ns."""
 
 
 class Gap(NamedTuple):
@@ -70,41 +79,37 @@ def course_of(
         one for one in map(trial_at_rest, orders) if work.leader in ("", consuls_leader(one.world))
     )
     world, begin_ns = trial.world, trial.start_ns + _BEGINS_NS
-    writes, reads = _Meter(world, "writes", _writes), _Meter(world, "reads", _reads)
-    masters = _Masters(world)
+    writes, reads = _Shares(world, "writes", _writes), _Shares(world, "reads", _reads)
+    doubles = {name: meter.keep() for name, meter in trial.recorder.two_masters.items()}
     world.kernel.run_until(begin_ns)
     planned = Round(world, work, manner)
     planned.begin()
-    _run(world, planned, begin_ns)
-    end_ns = world.kernel.now
-    trial.recorder.close()
-    for server in trial.servers.values():
-        server.close()
-    served = all(writes.now(name) for name in world.applications)
-    ended = replace(trial, order=replace(trial.order, until_ns=end_ns - trial.start_ns))
+    while not planned.over and world.kernel.now < begin_ns + _LONGEST_NS:
+        world.kernel.run_until(world.kernel.now + _LOOKS_NS)
+    until_ns = world.kernel.now + _AFTER_NS - trial.start_ns
+    ended = strike(replace(trial, order=replace(trial.order, until_ns=until_ns)))
     lost = ended.writes_lost
+
+    def gaps(held: Mapping[str, Held]) -> tuple[Gap, ...]:
+        return tuple(
+            Gap(name, float(share), to_seconds(start - begin_ns), to_seconds(end - begin_ns))
+            for name, intervals in held.items()
+            for share, start, end in intervals
+            if share
+        )
+
     return Course(
         tuple(planned.steps),
         tuple(to_seconds(one.at_ns - begin_ns) for one in planned.steps),
         to_seconds(planned.ended_ns - begin_ns),
         planned.given_up,
-        served,
-        writes.gaps(begin_ns),
-        reads.gaps(begin_ns),
+        all(writes.served(name) for name in world.applications),
+        gaps(writes.unserved()),
+        gaps(reads.unserved()),
         lost,
         lost / _writes_per_s(ended),
-        masters.gaps(begin_ns),
+        gaps(doubles),
     )
-
-
-def _run(world: World, planned: Round, begin_ns: int) -> None:
-    """Run until the round is over, and all is well or has had time to become so."""
-    kernel = world.kernel
-    while not planned.over and kernel.now < begin_ns + _LONGEST_NS:
-        kernel.run_until(kernel.now + _LOOKS_NS)
-    last_ns = kernel.now + _AFTER_NS
-    while kernel.now < last_ns:
-        kernel.run_until(kernel.now + _LOOKS_NS)
 
 
 def _writes_per_s(trial: Trial) -> float:
@@ -114,52 +119,26 @@ def _writes_per_s(trial: Trial) -> float:
 
 
 class _Shares:
-    """Of each of several things, what share of it is well, and when it is not all."""
-
-    def __init__(self, world: World, name: str, measured: Iterable[str]) -> None:
-        self.world = world
-        self._held: list[tuple[str, float, int, int]] = []
-        self._meters = [self._of(one, name) for one in measured]
-
-    def _of(self, one: str, name: str) -> StateMeter[float]:
-        path = f"planned/{name}/{one}"
-        meter = StateMeter(self.world.kernel, path, lambda: self.now(one), initial=1.0)
-        meter.listen(lambda share, *times: self._held.append((one, share, *times)))
-        return meter
-
-    def now(self, one: str) -> float:
-        """Return the share of it that is well."""
-        raise NotImplementedError
-
-    def gaps(self, begin_ns: int) -> tuple[Gap, ...]:
-        """Close the meters, and return when not all was well."""
-        for meter in self._meters:
-            meter.close()
-        return tuple(
-            Gap(name, 1.0 - share, to_seconds(start - begin_ns), to_seconds(end - begin_ns))
-            for name, share, start, end in self._held
-            if share < 1.0 and end > start
-        )
-
-
-class _Masters(_Shares):
-    """Of each store, whether at most one master takes writes."""
-
-    def __init__(self, world: World) -> None:
-        super().__init__(world, "masters", world.stores)
-
-    def now(self, one: str) -> float:
-        return float(len(self.world.stores[one].accepting) < 2)
-
-
-class _Meter(_Shares):
     """Of each application, when its instances are served; one that nobody asks does not count."""
 
     def __init__(self, world: World, name: str, serves: Callable[[Pool], bool]) -> None:
-        self.serves = serves
-        super().__init__(world, name, world.applications)
+        self.world, self.serves = world, serves
+        self._meters = {
+            one: StateMeter(world.kernel, f"planned/{name}/{one}", partial(self.served, one), 1.0)
+            for one in world.applications
+        }
+        self._held = {one: meter.keep() for one, meter in self._meters.items()}
 
-    def now(self, application: str) -> float:
+    def unserved(self) -> dict[str, Held]:
+        """Close the meters, and return the share of each application that was not served."""
+        for meter in self._meters.values():
+            meter.close()
+        return {
+            name: [(1.0 - share, start, end) for share, start, end in held]
+            for name, held in self._held.items()
+        }
+
+    def served(self, application: str) -> float:
         """Return the share of its asked instances that are served."""
         asked = [one for one in self.world.applications[application] if one.is_asked]
         return sum(map(self._served, asked)) / len(asked) if asked else 0.0

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from sengu.experiments.api.designs import Design
-from sengu.experiments.plan.search import Tried, tried
+from sengu.experiments.plan.search import Way, tried
 from sengu.experiments.world.planned_rounds import CAREFUL, Work
 from sengu.models.changes import more_voters
 from sengu.models.design.design import DesignSpec
@@ -23,10 +23,10 @@ class Saving(NamedTuple):
     """A change, and the work with it."""
 
     change: ProposedChange
-    then: Tried
+    then: Way
 
 
-def best_saving(design: Design, work: Work, best: Tried, *, seed: int) -> Saving | None:
+def best_saving(design: Design, work: Work, best: Way, *, seed: int) -> Saving | None:
     """Return the change that saves most, if one is worth it. Each is tried once, the best often."""
     stuck, harm_s = best.cost
     enough = (

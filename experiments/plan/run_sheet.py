@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from sengu.experiments.plan.course import Course
-from sengu.experiments.plan.search import Tried, longest
+from sengu.experiments.plan.search import Way, longest
 from sengu.experiments.world.planned_rounds import Step
 from sengu.models.design.design import DesignSpec
 from sengu.models.systems import SYSTEMS
@@ -34,7 +34,7 @@ class Line(NamedTuple):
     back: str = ""
 
 
-def run_sheet(best: Tried, names: Callable[[str, str], str]) -> tuple[Line, ...]:
+def run_sheet(best: Way, names: Callable[[str, str], str]) -> tuple[Line, ...]:
     """Return the steps of the middle trial; ``names`` has a command at a store in own words."""
     course = best.middle
     resumes = {one.target: one.typed[0] for one in course.steps if one.kind == "resume"}

@@ -23,7 +23,7 @@ _WORTH_S: Final = 0.5
 """Chosen: nobody types more commands for less."""
 
 
-class Tried(NamedTuple):
+class Way(NamedTuple):
     """A way to do the work, and its courses, the cheapest first."""
 
     manner: Manner
@@ -70,14 +70,14 @@ def tried(
     trials: int,
     seed: int,
     finished: Callable[[int], object] = lambda number: None,
-) -> Tried:
+) -> Way:
     """Do the work so many times in the same manner, each at another moment of all timers."""
     courses = []
     for number in range(trials):
         courses.append(course_of(design, work, manner, seed=seed, replication=number))
         collect_after_trial()
         finished(1)
-    return Tried(manner, tuple(sorted(courses, key=cost_of)))
+    return Way(manner, tuple(sorted(courses, key=cost_of)))
 
 
 def careless_and_careful(
@@ -87,10 +87,10 @@ def careless_and_careful(
     trials: int,
     seed: int,
     finished: Callable[[int], object] = lambda number: None,
-) -> tuple[Tried, Tried]:
+) -> tuple[Way, Way]:
     """Return the work as done without a thought, and in the best way that was tried."""
 
-    def one_way(manner: Manner, part: Work = work) -> Tried:
+    def one_way(manner: Manner, part: Work = work) -> Way:
         return tried(design, part, manner, trials=trials, seed=seed)
 
     careless, *ways = [
@@ -133,7 +133,7 @@ def _parts(design: DesignSpec, work: Work) -> dict[str, Work]:
     return {store: work._replace(targets=part) for store, part in parts.items() if part}
 
 
-def best_of(ways: Sequence[Tried]) -> Tried:
+def best_of(ways: Sequence[Way]) -> Way:
     """Return the cheapest; a later one must be worth its commands."""
     best = ways[0]
     for one in ways[1:]:

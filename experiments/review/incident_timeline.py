@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator
 from itertools import count
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.figures.style import LOOKS, NOMINAL, UNKNOWN, Look, look
+from sengu.experiments.figures.style import LOOKS, NOMINAL, UNKNOWN, Style, look
 from sengu.experiments.figures.timeline_layout import told_once
 from sengu.experiments.results.wording import USERS
 from sengu.experiments.spec.durations import clock, lasting
@@ -105,7 +105,7 @@ class Hatch(NamedTuple):
     """The SVG pattern of a look."""
 
     id: str
-    look: Look
+    look: Style
     strokes: str
 
 
@@ -238,7 +238,7 @@ def _ticks(view: tuple[float, float]) -> Iterator[Tick]:
         yield Tick(x, clock(number * step), anchor)
 
 
-def _bar(bar: Bar, lane: Lane, view: tuple[float, float], fills: dict[Look, str]) -> DrawnBar:
+def _bar(bar: Bar, lane: Lane, view: tuple[float, float], fills: dict[Style, str]) -> DrawnBar:
     face = look(lane.kind, bar.state)
     left, right = (min(max(_x(time, view), 0.0), float(WIDTH)) for time in (bar.start, bar.end))
     return DrawnBar(
@@ -271,10 +271,10 @@ def _marks(lane: Lane, view: tuple[float, float]) -> Iterator[DrawnMark]:
                         not 0 <= x <= WIDTH)  # fmt: skip
 
 
-def _legend(lanes: Iterable[Lane]) -> Iterator[tuple[Look, str]]:
+def _legend(lanes: Iterable[Lane]) -> Iterator[tuple[Style, str]]:
     """Each look once, with all that it stands for here."""
     yield NOMINAL, "pale: as it should be"
-    means: dict[Look, dict[str, None]] = {}
+    means: dict[Style, dict[str, None]] = {}
     for lane in lanes:
         kind = "users" if lane.kind == "class" else lane.kind
         for bar in lane.bars:

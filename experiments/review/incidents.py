@@ -63,7 +63,7 @@ class Event(NamedTuple):
     what: str
 
 
-class Told(NamedTuple):
+class ToldIncident(NamedTuple):
     """What the page tells of an incident: a title, a few sentences, its picture and its events."""
 
     id: str
@@ -79,7 +79,7 @@ class PointIncidents(NamedTuple):
 
     design: str
     profile: str
-    told: list[Told]
+    told: list[ToldIncident]
 
 
 def incidents_by_point(material: Material) -> list[PointIncidents]:
@@ -99,7 +99,7 @@ def incidents_by_point(material: Material) -> list[PointIncidents]:
     ]
 
 
-def told(incident: ShownIncident) -> Told:
+def told(incident: ShownIncident) -> ToldIncident:
     """What the page tells of an incident."""
     row, bars = incident.row, incident.timeline.intervals
     harmed = bars[(bars["kind"] == "class") & ~bars["state"].isin(("good", "unprotected"))]
@@ -107,7 +107,7 @@ def told(incident: ShownIncident) -> Told:
     lanes, left_out = lanes_of(row["start_s"], incident.timeline)
     events = events_of(lanes)
     shown = _most_telling(events)
-    return Told(
+    return ToldIncident(
         id=row["id"],
         title=f"{incident.why[:1].upper()}{incident.why[1:]}: {_cause_words(row)}",
         story=_story(row, after_s),

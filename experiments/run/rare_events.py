@@ -33,7 +33,7 @@ from sengu.experiments.estimators.tables import (
     splitting_table,
 )
 from sengu.experiments.results.metrics import Metric, metric_of
-from sengu.experiments.study.mapping import mapping
+from sengu.experiments.study.worker_map import worker_map
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -148,7 +148,7 @@ def incident_mode(
         for one in study.points
     ]
     studies = []
-    with shown_progress(0) as progress, mapping(processes, dask) as map_over:
+    with shown_progress(0) as progress, worker_map(processes, dask) as map_over:
         progress.expected(sum(order.simulated for order in orders))
         for order in orders:
             try:
@@ -207,7 +207,7 @@ def splitting(
         )
         for one in study.points
     ]
-    with shown_progress(study.runs) as progress, mapping(processes, dask) as map_over:
+    with shown_progress(study.runs) as progress, worker_map(processes, dask) as map_over:
         found = [run_splitting_study(order, map_over, progress.finished) for order in orders]
     return SplitMeans(found, notes)
 

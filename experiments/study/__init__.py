@@ -8,7 +8,7 @@ chunk_work      what a worker is given to do
 container       how many of them a container has room for
 workers         processes of this machine; dask_cluster: those of Dask
 pace            how long work will take
-mapping         the same work with many items, on either
+worker_map      the same work with many items, on either
 interruption    Ctrl-C, SIGTERM and a closed terminal, at a good moment
 storage         the directory of a study, from its first file to its last
 claiming        whether a study may be written to a directory

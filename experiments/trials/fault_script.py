@@ -10,9 +10,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
-from sengu.models.faults.effects import boot_time_ns
 from sengu.models.faults.kinds import FAULT_KINDS, effect_of, resolve_target
 from sengu.models.faults.options import FaultOptions
+from sengu.models.faults.orders import boot_time_ns
 from sengu.models.faults.targets import Sort, TargetNames, Targets
 from sengu.models.spec.quantities import did_you_mean
 from sengu.sim.clock import YEAR_NS, format_duration, parse_duration

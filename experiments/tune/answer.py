@@ -26,7 +26,7 @@ from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.given import Given
 from sengu.experiments.api.progress import shown_progress, tell
 from sengu.experiments.faults.yearly import HARMS
-from sengu.experiments.study.mapping import mapping
+from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.tune.choices import (
     BEST,
     TODAY,
@@ -81,7 +81,7 @@ def tuned(
     bounds = dict(_bounds(at_most))
     today = tuple(one.today for one in time_outs)
     built, first = _Builder(chosen, time_outs), whole_number("seed", seed)
-    with shown_progress(0) as progress, mapping(read_workers(workers)) as map_over:
+    with shown_progress(0) as progress, worker_map(read_workers(workers)) as map_over:
         bench = Bench(
             chosen.spec, built, profile.spec, today, first, map_over, progress.finished_of
         )

@@ -14,9 +14,9 @@ from typing import Any, Final, NamedTuple
 
 from sengu.experiments.faults.single_incidents import (
     LOOKS,
-    Look,
     Source,
     YearlyHarm,
+    YearSample,
     look_at,
     sources_of,
 )
@@ -59,11 +59,6 @@ class Measured(Yearly):
     def long_wait_s(self) -> float:
         """The wait that 9 of 10 do not exceed."""
         return quantiles(self.waits_s, n=10, method="inclusive")[-1]
-
-    @property
-    def silent_years(self) -> tuple[YearlyHarm, ...]:
-        """The part of the years that comes from silences, after which all goes on as before."""
-        return Yearly(tuple(one for one in self.faults if one.source.is_silence)).years
 
     def trouble_s(self, silences: float = 1.0) -> float:
         """The mean trouble of a year with so many times as many silences."""
@@ -109,7 +104,7 @@ class Bench:
         self._taken: dict[Values, DesignSpec | None] = {}
         self.sources = sources_of(chosen, profile)
         self.touched = frozenset(one.number for one in self.sources)
-        self._found: dict[tuple[Values, int], Look] = {}
+        self._found: dict[tuple[Values, int], YearSample] = {}
         self._finished_of = finished_of
         self._finished = finished_of(0)
 
@@ -183,7 +178,7 @@ class Bench:
             self._finished(1)
 
 
-def _done(profile: ProfileSpec, seed: int, work: Work) -> tuple[tuple[Values, int], Look]:
+def _done(profile: ProfileSpec, seed: int, work: Work) -> tuple[tuple[Values, int], YearSample]:
     order = work.design, profile, work.sources, seed, work.look
     return (work.values, work.look), look_at(*order, by_time_outs=True)
 

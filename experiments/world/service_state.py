@@ -23,14 +23,6 @@ from sengu.sim.state import Entity, computed
 
 SecondClass = Literal["split-brain", "down", "degraded", "unprotected", "good"]
 
-CLASSES: Final[tuple[SecondClass, ...]] = (
-    "good",
-    "unprotected",
-    "degraded",
-    "down",
-    "split-brain",
-)
-
 
 class ServiceState(Entity):
     """Readings over a world's state, for meters; nothing here acts."""

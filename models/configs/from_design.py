@@ -18,7 +18,7 @@ from sengu.models.files.directives import Directive
 from sengu.models.files.errors import Mark
 from sengu.models.files.options import Options, in_file
 from sengu.models.files.programs import ConfiguredProgram
-from sengu.models.redis import versions as redis_versions
+from sengu.models.redis.versions import REDIS_RELEASES
 from sengu.models.spec.base import StrictModel
 
 Find = Callable[[Sequence[str]], Mark]
@@ -37,7 +37,7 @@ def deployments_of(design: DesignSpec, find: Find) -> Iterator[Deployment]:
         found = [one for program in PROGRAMS for one in program.written(files, store)]
         versions = {}
         if of := design.redis.get(store) or design.redis_cluster.get(store):
-            versions["redis"] = redis_versions.REDIS.release(of.version)
+            versions["redis"] = REDIS_RELEASES.release(of.version)
         yield Deployment(found, sites, versions)
 
 

@@ -1,6 +1,7 @@
 """What each kind of fault does to its target, how that is undone, and what it is for who is struck.
 
-How long a kind lasts, and which options it has, stands in ``models/faults/kinds.py``.
+How long a kind lasts, and which options it has, stands in ``models/faults/kinds.py``. What
+people order stands in ``models/faults/orders.py``.
 """
 
 from __future__ import annotations
@@ -8,74 +9,19 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable
 from functools import cache, partial
-from typing import Final, NamedTuple
+from typing import Final
 
-from sengu.models.faults.options import FaultOptions
-from sengu.models.faults.targets import Sort, Target, Targets
-from sengu.models.hosts.host import Host
-from sengu.models.hosts.process import FencingProgram, Process, ReloadableProgram
+from sengu.models.faults.strikes import Aim, strikes
+from sengu.models.faults.targets import Target
 from sengu.sim.clock import from_seconds
 from sengu.sim.faults import Effect
 from sengu.sim.network import Path
-from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 UNKNOWN_STALL_NS: Final = from_seconds(30)
 """Linux gives up an NVMe or SCSI command after 30 s (``nvme_io_timeout``, ``SD_TIMEOUT``)."""
 
-HALTS_NS: Final = from_seconds(0.45)
-"""How long a host still answers when its programs have ended: it refuses connections. Measured with
-systemd 252: ``off`` after the reboot of a Redis replica, which ends at once, in the middle of 51
-(tests/fidelity/data/planned-real/steps.csv)."""
-
-_LOOKS_NS: Final = from_seconds(1)
-"""So often the hooks of the charts ``bitnami/redis`` and ``redis-ha`` look whether it is done."""
-
 _LOSSY: Final = "each packet is lost with `p-loss`: late answers, connection by connection"
-
-
-class Aim(NamedTuple):
-    """One fault to be built: its cause, the world's targets, the one meant, and its options."""
-
-    cause: str
-    targets: Targets
-    target: Target
-    options: FaultOptions
-
-    @property
-    def process(self) -> Process:
-        """The process that is struck."""
-        return self.targets.processes[self.target.text]
-
-    @property
-    def host(self) -> Host:
-        """The host that is struck."""
-        return self.targets.hosts[self.target.text]
-
-
-class Row(NamedTuple):
-    """A kind of fault on one sort of target: how it is for that while it lasts, and after."""
-
-    kind: str
-    sort: Sort
-    during: str
-    after: str
-    build: Callable[[Aim], Effect]
-
-
-ROWS: Final[list[Row]] = []
-
-
-def strikes(
-    kind: str, sort: Sort, *, during: str, after: str
-) -> Callable[[Callable[[Aim], Effect]], Callable[[Aim], Effect]]:
-    """Make a function what a kind of fault does to one sort of target."""
-
-    def made(build: Callable[[Aim], Effect]) -> Callable[[Aim], Effect]:
-        ROWS.append(Row(kind, sort, during, after, build))
-        return build
-
-    return made
 
 
 @strikes(
@@ -518,192 +464,3 @@ def latent(aim: Aim) -> Effect:
     path = f"latent/{aim.cause}/{aim.target.text}/noticed"
     Watch(process.kernel, path, lambda: process.latent_noticed, turned, initial=False)
     return Effect(begin, end, await_notice=await_notice)
-
-
-# What people want: hosts stopped in order, masters handed over ------------------------------------
-
-
-@strikes(
-    "shutdown",
-    "host",
-    during="its programs are stopped in order (SIGTERM), then it is off, as for an upgrade",
-    after="boots; each process starts after its boot delay, with empty memory",
-)
-def shut_down(aim: Aim) -> Effect:
-    """Stop the programs of a host in order, then the host; boot at the end."""
-    return _shut_down(aim, boots_meanwhile=False)
-
-
-@strikes(
-    "reboot",
-    "host",
-    during="its programs are stopped in order (SIGTERM), then it is silent until it has booted; "
-    "without `for` that takes its `boot`. The node of a pod is drained first",
-    after="its programs start, with empty memory",
-)
-def reboot(aim: Aim) -> Effect:
-    """The same, but at the end the host has booted: it was silent, and its programs start."""
-    is_pod = aim.target.text in aim.targets.pods
-    return drain(aim) if is_pod else _shut_down(aim, boots_meanwhile=True)
-
-
-@strikes(
-    "evict",
-    "host",
-    during="`kubectl delete pod`: its programs are stopped in order, and nobody hands over before",
-    after="the pod starts again with its disk, once it has ended",
-)
-def evict(aim: Aim) -> Effect:
-    """Delete a pod, which takes as long to end as its programs need."""
-    return _shut_down(aim, boots_meanwhile=True, waits=True)
-
-
-@strikes(
-    "drain",
-    "host",
-    during="`kubectl drain` of a pod's node: a master is handed over if the pod `hands-over`, and "
-    "then it is evicted",
-    after="the pod starts again with its disk, once it has ended",
-)
-def drain(aim: Aim) -> Effect:
-    """Ask once a second whether the pod may go, and evict it a second after it may."""
-    eviction, kernel = evict(aim), aim.host.kernel
-    look, is_over = Timer(kernel, f"{aim.host.path}/{aim.cause}/drain"), False
-
-    def ask(waited_ns: int = 0) -> None:
-        nonlocal is_over
-        is_over = is_over and waited_ns > 0
-        may = aim.targets.pods[aim.target.text](waited_ns)
-        look.set(kernel.now + _LOOKS_NS, go_on if may else partial(ask, waited_ns + _LOOKS_NS))
-
-    def go_on() -> None:
-        eviction.begin()
-        if is_over:
-            eviction.end()
-
-    def end() -> None:
-        nonlocal is_over
-        is_over = True
-        if not look.pending:
-            eviction.end()
-
-    return Effect(ask, end)
-
-
-@strikes(
-    "fence",
-    "process",
-    during="`kubectl cnpg fencing on`: its PostgreSQL is stopped, and no failover replaces it",
-    after="PostgreSQL starts in the role that it had",
-)
-def fence(aim: Aim) -> Effect:
-    """Have CloudNativePG keep the server of a pod down."""
-    process = aim.process
-
-    def add(count: int) -> None:
-        if isinstance(process.program, FencingProgram):
-            process.program.fence(count)
-
-    return Effect(lambda: add(1), lambda: add(-1))
-
-
-def boot_time_ns(targets: Targets, name: str) -> int:
-    """Return how long a host takes to boot, as its programs know it; 0 if nothing runs there."""
-    host = targets.hosts[name]
-    laws = (one.boot for _, one in sorted(targets.processes.items()) if one.host is host)
-    law = next((one for one in laws if one is not None), None)
-    return 0 if law is None else law.sample_ns(host.kernel.stream(host.path, "reboot"))
-
-
-def _shut_down(aim: Aim, *, boots_meanwhile: bool, waits: bool = False) -> Effect:
-    """All that systemd starts is told at once, and has until the end; ``waits``: or longer.
-
-    What another program has started ends with that.
-    """
-    host = aim.host
-    own = tuple(one for _, one in sorted(aim.targets.processes.items()) if one.host is host)
-    told: tuple[Process, ...] = ()
-    is_due = False
-
-    def begin() -> None:
-        nonlocal told
-        told = tuple(one for one in own if one.enabled and one.boot is not None)
-        host.halting = True
-        for one in told:
-            one.terminate()
-
-    rank = host.kernel.claim_rank(f"{host.path}/{aim.cause}/halt")
-
-    def halt_soon(all_ended: bool) -> None:
-        if all_ended:
-            host.kernel.call_at(host.kernel.now + HALTS_NS, rank, halt)
-
-    def halt() -> None:
-        if host.halting:
-            host.halting = False
-            host.power_off()
-            for one in told:
-                one.enabled = True
-        if is_due:
-            come_back()
-
-    def end() -> None:
-        nonlocal is_due
-        is_due = True
-        if not (waits and host.halting):
-            halt()
-
-    def come_back() -> None:
-        nonlocal is_due
-        is_due = False
-        host.power_on()
-        for one in told if boots_meanwhile else ():
-            one.start()
-
-    def all_ended() -> bool:
-        return host.halting and not any(one.alive for one in own)
-
-    Watch(host.kernel, f"{host.path}/{aim.cause}/halts", all_ended, halt_soon, initial=False)
-    return Effect(begin, end)
-
-
-@strikes(
-    "reload",
-    "process",
-    during="no fault: it reads its configuration again, and takes all servers for healthy",
-    after="it has checked its servers; connections are kept",
-)
-def reload(aim: Aim) -> Effect:
-    """Have a program read its configuration again."""
-    process = aim.process
-
-    def begin() -> None:
-        if process.running and isinstance(process.program, ReloadableProgram):
-            process.program.reload()
-
-    return Effect(begin, lambda: None)
-
-
-@strikes(
-    "swap",
-    "store",
-    during="no fault: people begin the planned swap of master and stand-by, if all is well",
-    after="the swap takes its time (`swaps` of the design)",
-)
-def swap(aim: Aim) -> Effect:
-    """People swap master and stand-by, as they do at the planned dates."""
-    return Effect(aim.targets.swaps[aim.target.text], lambda: None)
-
-
-@strikes(
-    "switchover",
-    "store",
-    during="no fault: its manager is told to hand over (`patronictl switchover`, `SENTINEL "
-    "FAILOVER`); without one, people do it by hand",
-    after="a stand-by is the master; `fenced`: writes were stopped before, and connections that "
-    "stay with the old one are broken",
-)
-def switchover(aim: Aim) -> Effect:
-    """Somebody orders the manager of a store to hand over, or does it by hand."""
-    hand_over = aim.targets.switchovers[aim.target.text]
-    return Effect(lambda: hand_over(aim.options.fenced), lambda: None)

@@ -1,7 +1,7 @@
 """The kinds of faults, which of them can strike what, and with which options.
 
-``FAULT_KINDS`` has them all, each with the rows of ``models/faults/effects.py`` that say what it
-does. ``docs/reference/faults.md`` shows them, fault scripts and profiles are checked against them,
+``FAULT_KINDS`` has them all, each with the rows of ``effects.py`` and ``orders.py`` that say what
+it does. ``docs/reference/faults.md`` shows them, scripts and profiles are checked against them,
 and :func:`effect_of` makes an :class:`~sengu.sim.faults.Effect` out of a row.
 Three differences matter everywhere:
 
@@ -20,8 +20,9 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Final, Literal, get_args
 
-from sengu.models.faults.effects import ROWS, Aim, Row
+from sengu.models.faults import effects, orders  # noqa: F401  (they fill STRIKES)
 from sengu.models.faults.options import FaultOptions
+from sengu.models.faults.strikes import STRIKES, Aim, Strike
 from sengu.models.faults.targets import Sort, Target, TargetNames, Targets
 from sengu.models.hosts.host import Host
 from sengu.models.systems import SYSTEMS
@@ -48,10 +49,10 @@ class FaultKind:
     programs: tuple[str, ...] = ()
 
     @cached_property
-    def rows(self) -> dict[Sort, Row]:
+    def rows(self) -> dict[Sort, Strike]:
         """What it does to each sort of target that it can strike."""
         sorts = get_args(Sort)
-        mine = {row.sort: row for row in ROWS if row.kind == self.name}
+        mine = {row.sort: row for row in STRIKES if row.kind == self.name}
         return {sort: mine[sort] for sort in sorts if sort in mine}
 
 

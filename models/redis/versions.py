@@ -36,13 +36,13 @@ class _OnlyValkey(Releases):
         return version.removeprefix(_VALKEY) if version.startswith(_VALKEY) else "0.0.0"
 
 
-REDIS: Final = _Redis("Redis", {"2015": "3.0.7", "7.0": "7.0.15"}, "2.8.0", "7.4.1")
+REDIS_RELEASES: Final = _Redis("Redis", {"2015": "3.0.7", "7.0": "7.0.15"}, "2.8.0", "7.4.1")
 VALKEY: Final = Releases("Valkey", {}, "7.2.5", "8.0.1")
 _SINCE_VALKEY: Final = _OnlyValkey("Valkey", {}, VALKEY.oldest, VALKEY.newest)
 
 RedisVersion = Annotated[
     str,
-    BeforeValidator(REDIS.read),
+    BeforeValidator(REDIS_RELEASES.read),
     WithJsonSchema(
         {
             "title": "version",
@@ -55,11 +55,11 @@ RedisVersion = Annotated[
 """A release such as `6.2.14`, or `valkey-8.0.1`; `2015` stands for 2.8 and 3.0, `7.0` for
 7.0.15."""
 
-SAYS_REPLICA: Final = REDIS.since("5.0.0")
+SAYS_REPLICA: Final = REDIS_RELEASES.since("5.0.0")
 """``REPLICAOF`` and ``min-replicas-to-write``; before that they are called slaves."""
 
 
-HANDS_OVER: Final = REDIS.since("6.2.0")
+HANDS_OVER: Final = REDIS_RELEASES.since("6.2.0")
 """``FAILOVER``: a master holds writes back until a replica has all, and both change their roles
 (``failoverCommand`` and ``updateFailoverStatus`` in ``replication.c``)."""
 
@@ -73,65 +73,65 @@ def in_words_of(command: str, version: str) -> str:
 
 # The server --------------------------------------------------------------------------------------
 
-RESYNCS_AFTER_FAILOVER: Final = REDIS.since("4.0.0")
+RESYNCS_AFTER_FAILOVER: Final = REDIS_RELEASES.since("4.0.0")
 """A partial resync across a failover or a restart (``replid2`` in ``replication.c``)."""
 
-SAVES_HOURLY: Final = REDIS.since("6.2.0")
+SAVES_HOURLY: Final = REDIS_RELEASES.since("6.2.0")
 """``save 3600 1 300 100 60 10000`` in ``redis.conf``, before that ``900 1 300 10 60 10000``."""
 
-CONNECTS_AT_ONCE: Final = REDIS.since("6.2.0")
+CONNECTS_AT_ONCE: Final = REDIS_RELEASES.since("6.2.0")
 """A replica connects to a new master at once, not a second later (``replicationSetMaster``)."""
 
-TELLS_NEVER_LINKED: Final = REDIS.since("6.2.2")
+TELLS_NEVER_LINKED: Final = REDIS_RELEASES.since("6.2.2")
 """INFO has -1 for a replica that has had no master since its start, and no longer the seconds since
 1970, with which no Sentinel promotes it (``master_link_down_since_seconds`` in ``server.c``)."""
 
-SYNCS_DISKLESS: Final = REDIS.since("7.0.0")
+SYNCS_DISKLESS: Final = REDIS_RELEASES.since("7.0.0")
 """``repl-diskless-sync yes`` in ``redis.conf``."""
 
-WAITS_FOR_REPLICAS: Final = REDIS.since("7.0.0")
+WAITS_FOR_REPLICAS: Final = REDIS_RELEASES.since("7.0.0")
 """An orderly stop waits until the replicas have everything (``prepareForShutdown``)."""
 
 # Sentinel ----------------------------------------------------------------------------------------
 
-RECONNECTS_EACH_SECOND: Final = REDIS.since("3.2.0")
+RECONNECTS_EACH_SECOND: Final = REDIS_RELEASES.since("3.2.0")
 """It connects again once a second, not ten times (``sentinelReconnectInstance``)."""
 
-ASKS_FOR_LINK: Final = REDIS.since("3.2.2")
+ASKS_FOR_LINK: Final = REDIS_RELEASES.since("3.2.2")
 """INFO every second while a replica has no master (``sentinelSendPeriodicCommands``)."""
 
-PINGS_BESIDE_INFO: Final = REDIS.since("4.0.10")
+PINGS_BESIDE_INFO: Final = REDIS_RELEASES.since("4.0.10")
 """One tick sends a PING although INFO is due, too (``sentinelSendPeriodicCommands``)."""
 
-KNOWS_LOADING: Final = REDIS.since("7.0.0")
+KNOWS_LOADING: Final = REDIS_RELEASES.since("7.0.0")
 """``master-reboot-down-after-period`` (``sentinelCheckSubjectivelyDown``)."""
 
-SYNCS_DIRECTORY: Final = REDIS.since("7.0.3")
+SYNCS_DIRECTORY: Final = REDIS_RELEASES.since("7.0.3")
 """Each change of ``sentinel.conf`` costs three fsyncs, before that one (``config.c``)."""
 
-SYNCS_FILE_ONCE: Final = REDIS.since("7.2.0")
+SYNCS_FILE_ONCE: Final = REDIS_RELEASES.since("7.2.0")
 """One of the three is left out (``sentinelFlushConfig``)."""
 
 # The cluster: ``cluster.c``, and ``cluster_legacy.c`` of Valkey -----------------------------------
 
-MOVES_TO_PROMOTED: Final = REDIS.since("3.0.6")
+MOVES_TO_PROMOTED: Final = REDIS_RELEASES.since("3.0.6")
 """A spare replica moves to any master that has lost its replicas or was promoted, 5 s later. Before
 that it moves at once, and only while a lost replica still follows that master
 (``clusterHandleSlaveMigration``)."""
 
-TELLS_ALL_SUSPECTS: Final = REDIS.since("4.0.0")
+TELLS_ALL_SUSPECTS: Final = REDIS_RELEASES.since("4.0.0")
 """Each PING tells of all nodes that may have failed, not of some (``clusterSendPing``), and when
 the others were last heard (``clusterProcessGossipSection``)."""
 
-PINGS_ONLY_LINKED: Final = REDIS.since("6.0.0")
+PINGS_ONLY_LINKED: Final = REDIS_RELEASES.since("6.0.0")
 """A refused connection says nothing. Before that the time-out began with the attempt, so a killed
 node was noticed as soon as it was over (``clusterCron``, ``clusterLinkConnectHandler``)."""
 
-REPLICAS_TELL: Final = REDIS.since("6.0.6")
+REPLICAS_TELL: Final = REDIS_RELEASES.since("6.0.6")
 """A replica that finds out that a master has failed tells all (``markNodeAsFailingIfNeeded``)."""
 
-_PAUSES_WRITES: Final = REDIS.since("6.2.0")
-_ENDS_PAUSE: Final = REDIS.since("6.2.8")
+_PAUSES_WRITES: Final = REDIS_RELEASES.since("6.2.0")
+_ENDS_PAUSE: Final = REDIS_RELEASES.since("6.2.8")
 
 
 def leaves_writers_paused(version: str) -> bool:

@@ -43,7 +43,7 @@ from sengu.experiments.recording.driven_world import RunOrder
 from sengu.experiments.recording.simulation import simulate
 from sengu.experiments.results.metrics import ESTIMATED
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.mapping import mapping
+from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.laws import Weibull
 from tests.incident_toy import (
     FIX_S,
@@ -222,7 +222,7 @@ def study_of(word: str, incidents: int, workers: int = 1) -> IncidentStudy:
     metric = next(metric for metric in ESTIMATED if metric.word == word)
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     order = IncidentOrder("deck-redis", design, "clean-lab", profile, incidents, metric)
-    with mapping(workers) as map_over:
+    with worker_map(workers) as map_over:
         return run_incident_study(order, map_over)
 
 
@@ -265,7 +265,7 @@ def test_a_worker_simulates_as_this_process_does() -> None:
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     mixture = first_mixture(TOY)
     orders = [StreamOrder(design, profile, 7, number, "pages", mixture) for number in range(2)]
-    with mapping(2) as map_over:
+    with worker_map(2) as map_over:
         assert list(map_over(simulate_stream, orders)) == list(map(simulate_stream, orders))
 
 

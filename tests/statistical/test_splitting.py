@@ -13,7 +13,7 @@ from sengu.experiments.estimators.splitting.study import SplittingOrder, _z, run
 from sengu.experiments.recording.driven_world import RunOrder
 from sengu.experiments.recording.simulation import simulate
 from sengu.experiments.results.metrics import metric_of
-from sengu.experiments.study.mapping import mapping
+from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.clock import YEAR_NS, to_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.laws import Fixed, Law, Replay, Weibull
@@ -129,7 +129,7 @@ def test_a_design_is_split_and_nothing_depends_on_the_workers() -> None:
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     names = ("deck-redis", design, "clean-lab", profile)
     study = run_splitting_study(order := SplittingOrder(*names, roots=4, splits=(3, 2), seed=3))
-    with mapping(2) as map_over:
+    with worker_map(2) as map_over:
         assert study == run_splitting_study(order, map_over)
     assert study.branches > 2 * study.order.roots and study.reached[0] > study.reached[1] >= 0
     rows = [simulate(RunOrder(*names, seed=3, replication=number)).run for number in range(4)]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.faults.equals import Parts
+from sengu.experiments.faults.equals import DesignParts
 from sengu.experiments.faults.possible import REPAIRED_NS, possible_faults, possible_pairs
 from sengu.experiments.faults.survey import Work, try_at
 from sengu.experiments.spec.load import parse_spec
@@ -41,7 +41,7 @@ def design() -> DesignSpec:
 
 def test_a_part_has_the_consequences_of_the_whole(design: DesignSpec) -> None:
     """A large design would be told other faults than the same systems one by one."""
-    parts, sizes = Parts(design), set()
+    parts, sizes = DesignParts(design), set()
     faults = possible_faults(design, REPAIRED_NS)
     for fault in (*faults, *possible_pairs(design, REPAIRED_NS)[::200]):
         part = parts.struck_by(fault)
@@ -56,7 +56,7 @@ def test_a_part_has_the_consequences_of_the_whole(design: DesignSpec) -> None:
 def test_what_talks_to_everybody_leaves_a_design_whole(name: str) -> None:
     """Consul and etcd would be missing where they decide."""
     whole = design_of(name)
-    parts = Parts(whole)
+    parts = DesignParts(whole)
     for fault in possible_faults(whole, REPAIRED_NS):
         assert parts.struck_by(fault).consul == whole.consul
         assert parts.struck_by(fault).etcd == whole.etcd
@@ -66,7 +66,7 @@ def test_what_is_wrong_from_the_beginning_is_told_of_every_fault(design: DesignS
     """A store without a replica would be protected again after any fault."""
     stock = design.redis["stock"].model_copy(update={"replicas": ()})
     lacking = design.model_copy(update={"redis": {**design.redis, "stock": stock}})
-    parts = Parts(lacking)
+    parts = DesignParts(lacking)
     assert {parts.struck_by(one) is lacking for one in possible_faults(lacking, REPAIRED_NS)} == {
         True
     }

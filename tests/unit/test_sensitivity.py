@@ -16,7 +16,8 @@ from sengu.experiments.analysis.global_sensitivity import (
     block_size,
     sample,
 )
-from sengu.experiments.analysis.ranges import Range, read_range
+from sengu.experiments.analysis.ranges import Range, range_of
+from sengu.experiments.analysis.sweep import read_variation
 from sengu.experiments.cli import main
 
 SHORT = ["--profile", "cloud-2015", "--horizon", "60d", "--workers", "1"]
@@ -39,7 +40,7 @@ def test_a_range_knows_what_lies_between(
     text: str, kind: str, logarithmic: bool, middle: str
 ) -> None:
     """Times would be varied as if they were text, or rates by steps that leave a decade out."""
-    found = read_range(text)
+    found = range_of(read_variation(text))
     assert found.kind == kind
     if kind:
         assert found.is_logarithmic == logarithmic
@@ -54,7 +55,7 @@ def test_a_range_knows_what_lies_between(
 def test_a_range_that_is_none_is_told(text: str, told: str) -> None:
     """A tornado would have a bar without ends."""
     with pytest.raises(ValueError, match=told):
-        read_range(text)
+        range_of(read_variation(text))
 
 
 def ishigami(points: np.ndarray) -> np.ndarray:
@@ -176,4 +177,4 @@ def test_what_cannot_be_varied_is_told_in_a_line(
 
 def test_times_between_are_written_as_a_file_has_them() -> None:
     """A time of half a nanosecond, or without its unit, is refused by every spec."""
-    assert read_range("a=1s,60s").at(0.37) == "4549000270ns"
+    assert range_of(read_variation("a=1s,60s")).at(0.37) == "4549000270ns"

@@ -8,7 +8,7 @@ import pandas as pd
 import pytest
 
 from sengu.experiments.figures.style import LOOKS
-from sengu.experiments.figures.timeline import draw, draw_trial
+from sengu.experiments.figures.timeline import draw
 from sengu.experiments.recording.driven_world import RunOrder, recorded
 from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.experiments.timeline.collector import Collector
@@ -153,9 +153,8 @@ def test_a_window_of_a_year_is_cut_to_its_edges() -> None:
 
 def test_pictures_are_written(tmp_path) -> None:
     """If this fails, the demo has no picture of its worst incident."""
-    path = draw_trial(order("sentinel-3-hosts", "kill redis@a at 60s"), tmp_path / "a.png")
-    assert path.read_bytes()[:4] == b"\x89PNG"
     again = picture("sentinel-3-hosts", "kill redis@a at 60s")
+    assert draw(again, tmp_path / "a.png", title="first").read_bytes()[:4] == b"\x89PNG"
     assert "<svg" in draw(again, tmp_path / "b.svg", title="again").read_text()
     with pytest.raises(ValueError, match=r"\.png, \.svg or \.pdf"):
         draw(again, tmp_path / "c.gif")

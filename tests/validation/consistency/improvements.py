@@ -18,7 +18,7 @@ from sengu.experiments.faults.single_incidents import look_at, sources_of
 from sengu.experiments.improve.answer import changed
 from sengu.experiments.improve.variant import NOTABLE
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.mapping import mapping
+from sengu.experiments.study.worker_map import worker_map
 from sengu.models.design.design import DesignSpec
 from tests.validation.report import Fact, Report
 
@@ -84,7 +84,7 @@ class Gain(NamedTuple):
 def gains_of(chosen: Design, profile: ProfileSpec, workers: int) -> list[Gain]:
     """Every single change that can be built, the best first."""
     several = {one.text: changed(chosen, one.settings) for one in proposed_changes(chosen.spec)}
-    with mapping(workers) as map_over:
+    with worker_map(workers) as map_over:
 
         def downtime_s(design: DesignSpec) -> float:
             return fmean(map_over(partial(_downtime_s, design, profile), range(LOOKS)))

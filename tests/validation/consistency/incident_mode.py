@@ -37,8 +37,8 @@ from sengu.experiments.results.parquet import read_columns
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.statistics.interval import short_number
 from sengu.experiments.study.execution import Execution, run_study
-from sengu.experiments.study.mapping import mapping
 from sengu.experiments.study.plan import Study, StudyPoint
+from sengu.experiments.study.worker_map import worker_map
 from tests.shipped_specs import design_of, profile_of
 from tests.validation.report import Fact, Report
 
@@ -173,7 +173,7 @@ def _report(case: Case, share: float, workers: int) -> Report:
     for metric, years_of_it in zip(metrics, found, strict=True):
         order = IncidentOrder(case.design, design, case.profile, profile, incidents, metric)
         begun_s = _cpu_s()
-        with mapping(workers) as map_over:
+        with worker_map(workers) as map_over:
             studies = [
                 run_incident_study(replace(order, seed=2 + number), map_over)
                 for number in range(STUDIES)

@@ -15,7 +15,7 @@ from typing import Final, NamedTuple, TypeVar
 from sengu.experiments.estimators.splitting.study import SplittingOrder, run_splitting_study
 from sengu.experiments.results.metrics import metric_of
 from sengu.experiments.statistics.interval import short_number
-from sengu.experiments.study.mapping import mapping
+from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.study.workers import process_pool
 from sengu.sim.clock import YEAR_NS
 from tests.shipped_specs import design_of, profile_of
@@ -106,7 +106,7 @@ def _designs_agree(case: DesignCase, share: float, workers: int) -> Fact:
             metric=metric,
             seed=seed,
         )
-        with mapping(workers) as map_over:
+        with worker_map(workers) as map_over:
             study, cpu_s = _timed(partial(run_splitting_study, order, map_over))
         scaled = (study.interval.estimate, study.standard_error)
         return _Mean(scaled[0] / metric.scale, scaled[1] / metric.scale, cpu_s)

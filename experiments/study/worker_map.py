@@ -33,7 +33,9 @@ _WORTH_HELP_S: Final = 2.0
 
 
 @contextmanager
-def mapping(workers: int, dask: str | None = None, *, short: bool = False) -> Iterator[MapInOrder]:
+def worker_map(
+    workers: int, dask: str | None = None, *, short: bool = False
+) -> Iterator[MapInOrder]:
     """Work in so many processes during the block, one of which is this very process, or on Dask.
 
     ``short``: each item takes tenths of a second at the most, and the results may come in any
