@@ -23,6 +23,13 @@ if TYPE_CHECKING:
 _MEETS_NS: Final = from_seconds(0.05)
 _MOST_ROUNDS: Final = 3
 """Measured: a node that was cut off and comes back needs 0 to 3 rounds of join messages."""
+_NEW_PROCESS_NS: Final = from_seconds(0.5)
+"""``PC::connect`` in ``pc.cpp`` looks twice a second whether it is in, and only then the new
+process tells its state, for which all others wait."""
+_P_JOIN_ROUND: Final = 0.25
+_P_KEEPALIVE: Final = 0.55
+"""Measured: how often a new process also waits for the next join messages, and for the next
+keepalive (``tests/fidelity/data/mysql-sheets``)."""
 
 
 class View(NamedTuple):
@@ -136,13 +143,16 @@ class Member(Entity):
         self.step.set(self.kernel.now + period_ns, self._propose)
 
     def _met_ns(self, seen: Outlook) -> int:
-        """Return when parts that meet are one: writes wait for that, but not for a new process."""
-        rounds = 0
+        """Return when parts that meet are one. Writes wait for that."""
+        spec, draws = self.cluster.spec, self.kernel.stream(self.path, "rounds")
         if len({view for view in seen.views if view.number}) > 1:
-            draw = self.kernel.stream(self.path, "rounds").uniform()
-            rounds = int(draw * (_MOST_ROUNDS + 1))
-        self.gathers = rounds > 0
-        return self.kernel.now + _MEETS_NS + rounds * self.cluster.spec.evs_join_retrans_period
+            waits_ns = int(draws.uniform() * (_MOST_ROUNDS + 1)) * spec.evs_join_retrans_period
+        else:
+            waits_ns = _NEW_PROCESS_NS
+            waits_ns += (draws.uniform() < _P_JOIN_ROUND) * spec.evs_join_retrans_period
+            waits_ns += (draws.uniform() < _P_KEEPALIVE) * spec.evs_keepalive_period
+        self.gathers = waits_ns > 0
+        return self.kernel.now + _MEETS_NS + waits_ns
 
     def _propose(self) -> None:
         self.cluster.install(self.company)

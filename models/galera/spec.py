@@ -92,7 +92,7 @@ class GaleraSpec(StrictModel):
     """The hosts whose `wsrep_cluster_address` names no other node (`gcomm://`). Such a node does
     not start again after a crash: it would begin a new cluster."""
     restart: SupervisorDelay = None
-    start_time: LawField = Uniform(1.6, 3.4)
+    start_time: LawField = Uniform(0.9, 1.5)
     """Time from a start until a node has found the others."""
     ist_time: LawField = Uniform(1.0, 1.9)
     """Time until a node that was started has what it has missed. It grows with that."""

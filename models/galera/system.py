@@ -57,11 +57,7 @@ GALERA: Final = System(
         "# the whole size, and Synced but after wsrep_desync"
     ),
     upgrade="stop",
-    # tests/fidelity/data/mysql-sheets
-    upgrade_note=(
-        "Expect more than is foretold here: on real servers writes stopped for 1.5 to 2.6 s in the "
-        "step of each node, which is not simulated."
-    ),
+    upgrade_note="Each node that joins again stops the writes of all, for 0.5 to 2.5 s.",
     lanes={
         "galera": {
             "synced": "leading",

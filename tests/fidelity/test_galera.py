@@ -6,7 +6,7 @@ import csv
 from functools import cache
 from math import inf, sqrt
 from pathlib import Path
-from statistics import median
+from statistics import mean, median
 from typing import Final
 
 import pytest
@@ -29,7 +29,7 @@ SHORT_S: Final = 1.0
 _RESTART: Final = "restart mysql@{} at 10s after 5s"
 FAULTS: Final = {
     "killed": "kill mysql@a at 10s",
-    "stopped": "down mysql@a at 10s for 60s",
+    "stopped": "down mysql@a at 10s for 10min",
     "host-silent": "isolate a at 10s for 30s",
     "partition": "cut a-b at 10s for 30s; cut a-c at 10s for 30s",
     "hung-3s": "hang mysql@a at 10s for 3s",
@@ -37,6 +37,7 @@ FAULTS: Final = {
     "two-silent": "isolate b at 10s for 30s; isolate c at 10s for 30s",
     "all-killed": "; ".join(map(_RESTART.format, "abc")),
 }
+"""The clients had ended when a node that was killed or stopped was started again."""
 STEPS: Final = ("unreachable_1", "removed", "gap_2", "down_2", "gap_local", "gap_proxy")
 NOT_COMPARED: Final = {
     # The lab's agent gives a node that hangs up after 1 s, and HAProxy's own time-out is 2 s.
@@ -54,7 +55,7 @@ def design() -> DesignSpec:
             "title": "measured",
             "hosts": {one: {"site": "lan", "boot": "0s"} for one in "abck"},
             "network": {"within-site": "25us"},
-            "galera": {"db": {"members": ["a", "b", "c"]}},
+            "galera": {"db": {"members": ["a", "b", "c"], "restart": None}},
             "haproxy": {
                 "proxy": {
                     "hosts": ["k"],
@@ -95,7 +96,7 @@ def measured(fault: str) -> list[dict[str, str]]:
 def simulated(fault: str) -> list[dict[str, float]]:
     """The same in the model."""
     spec = design()
-    script = parse_script(spec, tuple(FAULTS[fault].split("; ")))
+    script = parse_script(spec, tuple(FAULTS.get(fault, fault).split("; ")))
     rows = []
     for number in range(TRIALS):
         waits: dict[str, list[float]] = {"2": [], "local": [], "proxy": []}
@@ -159,3 +160,12 @@ def test_each_step_comes_when_it_was_measured(fault: str) -> None:
     rows = [compared(fault, column) for column in columns]
     wrong = [one for one in rows if not is_alike(one)]
     assert not {one.column: (median(one.real), median(one.simulated)) for one in wrong}
+
+
+def test_a_node_that_starts_stops_all_as_was_measured() -> None:
+    """If this fails, each restart costs another time than on real servers."""
+    file = Path(__file__).parent / "data/mysql-sheets/galera-restarts.csv"
+    rows = csv.DictReader(file.read_text(encoding="utf-8").splitlines())
+    real = [float(row["start_s"]) for row in rows if row["setting"] == "default"]
+    model = [row["down_2"] for row in simulated("down mysql@c at 10s for 5s")]
+    assert abs(mean(real) - mean(model)) < 0.3

@@ -74,9 +74,10 @@ def test_a_shorter_timeout_ends_that_sooner() -> None:
     assert 4.0 < tried("down c at 5s for 10min", **sooner).class_seconds()["down"] < 6.0
 
 
-def test_an_orderly_stop_stops_nobody() -> None:
-    """If this fails, a rolling restart looks like an outage."""
-    assert "down" not in tried("shutdown c at 5s for 30s").class_seconds()
+def test_an_orderly_stop_stops_nobody_and_the_start_stops_all() -> None:
+    """If this fails, a rolling restart looks like an outage, or as if it cost nothing."""
+    assert "down" not in tried("shutdown c at 5s for 10min").class_seconds()
+    assert 0.5 < tried("down mysql@c at 5s for 30s").class_seconds()["down"] < 3.0
 
 
 def test_half_of_the_votes_are_not_enough() -> None:
