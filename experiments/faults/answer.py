@@ -320,7 +320,8 @@ class Faults(Rows):
                 yield fault_table(assumed, f"\nNo file names {hosts}: these are assumed.")
             masters = sorted({one.copies for one in self.design.spec.programs() if one.copies})
             if masters:
-                are = "master is" if len(masters) == 1 else "masters are"
+                leader = hosts_of_masters(spec).get(masters[0], "master")
+                are = f"{leader} is" if len(masters) == 1 else "masters are"
                 yield f"When a fault strikes, the {are} on {listed(masters)}."
             if waiting := held_up(harmful):
                 yield waiting

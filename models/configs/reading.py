@@ -439,4 +439,6 @@ def _place(word: str, folder: Path) -> Path:
         return folder / asked
     top = asked.parts[1:2]
     of_copy = [root for root in here.parents if here.relative_to(root).parts[:1] == top]
+    if not of_copy and (folder / asked.name).is_dir():  # copied without the folders above
+        return folder / asked.name
     return (of_copy[0] if of_copy else Path(asked.anchor)) / asked.relative_to(asked.anchor)

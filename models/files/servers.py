@@ -155,7 +155,7 @@ class Roster:
             yield host, one
 
 
-_ROLE: Final = re.compile(
+ROLE: Final = re.compile(
     r"((?<![a-z])(?:master|primary|source))|slave|replica|standby|secondary", re.IGNORECASE
 )
 """What names of files and hosts tell of a server, the last word before the others."""
@@ -172,7 +172,7 @@ def of_servers(draft: Draft, configs: Sequence[Config]) -> Iterator[Config]:
 
 def _place(one: Server) -> tuple[int, int]:
     """The first primary comes first, and who follows another one last; else, names may tell."""
-    roles = [*_ROLE.finditer(" ".join((one.called.file, *one.called.addresses, *one.called.names)))]
+    roles = [*ROLE.finditer(" ".join((one.called.file, *one.called.addresses, *one.called.names)))]
     hint = (0 if roles[-1][1] else 2) if roles else 1
     return {True: 0, None: 1, False: 2}[one.first], hint
 

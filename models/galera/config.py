@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.files.directives import Directive
-from sengu.models.files.drafts import ASSUMED, Sourced, Values
+from sengu.models.files.drafts import Sourced, Values
 from sengu.models.files.edits import Edit, LineEdit, in_style, line_after
 from sengu.models.files.formats.sections import read_ini
 from sengu.models.files.hosts import called, calls, host_in_path, host_of
@@ -27,6 +27,7 @@ from sengu.models.mysql.config import (
     server_files,
     servers_of,
 )
+from sengu.models.mysql.drafting import equal_members
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
@@ -106,12 +107,7 @@ def _add(draft: Draft) -> None:
     if not servers:
         return
     found = _hosts(draft, servers)
-    hosts = [host for host, _ in found]
-    others = draft.further("db", hosts, max(0, 3 - len(hosts))) if len(hosts) == 1 else []
-    origins = dict.fromkeys(draft.hosts[host] for host in hosts)
-    cluster: dict[str, Any] = {
-        "members": Sourced([*hosts, *others], ASSUMED if others else "; ".join(origins))
-    }
+    cluster: dict[str, Any] = {"members": equal_members(draft, found)}
     for server in servers:
         cluster |= draft.options(PROVIDER, provider_options(server))
     if weights := {host: one.tags["weight"] for host, one in found if "weight" in one.tags}:

@@ -27,6 +27,7 @@ from sengu.models.mysql.config import (
     servers_of,
     time_out_edit,
 )
+from sengu.models.mysql.drafting import equal_members
 from sengu.models.mysql.listed import version_line
 
 if TYPE_CHECKING:
@@ -59,16 +60,10 @@ def _add(draft: Draft) -> None:
     for listed in draft.before(STORE):
         roster.add(listed)
     found = [*roster.hosts("db")]
-    hosts = [host for host, _ in found]
-    others = draft.further("db", hosts, 3 - len(hosts)) if len(hosts) < 2 else []
-    if others and routed:
+    if len(found) < 2 and routed:
         told = "leads to a group whose members no file names; `cluster.status()` in mysqlsh does"
         draft.doubts.append(f"{draft.place(routed[0])}: {told}")
-    origins = dict.fromkeys(draft.hosts[host] for host in hosts)
-    group: dict[str, Any] = {
-        "members": Sourced([*hosts, *others], ASSUMED if others else "; ".join(origins)),
-        **_version(draft),
-    }
+    group: dict[str, Any] = {"members": equal_members(draft, found), **_version(draft)}
     for server in servers:
         group |= draft.options(SERVER, server.inside)
     if weights := {host: one.tags["weight"] for host, one in found if "weight" in one.tags}:

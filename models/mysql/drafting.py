@@ -126,6 +126,18 @@ def _servers(draft: Draft, named: Sequence[Server]) -> dict[str, Sourced]:
     }
 
 
+def equal_members(draft: Draft, found: Sequence[tuple[str, Server]]) -> Sourced:
+    """The members of a group or of Galera, each with the first file that tells of it.
+
+    Beside one alone two more are assumed.
+    """
+    hosts = [host for host, _ in found]
+    if len(hosts) < 2:
+        return Sourced([*hosts, *draft.further("db", hosts, 3 - len(hosts))], ASSUMED)
+    origins = dict.fromkeys(draft.hosts[host].partition("; ")[0] for host in hosts)
+    return Sourced(hosts, "; ".join(origins))
+
+
 def _is_own(server: Directive) -> bool:
     return any(map(server.last, _OWN))
 

@@ -15,7 +15,7 @@ from sengu.experiments.configs.drafts.every import drafted
 from sengu.experiments.trials.trial import TrialOrder, parse_script, run_trial
 from sengu.experiments.tune.patch import edited, edits_of
 from sengu.models.configs.deployment import Deployment
-from sengu.models.configs.reading import Config, parse_configs
+from sengu.models.configs.reading import Config, parse_configs, read_configs
 from sengu.models.design.design import DesignSpec
 from sengu.sim.clock import from_seconds
 
@@ -194,3 +194,24 @@ def test_faults_takes_sites_and_prints_commands_that_run(
     Path(file).write_text(capsys.readouterr().out)
     draws = next(line for line in out.splitlines() if "--fault 'down main" in line)
     assert main(shlex.split(draws.partition(" --timeline")[0])[1:]) == 0
+
+
+@pytest.mark.parametrize(
+    ("folders", "sites"), [(("fra", "fra", "ams"), 2), (("primary", "replicas", "replicas"), 1)]
+)
+def test_folders_above_those_of_hosts_are_sites(folders: tuple[str, ...], sites: int) -> None:
+    """The loss of a data centre would not be tried, or that of one which is only a role."""
+    files = {
+        f"{folder}/{host}/etc/my.cnf": f"{GALERA['my.cnf']}wsrep_node_address = {host}\n"
+        for folder, host in zip(folders, HOSTS, strict=True)
+    }
+    assert len(design(files).sites) == sites
+
+
+def test_a_copy_of_the_folder_of_mysql_includes_its_own_folders(tmp_path: Path) -> None:
+    """Its options would be missing, or be those of the machine on which sengu runs."""
+    (tmp_path / "conf.d").mkdir()
+    (tmp_path / "conf.d" / "cluster.cnf").write_text(GALERA["my.cnf"])
+    (tmp_path / "my.cnf").write_text("!includedir /etc/mysql/conf.d/\n")
+    (config,) = read_configs(str(tmp_path / "my.cnf"))
+    assert config.root.last("galera")

@@ -7,7 +7,7 @@ others of its network do: 10.40.1.21 beside 10.40.1.11.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from fnmatch import filter as filter_names
 from pathlib import Path
 from typing import Final
@@ -18,6 +18,7 @@ from sengu.models.configs.draft import Draft
 from sengu.models.files.drafts import ASSUMED, ASSUMED_HOSTS, as_name
 from sengu.models.files.errors import SpecError
 from sengu.models.files.hosts import calls, host_in_path, names_site
+from sengu.models.files.servers import ROLE
 from sengu.models.spec.host_ranges import by_number
 
 _ASSUMED_APART: Final = re.compile(r"(?:proxy|control-plane-)[0-9]+")
@@ -36,7 +37,8 @@ def sites_of(draft: Draft) -> dict[str, str]:
     stated = {host: next(filter(None, map(site_of, of)), "") for host, of in words.items()}
     said = draft.zones | {host: site for host, site in stated.items() if site}
     files = _own_files(draft)
-    folders = {host: site for host, file in files.items() if (site := _site_in(file))}
+    by_file = _sites_of_files(draft.deployment, files.values())
+    folders = {host: by_file[file] for host, file in files.items() if file in by_file}
     # Who says "a" and "b" does not mean two more sites by the folders room-a and room-b.
     if len({*folders.values()}) > 1 and {*sites.values()} <= {*folders.values()}:
         said = _with_those_near(draft, folders | said, words, "folders of your files")
@@ -61,10 +63,11 @@ def sites_of(draft: Draft) -> dict[str, str]:
 
 def sites_of_folders(deployment: Deployment) -> dict[str, str]:
     """For rules: the site of each name and address, if the folders of the files tell of several."""
+    by_file = _sites_of_files(deployment, (one.name for one in deployment.configs))
     found = {
         word: site
         for config in deployment.configs
-        if (site := _site_in(config.name))
+        if (site := by_file.get(config.name))
         for own in (
             *host_in_path(config.name),
             *(w for one in calls(config) for w in one.addresses),
@@ -140,6 +143,26 @@ def _with_those_near(
         )
     draft.doubts.append(draft.sited)
     return found
+
+
+def _sites_of_files(deployment: Deployment, files: Iterable[str]) -> dict[str, str]:
+    """The site of each file whose folders tell one.
+
+    Of ``fra/db1/etc/my.cnf`` that is the folder above the host's, whatever it is called, if the
+    servers of one data store are in several of these, and not by their roles.
+    """
+    above: dict[str, set[str]] = {}
+    for config in deployment.configs:
+        if config.program.store and config.program.addresses:
+            above.setdefault(config.program.name, set()).add(_above_host(config.name))
+    spread = any(len(one) > 1 and "" not in one for one in above.values())
+    found = {file: _site_in(file) or _above_host(file) * spread for file in files}
+    return {file: site for file, site in found.items() if site}
+
+
+def _above_host(file: str) -> str:
+    found = re.search(r"([^/\\]+)[/\\][^/\\]+[/\\]etc[/\\]", file)
+    return as_name(found[1]) if found and not ROLE.search(found[1]) else ""
 
 
 def _site_in(file: str) -> str:
