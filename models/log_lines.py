@@ -11,10 +11,10 @@ understood, and a wrong word shows in both.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from functools import cached_property
 from string import Formatter
-from typing import Literal, NamedTuple
+from typing import Any, Literal, NamedTuple
 from zlib import crc32
 
 Meaning = Literal[
@@ -44,6 +44,7 @@ Meaning = Literal[
     "boots",
     "starts",
     "restarts",
+    "found",
     # Nothing but an event of the timeline.
     "",
 ]
@@ -72,6 +73,7 @@ shuts down   the host is shut down or rebooted in order
 boots        the host starts
 starts       the program starts
 restarts     a supervisor starts it again
+found        who was missed answers again
 """
 
 
@@ -83,7 +85,8 @@ class LogLine(NamedTuple):
 
     ``at``: how the trace begins that tells of it; without it the line is of another version, or of
     what is not simulated. ``more``: what the program writes after it, ``level`` how grave it finds
-    it. ``again``: it says so every ten seconds until it says something else.
+    it. ``again``: it says so every ten seconds until it says something else. ``sometimes``: not in
+    each version or at each level of the log, so that it says nothing if the line is missing.
     """
 
     event: str
@@ -95,6 +98,7 @@ class LogLine(NamedTuple):
     more: str = ""
     level: str = ""
     again: bool = False
+    sometimes: bool = False
 
     @property
     def literal(self) -> str:
@@ -121,6 +125,17 @@ class LogLine(NamedTuple):
         elif self.says.endswith("}"):
             parts.append(r"(?=[\s,;]|:\s|$)")
         return re.compile("".join(parts))
+
+
+class Notice(NamedTuple):
+    """What a program is aware of, and the trace does not tell; worded as the trace is.
+
+    It is ``told`` when it has lasted for ``after_s``; and then also ``ends``, when it is over.
+    """
+
+    told: str
+    after_s: float = 0.0
+    ends: str = ""
 
 
 class Scene(NamedTuple):
@@ -155,7 +170,7 @@ class ProgramLog:
 
     ``begins`` and ``ends``: what it writes around each line; ``level``: how grave most are to it.
     ``file``: its own below ``/var/log``; without one, it writes to syslog. ``values``: what it
-    calls things.
+    calls things. ``notices``: what its model is aware of now.
     """
 
     def __init__(
@@ -171,12 +186,13 @@ class ProgramLog:
         level: str = "INFO",
         file: str = "",
         values: Values = lambda words, scene: {},
+        notices: Callable[[Any], Iterable[Notice]] | None = None,
     ) -> None:
         self.name, self.lines, self.tags = name, lines, tags
         self.form = re.compile(form) if form else None
         self.known_by, self.child = known_by, child
         self.begins, self.ends, self.level = begins, ends, level
-        self.file, self.values = file, values
+        self.file, self.values, self.notices = file, values, notices
 
     def head(self, text: str) -> re.Match[str] | None:
         """What stands before the words of the table, if it is a line of this program's form."""

@@ -84,7 +84,7 @@ def outage(seed: int, *, quiet: bool = False) -> Outage:
         form=form,
         before_s=1800.0,
         ahead_s=ahead,
-        zones=dict.fromkeys([*names, "lb1", "lb2", "web1"], zone),
+        zones=dict.fromkeys([*names, "lb1", "lb2", "orc1", "web1"], zone),
         old=random.random() < 0.2,
         style=random.choice(STYLES),
         left_out=random.choices([(), ("web1",), (names[0],)], [7, 2, 1])[0],
@@ -149,6 +149,25 @@ def _galera(random: Random, names: list[str]) -> dict[str, Any]:
     }
 
 
+def _group(random: Random, names: list[str]) -> dict[str, Any]:
+    design = _galera(random, names)
+    return {
+        **{key: design[key] for key in design if key != "galera"},
+        "group-replication": {"db": names},
+    }
+
+
+def _orchestrator(random: Random, names: list[str]) -> dict[str, Any]:
+    waits = random.choice(["4s", "60s"])
+    return {
+        "hosts": [*names, "orc1", "lb1", "web1"],
+        "mysql": {"db": {"source": names[0], "replicas": names[1:], "replica-net-timeout": waits}},
+        "orchestrator": {"db": ["orc1"]},
+        "haproxy": ["lb1"],
+        "applications": {"shop": "web1"},
+    }
+
+
 SYSTEMS: Final = {
     "patroni": _patroni,
     "vip-manager": _vip_manager,
@@ -156,13 +175,14 @@ SYSTEMS: Final = {
     "keepalived": _keepalived,
     "mysqlfailover": _mysql,
     "galera": _galera,
+    "group": _group,
+    "orchestrator": _orchestrator,
 }
 
 _SERVERS: Final = {
     "sentinel": "redis",
     "keepalived": "redis",
-    "mysqlfailover": "mysql",
-    "galera": "mysql",
+    **dict.fromkeys(("mysqlfailover", "galera", "group", "orchestrator"), "mysql"),
 }
 
 _Fault = tuple[tuple[str, ...], str, tuple[str, ...], dict[str, Any]]
@@ -266,7 +286,9 @@ def told(found: Outage, folder: Path, *, design: bool, setting: bool = False) ->
 def _is_there(where: tuple[str, ...], found: Outage) -> bool:
     """Whether it is the place; a master without a log may go by its address, or by its role."""
     unnamed = len(where) == 1 and (where[0] == "the master" or where[0].startswith("10.0.0."))
-    return where == found.where or (unnamed and found.where == tuple(found.shape.left_out))
+    # The only container of a host is all that the logs know of it.
+    hosts = tuple(one.removeprefix("mysql-") for one in where)
+    return hosts == found.where or (unnamed and found.where == tuple(found.shape.left_out))
 
 
 def _down_s(trial: Trial) -> float:

@@ -32,6 +32,7 @@ from sengu.experiments.explain.sentences import (
     second_told,
     signs_told,
     spread,
+    then_told,
 )
 from sengu.experiments.explain.stood import lacks
 from sengu.experiments.explain.usual import Usual, usual_of
@@ -184,6 +185,10 @@ class Explained:
                 "where": list(second[0].cause(incident.stood, second[1]).where),
                 "sure": round(second[1], 2),
             },
+            "then": [
+                {"kind": one.kind, "where": list(one.where), "at": one.at_s and _iso(one.at_s)}
+                for one in incident.then
+            ],
             "stages": {name: _iso(at_s) for name, at_s in incident.moments.items()},
             "stages_s": {name: round(held_s, 3) for name, held_s in incident.stages.items()},
             "setting": best.setting if best else None,
@@ -212,9 +217,13 @@ class Explained:
         yield first_line(incident, self._clock)
         if second := second_told(incident):
             yield second
+        yield from then_told(incident, self._clock)
         yield from evidence_told(incident, self._clock)
         if incident.inferred and not incident.unnoticed:
-            yield "No application's log tells of it: the times follow from the servers' lines."
+            yield (
+                "No application's log tells of it: the times follow from the servers' lines, "
+                "and clients may have needed longer."
+            )
         if incident.stages:
             yield self._stages()
         yield from masters_told(incident, self._clock)

@@ -30,7 +30,7 @@ OUTRIGHT: Final[Mapping[Meaning, float]] = {
 STEPS: Final[Mapping[Meaning, float]] = {
     "elected": 2.0, "promoted": 2.0, "crashed": 2.0, "starts": 3.0, "restarts": 2.0,
     "noticed": 1.5, "agreed": 1.5, "published": 1.5, "withdrawn": 1.5, "steps down": 1.5,
-    "cut off": 1.5, "held back": 1.0,
+    "cut off": 1.5, "held back": 1.0, "found": 1.0,
 }  # fmt: skip
 """What follows, step by step."""
 
@@ -41,6 +41,9 @@ MOST_USUAL: Final = 3
 
 NOTICED_S: Final = 60.0
 """Chosen: so long after a fault a program may be the first to say something."""
+
+STILL_S: Final = 2.5
+"""Chosen: programs are late for less than this when they start, and on a busy host."""
 
 _PLAYED: Final = {line.event for one in PROGRAMS for line in one.lines if line.at}
 """The events that simulated programs log, too."""
@@ -76,6 +79,11 @@ def weight_of(line: LogLine) -> float:
     return found or (OTHERS if line.event in _PLAYED else 0.0)
 
 
+def _seconds(event: Event) -> float:
+    said = event.fields.get("seconds", "")
+    return float(said) if said.replace(".", "", 1).isdecimal() else 0.0
+
+
 class Seen(NamedTuple):
     """A line that the logs have: when it comes, how much it tells, and what it means."""
 
@@ -91,15 +99,23 @@ class Case:
         logs: all of them.
         stood: what it happened to.
         start_s, end_s: between which times lines belong to it.
+        earliest_s: before this it has not begun.
         first_s: when it was noticed first.
         down: when an application could not write; None if there is no log of one.
     """
 
     def __init__(
-        self, logs: Logs, stood: Stood, within: Span, first_s: float, down: Sequence[Span] | None
+        self,
+        logs: Logs,
+        stood: Stood,
+        within: Span,
+        first_s: float,
+        down: Sequence[Span] | None,
+        since_s: float = 0.0,
     ) -> None:
         self.logs, self.stood, self.down = logs, stood, down
-        self.start_s, self.end_s = within
+        self.start_s, self.end_s = max(within[0], since_s), within[1]
+        self.earliest_s = max(within[0] - NOTICED_S, since_s)
         self.first_s = first_s
         self._hosts = {*stood.called.values()}
         self._names_servers = any(one.fields.get("server") in self._hosts for one in logs.events)
@@ -147,6 +163,8 @@ class Case:
     def _sign_of(self, event: Event) -> Sign | None:
         """None for a line that is about no program of the design."""
         about = event.fields.get("server") or ""
+        if event.line.means == "hung" and 0 < _seconds(event) < STILL_S:
+            return None
         if event.program == "host" and {"unit", "program"} & {*event.fields}:
             about = program_of(event)
             if not about:
@@ -175,7 +193,7 @@ class Case:
         if sign.program == "haproxy":
             tells = self._names_servers and leader in (None, sign.about)
             return sign if tells else sign._replace(about="")
-        if sign.program == "sentinel" and line.means in ("agreed", "elected", ""):
+        if sign.program in ("sentinel", "mysql") and line.means in ("agreed", "elected", ""):
             return sign._replace(host="")  # any may lead the failover, also the master's own
         if sign.program in _PLACED or leader in (None, sign.host) or line.means not in _OF_ANY_HOST:
             return sign
@@ -195,6 +213,13 @@ class Case:
                 yield Sign(host, "host", "link-down")
             elif suspect.kind == "program hung" and program == "host":
                 yield Sign(host, "host", "hung")
+
+    def stood_still_s(self, suspect: Suspect) -> float:
+        """For how long a program on the suspect's hosts says that it did not run, or 0."""
+        hosts = {*map(self.stood.name, suspect.where)}
+        near = (one for one in self.logs.events if self.start_s <= one.at_s <= self.end_s)
+        said = (_seconds(one) for one in near if one.line.means == "hung" and one.host in hosts)
+        return max(said, default=0.0)
 
     def struck(self, suspect: Suspect) -> list[Voice]:
         """Those of whom there are logs, and who would fall silent by a suspect."""

@@ -57,6 +57,11 @@ class Application(NamedTuple):
     host: str
     tag: str
 
+    @property
+    def is_server(self) -> bool:
+        """Whether it is a server, which knows only of the writes that reach it."""
+        return self.tag == "postgresql"
+
 
 class Failed(NamedTuple):
     """Who could not write, in which thread, and what it said.
@@ -84,7 +89,7 @@ class Failures:
     @property
     def applications(self) -> set[Application]:
         """Those that have ever failed to write."""
-        return {one.application for one in self._spans}
+        return {one.application for one in self._spans if not one.application.is_server}
 
     def add(self, failed: Failed, at_s: float, lasted_s: float) -> None:
         """Take note of one that was logged at a time, after it had lasted so long."""

@@ -55,8 +55,16 @@ FINALISTS: Final = 6
 HOPELESS: Final = 20.0
 """Chosen: neither makes up for so many units."""
 
-_REPAIRS: Final[frozenset[Meaning]] = frozenset({"ordered", "killed", "shuts down", "refused"})
-"""What people do, or cause, when it has begun."""
+BOOTS_S: Final = 10.0
+"""Chosen: a host that is back sooner has hardly booted."""
+
+_AFTERWARDS: Final = ("hung", "slow disk")
+"""That one has waited is said when it is over."""
+
+_REPAIRS: Final[frozenset[Meaning]] = frozenset(
+    {"ordered", "killed", "shuts down", "refused", "overloaded"}
+)
+"""What people do, or cause, when it has begun; and clients that pile up."""
 
 
 class Expected(NamedTuple):
@@ -93,14 +101,32 @@ class Fit(NamedTuple):
             if self.points.get(sign, 0.0) > 0:
                 at_s = self.began_s + one.offset_s
                 later = (one for one in case.seen[sign].times if one >= self.began_s - SOON_S)
-                yield one, min(later, key=lambda one: abs(one - at_s), default=at_s)
+                if one.offset_s < SOON_S:  # it may be repeated; the play has the first
+                    yield one, next(later, at_s)
+                else:
+                    yield one, min(later, key=lambda one: abs(one - at_s), default=at_s)
 
     def refined(self, case: Case) -> Fit:
         """The same with its begin told by what follows soonest: that varies least."""
         for one, at_s in self.matched(case):
-            if one.offset_s < SOON_S and abs(at_s - one.offset_s - self.began_s) < SOON_S:
+            soon = (
+                one.offset_s < SOON_S and -SOON_S < at_s - one.offset_s - self.began_s < 2 * SOON_S
+            )
+            if soon and one.writers:  # what is only sometimes there has no time of its own
                 return self._replace(began_s=at_s - one.offset_s)
         return self
+
+    def first_told_s(self, case: Case) -> float:
+        """How long after the fault the logs first tell of it, be it by a silence."""
+        if any(_is(point, "silent") and worth > 0 for point, worth in self.points.items()):
+            return 0.0
+        lines = (0.0 if one.means in _AFTERWARDS else one.offset_s for one, _ in self.matched(case))
+        return min(lines, default=float("inf"))
+
+    def tells_begin(self, case: Case) -> bool:
+        """Whether anything was logged while it lasted, or only what followed its end."""
+        lasts = self.played.suspect.lasts
+        return self.first_told_s(case) < (self.played.lasts_s - 0.1 if lasts else FOREVER_S)
 
     def cause(self, stood: Stood, sure: float) -> Cause:
         """The same as what the logs call it; ``sure``: how likely it is."""
@@ -120,6 +146,13 @@ def fitted(case: Case, seed: int) -> list[Fit]:
     player, other = Player(case.stood, seed), Player(case.stood, seed + 1)
     some = [one for one in suspects(case.stood.spec) if case.may_be(one)]
     every = _ordered(fit(case, player.played(one, _first_length(case, one))) for one in some)
+    for first in every[:]:  # whom it silences may have spoken only as it was played for too long
+        if _hope(first) > max(first.score, every[0].score - HOPELESS / 2):
+            back_s = _back_s(case, first.played.suspect, first.began_s)
+            if back_s is not None and 0 < back_s - first.began_s < first.played.lasts_s - 1.0:
+                again = fit(case, player.played(first.played.suspect, back_s - first.began_s))
+                every[every.index(first)] = _ordered([first, again])[0]
+    every = _ordered(every)
     for first in every[:FINALISTS]:
         if first.score < every[0].score - HOPELESS:
             break
@@ -131,6 +164,16 @@ def fitted(case: Case, seed: int) -> list[Fit]:
     return _ordered(every)
 
 
+def _hope(one: Fit) -> float:
+    """Its score if those whom it silences had not spoken."""
+    spoke = (worth for point, worth in one.points.items() if _is(point, "silent") and worth < 0)
+    return one.score - sum(spoke)
+
+
+def _is(point: object, what: str) -> bool:
+    return isinstance(point, tuple) and point[0] == what
+
+
 def _ordered(fits: Iterable[Fit]) -> list[Fit]:
     return sorted(fits, key=lambda one: -one.score)
 
@@ -140,14 +183,18 @@ def _first_length(case: Case, suspect: Suspect) -> float:
     if suspect.kind == "no connections":
         times = [at_s for one in case.outright(suspect) for at_s in case.seen[one].times]
         return max(times) - min(times)
+    if suspect.kind == "program hung" and (said_s := case.stood_still_s(suspect)):
+        return min(said_s, FOREVER_S)
     if suspect.kind == "slow storage" and not case.down:
         return 2 * SOON_S
     struck = case.struck(suspect)
     paused = [span[0] for voice, span in case.pauses if voice in struck]
-    began_s = case.first_s if case.down else max(paused, default=case.first_s - SOON_S)
-    back_s = _back_s(case, suspect)
+    # The end of a process is noticed at once, a silence after a while.
+    unnoticed_s = 0.0 if suspect.kind in ("program killed", "planned work") else SOON_S / 2
+    began_s = case.first_s if case.down else max(paused, default=case.first_s - unnoticed_s)
+    back_s = _back_s(case, suspect, case.first_s)
     if back_s is not None:
-        return min(back_s - began_s, _forever_s(case))
+        return back_s - began_s if back_s - began_s < FOREVER_S else _forever_s(case)
     replaced = any(one.means == "promoted" for one in case.seen.values())
     return _forever_s(case) if replaced and len(case.down or ()) < 2 else _noticed_for(case)[0]
 
@@ -166,10 +213,10 @@ def _noticed_for(case: Case) -> list[float]:
     return [whole_s] if len(case.down) == 1 else [first_s + SOON_S, first_s, whole_s]
 
 
-def _back_s(case: Case, suspect: Suspect) -> float | None:
+def _back_s(case: Case, suspect: Suspect, since_s: float) -> float | None:
     """When somebody speaks again whom a suspect has silenced, if the logs have such a silence."""
     voices, struck = case.logs.voices, case.struck(suspect)
-    for at_s in (case.first_s + 3.0, case.first_s + SOON_S, case.first_s - 3.0):
+    for at_s in (since_s + 3.0, since_s + SOON_S, since_s - 3.0):
         ends = [voices.silence_at(one, at_s)[1] for one in struck]
         if ends and min(ends) > at_s + 2.0:
             return min(ends)
@@ -186,24 +233,32 @@ def _lengths(case: Case, first: Fit) -> Iterator[float]:
         for at_s in case.seen[sign].times[:1]
     ]
     found = [lasts_s for _, lasts_s in sorted(ending, reverse=True) if lasts_s > 0][:2]
+    if not ending:  # it was played until those that wait for it had given up
+        answers = (one.times[0] for one in case.seen.values() if one.means == "found")
+        found += [at_s - first.began_s for at_s in sorted(answers)[:1]]
     if played.suspect.kind != "no connections":
-        back_s = _back_s(case, played.suspect)
+        back_s = _back_s(case, played.suspect, case.first_s)
         found += _noticed_for(case) if back_s is None else [back_s - first.began_s]
         found += [] if ending else [_forever_s(case)]
-    yield from (min(one, _forever_s(case)) for one in found if one > 0)
+    yield from (one if one < FOREVER_S else _forever_s(case) for one in found if one > 0)
 
 
 def fit(case: Case, played: Played) -> Fit:
     """Find when the suspect would have struck, and how well it agrees then."""
     expected = _expected(case, played)
     silent = _silent(case, played)
+    rare = played.suspect.rare
+    if played.suspect.kind == "host lost" and played.lasts_s < BOOTS_S:
+        rare += 2 * CERTAIN
 
     def at(began_s: float) -> Fit:
         points = dict(_of_lines(case, expected, began_s))
         points |= _of_silences(case, silent, began_s)
         named = any(points.get(one, 0.0) > 0 for one in case.outright(played.suspect))
         points |= _of_users(case, played, began_s, named)
-        return Fit(sum(points.values()) - played.suspect.rare, played, began_s, points, expected)
+        # Who has done it on purpose does not ask.
+        unsaid = CERTAIN * (played.suspect.kind == "planned work" and not named)
+        return Fit(sum(points.values()) - rare - unsaid, played, began_s, points, expected)
 
     return max(map(at, _beginnings(case, played, expected, silent)), key=lambda one: one.score)
 
@@ -214,13 +269,12 @@ def _expected(case: Case, played: Played) -> dict[Sign, Expected]:
         if weight := weight_of(line):
             sign = case.general(own, line)
             one = found.get(sign, Expected(offset_s, weight, line.means, ()))
-            writers = (*one.writers, Voice(own.host, own.program))
+            writers = (*one.writers, *[Voice(own.host, own.program)] * (not line.sometimes))
             found[sign] = one._replace(weight=max(weight, one.weight), writers=writers)
     for sign in case.outright(played.suspect):
         if (seen := case.seen.get(sign)) is not None:
-            # That one has waited is said afterwards.
-            offset_s = played.lasts_s if seen.means in ("hung", "slow disk") else 0.0
-            one = found.get(sign, Expected(offset_s, 0.0, seen.means, ()))
+            offset_s = played.lasts_s if seen.means in _AFTERWARDS else 0.0
+            one = found.get(sign, Expected(offset_s, 0.0, seen.means, (Voice(*sign[:2]),)))
             found[sign] = one._replace(weight=seen.weight)
     return found
 
@@ -252,7 +306,7 @@ def _beginnings(
     if case.down:
         found.append(case.first_s - (played.down[0][0] if played.down else 0.0))
     latest_s = case.first_s + 5.0 if case.down else case.end_s
-    kept = sorted({round(one, 1) for one in found if case.start_s - NOTICED_S <= one <= latest_s})
+    kept = sorted({round(one, 1) for one in found if case.earliest_s <= one <= latest_s})
     return kept or [case.first_s]
 
 
@@ -359,9 +413,8 @@ def something_else(case: Case, best: Fit) -> Fit:
     """
     evidence = 0.0
     for point, worth in best.points.items():
-        unexplained = isinstance(point, tuple) and point[0] == "unexplained"
         if point not in ("begin", "end"):
-            evidence += worth / 2 if unexplained else worth
+            evidence += worth / 2 if _is(point, "unexplained") else worth
     nothing = fit(case, NOTHING)
     return nothing._replace(score=max(nothing.score, best.score - evidence + ENOUGH))
 

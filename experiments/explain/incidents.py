@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple
 
 from sengu.experiments.api.designs import Design
@@ -25,7 +25,7 @@ from sengu.experiments.explain.fitting import (
     likeliest,
     something_else,
 )
-from sengu.experiments.explain.masters import STORES, Reign, reigns, vacancies
+from sengu.experiments.explain.masters import Reign, reigns, vacancies
 from sengu.experiments.explain.playing import NOTHING
 from sengu.experiments.explain.reading import Logs
 from sengu.experiments.explain.scanning import MEMBERS, Event, Voice
@@ -44,6 +44,12 @@ AFTER_S: Final = 60.0
 
 MOST_INCIDENTS: Final = 20
 """Chosen: of more of them only the weightiest are looked at."""
+
+MOST_FAULTS: Final = 3
+"""Chosen: so many faults of one incident are told apart."""
+
+AGAIN_S: Final = 5.0
+"""Chosen: what comes so soon after an interruption still belongs to it."""
 
 WAITS_S: Final = (2.0, 60.0)
 """Chosen: so long clients may have waited before the first of them said so."""
@@ -65,8 +71,13 @@ _BEGINS: Final[frozenset[Meaning]] = frozenset(
 )
 """What the servers of an ordinary day do not say."""
 
-_ENDS: Final[tuple[Meaning, ...]] = ("elected", "promoted", "published", "starts")
+_ANEW: Final[frozenset[Meaning]] = frozenset({"noticed", "agreed", "killed", "shuts down"})
+"""What nobody says while things are being put right."""
+
+_ENDS: Final[tuple[Meaning, ...]] = ("elected", "promoted", "published", "starts", "found")
 _AWAY: Final[tuple[Meaning, ...]] = ("agreed", "elected", "promoted", "withdrawn", "steps down")
+_FRONTS: Final = ("haproxy", "keepalived")
+_BACK: Final = ("-sdown", "+switch-master")
 _FOUND_AGAIN: Final = frozenset({"peer-active", "finds", "+convert-to-slave"})
 
 STAGES: Final[tuple[tuple[Meaning, Stage], ...]] = (
@@ -97,6 +108,10 @@ class Incident:
         others: what else it may have been, with its probability, the likeliest first.
         goes_on: the logs end before it was over.
         drivers: what the applications' drivers said, the most frequent first.
+        began_earlier: it may have: no line tells since when the master was away.
+        by_defaults: its begin is known only by time-outs that no file or line tells.
+        unseen: the hosts that were struck, and of which there is no log.
+        then: other faults that came on top of it, in order.
     """
 
     interruptions: Sequence[Span]
@@ -112,6 +127,10 @@ class Incident:
     others: Sequence[tuple[Fit, float]] = field(repr=False, default=())
     goes_on: bool = False
     drivers: Sequence[str] = ()
+    began_earlier: bool = False
+    by_defaults: bool = False
+    unseen: Sequence[str] = ()
+    then: Sequence[Cause] = ()
 
     @property
     def start_s(self) -> float:
@@ -129,11 +148,6 @@ class Incident:
         return sum(end - start for start, end in self.interruptions)
 
     @property
-    def began_earlier(self) -> bool:
-        """Whether it may have: all that is known is when the servers missed their master."""
-        return self.inferred and self.fit is None
-
-    @property
     def said(self) -> set[str]:
         """What the applications' drivers said."""
         return {*self.drivers}
@@ -145,7 +159,9 @@ class Incident:
         """
         if self.fit is None or self.fit.played.writes_lost < MANY or "promoted" in self.moments:
             return False
-        there = (one for one in self.events if one.host in self.cause.where)
+        there = [one for one in self.events if one.host in self.cause.where]
+        if not there and self.stood is not None and self.stood.guessed:
+            return False  # nobody knows whether it keeps its data
         if any(one.line.event == "loaded" and one.fields.get("keys") != "0" for one in there):
             return False  # it has read its data from disk
         return any(one.line.event == "full-resync" for one in self.events)
@@ -173,18 +189,58 @@ class Incident:
 class _Window(NamedTuple):
     """A time that wants an explanation: from when to when, and when applications could not write.
 
-    ``down``: None if there is no log of one that covers it.
+    ``down``: None if there is no log of one that covers it. ``since_s``: what was logged before
+    has been explained.
     """
 
     start_s: float
     end_s: float
     down: Sequence[Span] | None
+    since_s: float = 0.0
 
 
 def incidents_of(logs: Logs, design: Design | None, seed: int = 0) -> list[Incident]:
     """The incidents in the order in which they happened; ``design``: None if only logs tell it."""
-    found = (_explained(logs, one, design, seed) for one in _windows(logs))
+    found = (_with_what_followed(logs, one, design, seed) for one in _windows(logs))
     return [one for one in found if one is not None]
+
+
+def _with_what_followed(
+    logs: Logs, window: _Window, design: Design | None, seed: int
+) -> Incident | None:
+    """An incident; what its cause leaves unexplained afterwards may have one of its own."""
+    first = last = _explained(logs, window, design, seed)
+    for _ in range(MOST_FAULTS - 1):
+        if first is None or last is None or (rest := _rest(logs, window, last)) is None:
+            break
+        if (last := _explained(logs, rest, design, seed)) is None:
+            break
+        window, known = rest, {one[:2] for one in (first.cause, *first.then)}
+        if last.fit is not None and last.cause.sure >= SURELY and last.cause[:2] not in known:
+            first = replace(first, then=(*first.then, last.cause))
+        if first.inferred and not (last.fit and last.began_earlier):
+            spans = joined([*first.interruptions, *last.interruptions], 0.0)
+            first = replace(first, interruptions=spans, goes_on=last.goes_on)
+    return first
+
+
+def _rest(logs: Logs, window: _Window, incident: Incident) -> _Window | None:
+    """What comes when users were served again, and the play of the cause does not have."""
+    if incident.fit is None or window.down == []:
+        return None
+    began_s, over_s = incident.fit.began_s, max(incident.interruptions[0][1], window.start_s) + 0.5
+    played = [(began_s + start, began_s + end) for start, end in incident.fit.played.down]
+
+    def is_new(at_s: float) -> bool:
+        return at_s > over_s and not any(a - AGAIN_S < at_s < b + AGAIN_S for a, b in played[1:])
+
+    if window.down:
+        down = [one for one in window.down if is_new(one[0])]
+        return _Window(down[0][0], window.end_s, down, over_s) if down else None
+    others = (one for one in logs.events if one.host not in incident.cause.where)
+    signs = (one.at_s for one in others if one.line.means in _ANEW and program_of(one))
+    start_s = next((one for one in signs if is_new(one - AGAIN_S) and one <= window.end_s), None)
+    return None if start_s is None else _Window(start_s, window.end_s, None, over_s)
 
 
 def doubtful(logs: Logs) -> list[Span]:
@@ -192,9 +248,9 @@ def doubtful(logs: Logs) -> list[Span]:
     told = [span for spans in logs.interruptions.values() for span in spans]
     return [
         (start_s, end_s)
-        for spans in logs.failures.interruptions().values()
+        for who, spans in logs.failures.interruptions().items()
         for start_s, end_s in spans
-        if not any(start < end_s and start_s < end for start, end in told)
+        if not who.is_server and not any(start < end_s and start_s < end for start, end in told)
     ]
 
 
@@ -233,6 +289,8 @@ def _waiting(logs: Logs) -> Iterator[Span]:
         elif one.line.event == "synchronous" and since_s is not None:
             yield since_s, one.at_s
             since_s = None
+        elif one.line.event == "semi-sync-off":  # after its time-out, by default
+            yield one.at_s - 10.0, one.at_s
 
 
 def watched(logs: Logs, at_s: float) -> bool:
@@ -253,15 +311,22 @@ def _explained(logs: Logs, window: _Window, design: Design | None, seed: int) ->
         return _incident(logs, window.down, window, None, [], None) if window.down else None
     several = window.down is not None and len(window.down) > 1
     end_s = window.down[0][1] if window.down and several else _back(logs, window)
+    # Who has stood still says so only afterwards.
+    woke = (one.at_s for one in logs.events if one.line.means == "hung" and one.at_s > first_s)
+    end_s = max(end_s, min(next(woke, end_s), window.end_s))
     within = window.start_s - (BEFORE_S if window.down else AFTER_S), end_s + AFTER_S
-    case = Case(logs, stood, within, first_s, window.down)
+    case = Case(logs, stood, within, first_s, window.down, window.since_s)
     fits = fitted(case, seed) or [fit(case, NOTHING)]
     found = likeliest([*fits, something_else(case, fits[0])], stood)
     best = _best(found)
     best = best and best.refined(case)
-    spans = window.down
+    spans, unknown_begin = window.down, False
     if spans:
         spans = _widened(case, _since_it_began(logs, spans, best) if best else spans)
+        if best and (stood.spec.galera or stood.spec.group_replication):
+            # Commits wait for a silent member, which ends without an error for anybody.
+            waits = (one for one in _without_clients(case, best) if one[1] < case.end_s)
+            spans = joined([*spans, *waits], 0.0)
     else:
         # Of several that all end service nobody knows which it was, and yet that it was away.
         played = likeliest([*fits, fit(case, NOTHING)], stood)
@@ -269,14 +334,18 @@ def _explained(logs: Logs, window: _Window, design: Design | None, seed: int) ->
         borne_out = any(one.means in _AWAY for one, _ in fits[0].matched(case))
         told_by = best or (fits[0].refined(case) if surely and borne_out else None)
         spans = _without_clients(case, told_by) if told_by is not None else []
-        spans = spans or _by_lines(case)
+        unknown_begin = told_by is None or not spans or not told_by.tells_begin(case)
+        spans = _with_refusals(logs, spans or _by_lines(case))
     if not spans:
         return None
     incident = _incident(logs, spans, window, stood, found, best)
+    late = stood.guessed and not window.down and (best or fits[0]).first_told_s(case) > SOON_S
+    incident = replace(incident, began_earlier=unknown_begin, by_defaults=late)
     # Whose application wrote on has had no outage; it may have lost what was written before.
-    if window.down == [] and not incident.unnoticed and not incident.lost:
-        return None
-    return incident
+    brief = incident.inferred and incident.down_s < SHORTEST_S and not incident.goes_on
+    unfelt = window.down == [] or brief
+    replaced = incident.unnoticed or (window.down is None and "elected" in incident.moments)
+    return None if unfelt and not replaced and not incident.lost else incident
 
 
 def _back(logs: Logs, window: _Window) -> float:
@@ -285,7 +354,7 @@ def _back(logs: Logs, window: _Window) -> float:
         one.at_s
         for one in logs.events
         if window.end_s < one.at_s < window.end_s + FOREVER_S
-        and (one.line.means in ("boots", "starts") or one.line.event in _FOUND_AGAIN)
+        and (one.line.means in ("boots", "starts", "found") or one.line.event in _FOUND_AGAIN)
         and program_of(one)
     )
     return next(starts, window.end_s)
@@ -329,8 +398,11 @@ def _by_lines(case: Case) -> list[Span]:
     elected = next((one.at_s for one in events if one.line.means == "elected"), float("inf"))
     ends = (one.at_s for one in events if one.line.means in _ENDS[1:3] and one.at_s >= elected)
     end_s = next(ends, None)
-    if end_s is None:
-        return []
+    if end_s is None:  # a manager that has given up the master says why it names no other
+        agreed = next((one.at_s for one in events if one.line.means == "agreed"), float("inf"))
+        if not any(one.line.means == "held back" and one.at_s >= agreed for one in events):
+            return []
+        elected, end_s = agreed, _served_again(case, agreed) or float("inf")
     missed = (one.at_s for one in events if _begins(one) and one.at_s >= elected - 2 * AFTER_S)
     return [(next(missed), end_s)]
 
@@ -340,16 +412,28 @@ def _without_clients(case: Case, best: Fit) -> list[Span]:
     matched = [*best.matched(case)]
     anchors = {0.0: best.began_s} | {one.offset_s: at_s for one, at_s in matched}
     endings = {one.offset_s: at_s for one, at_s in matched if one.means in _ENDS}
+    suspect, lasts_s = best.played.suspect, best.played.lasts_s
+    repaired_s = min((at_s for one, at_s in matched if one.offset_s >= lasts_s - 0.1), default=0.0)
     spans = []
     for start_s, end_s in best.played.masterless:
         began_s = _held_to(anchors, start_s)
+        if matched and not best.tells_begin(case):
+            began_s = max(began_s, min(at_s for _, at_s in matched))
         near = {one: at_s for one, at_s in endings.items() if abs(one - end_s) < SOON_S}
         ended_s = _held_to(near or anchors, end_s)
-        if not near:  # it did not end as it was played
-            waited = best.played.suspect.lasts and end_s >= best.played.lasts_s - 1.0
+        waited = suspect.lasts and start_s < lasts_s - 1.0 <= end_s
+        brief = end_s - start_s < AGAIN_S and not waited and suspect.program not in _FRONTS
+        if _missing(best, end_s) or not (near or brief):
+            # It did not end as it was played, or no line says so.
+            since_s = max(began_s, repaired_s - 1.0) if waited and repaired_s else began_s
             # Nobody knows for how long a fault lasted whose end is not there.
-            unknown = waited and best.played.suspect.kind != "no connections"
-            ended_s = _served_again(case, best, began_s) or (float("inf") if unknown else ended_s)
+            unknown = waited and not repaired_s and suspect.kind != "no connections"
+            unknown |= _missing(best, FOREVER_S)
+            again = (_served_again(case, at_s, suspect.program) for at_s in (since_s, began_s))
+            served_s = next(filter(None, again), None)
+            ended_s = served_s or (float("inf") if unknown else ended_s)
+        elif not near:
+            ended_s = began_s + end_s - start_s
         spans.append((began_s, ended_s))
     # It may have come again, which one fault does not explain.
     for start_s, end_s in vacancies(case.logs, case.start_s, case.end_s):
@@ -364,19 +448,34 @@ def _held_to(anchors: Mapping[float, float], offset_s: float) -> float:
     return anchors[nearest_s] + offset_s - nearest_s
 
 
-def _served_again(case: Case, best: Fit, since_s: float) -> float | None:
-    """When the servers say that there is a master again; infinite if they would, and do not."""
-    for one in case.logs.events:
-        is_master = one.line.means == "promoted" and one.program in STORES
-        if one.at_s > since_s + 1.0 and (
-            is_master or one.line.event in ("-sdown", "+switch-master")
-        ):
-            return one.at_s
-    missing = (
-        one.means == "promoted" and best.points.get(sign, 0.0) < 0
+def _missing(best: Fit, until_s: float) -> bool:
+    """Whether the logs lack all that would have brought service back until a moment of the play."""
+    points = [
+        best.points.get(sign, 0.0)
         for sign, one in best.expected.items()
-    )
-    return float("inf") if any(missing) else None
+        if one.means in ("promoted", "published") and one.offset_s <= until_s + 1.0
+    ]
+    return min(points, default=0.0) < 0 and max(points) <= 0
+
+
+def _served_again(case: Case, since_s: float, struck: str = "") -> float | None:
+    """When the servers say that there is a master again, or a way to it if that was struck."""
+    for one in case.logs.events:
+        back = one.line.means in ("promoted", "found") or one.line.event in _BACK
+        if struck in _FRONTS:
+            starts = one.line.means == "starts" and one.program == struck
+            back = starts or one.line.event.startswith("Entering ")  # the address moves
+        if back and one.at_s > since_s + (0.0 if struck in _FRONTS else 1.0):
+            return one.at_s
+    return None
+
+
+def _with_refusals(logs: Logs, spans: Sequence[Span]) -> Sequence[Span]:
+    """The interruptions, and for how long an old master says that clients went on writing to it."""
+    if not spans:
+        return spans
+    stayed = (one for one in logs.refusals if spans[0][0] <= one[0] <= spans[-1][1] + SOON_S)
+    return joined([*spans, *stayed], 0.0)
 
 
 def _incident(
@@ -395,8 +494,9 @@ def _incident(
     cause = Cause("unknown")
     if stood is not None and best is not None:
         cause = best.cause(stood, found[0][1])
-        if not any(Voice(host) in logs.voices for host in cause.where):
-            cause = cause._replace(sure=min(cause.sure, UNSEEN))
+    unseen = [host for host in cause.where if Voice(host) not in logs.voices]
+    if best is not None and len(unseen) == len(cause.where):
+        cause = cause._replace(sure=min(cause.sure, UNSEEN))
     began_s = min(start_s, cause.at_s or start_s)
     events = [one for one in logs.events if began_s - AFTER_S <= one.at_s <= end_s + AFTER_S]
     moments = moments_of(events, began_s, spans[0])
@@ -419,6 +519,7 @@ def _incident(
         fit=best,
         others=found[1:],
         goes_on=goes_on,
+        unseen=unseen,
         drivers=[words for words, _ in said.most_common()],
     )
 

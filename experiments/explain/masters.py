@@ -6,6 +6,8 @@ from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
 from sengu.experiments.explain.reading import Logs
+from sengu.experiments.explain.scanning import host_in
+from sengu.models.mysql.log_lines import OF_REPLICA
 
 STORES: Final = ("postgresql", "redis", "mysql")
 """The programs that accept writes."""
@@ -49,15 +51,26 @@ def leader_before(logs: Logs, at_s: float) -> str | None:
     return leading[-1] if leading else None
 
 
+def missed_after(logs: Logs, at_s: float) -> str | None:
+    """The name or address of the source that MySQL or Orchestrator misses first after a time."""
+    for one in logs.events:
+        if one.at_s >= at_s - 1.0 and "source" in one.fields and one.line.means != "follows":
+            return host_in(one.fields["source"])
+    return None
+
+
 def leader_of(logs: Logs, hosts: Iterable[str], at_s: float) -> str | None:
     """Who was master at a time: as somebody says it, or who neither follows nor is promoted."""
     told = leader_before(logs, at_s)
     if told is not None:
         return told
+    hosts = [*hosts]
+    if (missed := missed_after(logs, at_s)) in hosts:
+        return missed
     first: dict[str, bool] = {}
     for one in logs.events:
         if one.program in (*STORES, *MANAGERS) and (
-            one.line.means in _ROLES or one.line.event == "lost-master"
+            one.line.means in _ROLES or one.line.event in OF_REPLICA
         ):
             # A server that opens after a crash was promoted by nobody.
             first.setdefault(one.host, one.line.means in ("leads", "crashed", "steps down"))

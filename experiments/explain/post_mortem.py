@@ -12,7 +12,13 @@ from sengu.experiments.explain.causes import program_of
 from sengu.experiments.explain.incidents import Incident
 from sengu.experiments.explain.local_time import LocalTime
 from sengu.experiments.explain.scanning import Event
-from sengu.experiments.explain.sentences import NAMELESS, first_line, masters_told, why_told
+from sengu.experiments.explain.sentences import (
+    NAMELESS,
+    first_line,
+    masters_told,
+    then_told,
+    why_told,
+)
 from sengu.experiments.incidents.markdown import escaped, table
 from sengu.experiments.results.wording import STAGES
 from sengu.experiments.spec.durations import lasting
@@ -43,6 +49,7 @@ _MEANS: Final[dict[Meaning, str]] = {
     "boots": "boots",
     "starts": "starts",
     "restarts": "is started again",
+    "found": "reaches again whom it had missed",
 }
 
 _TO_DO = """## What went well, what did not
@@ -60,8 +67,9 @@ def post_mortem_of(
     incident: Incident, advice: Sequence[str], notes: Sequence[str], clock: LocalTime
 ) -> str:
     """Write it; ``advice`` and ``notes`` are sentences."""
-    told = [first_line(incident, clock), *_longest(incident), *masters_told(incident, clock)[1:]]
-    told += advice[: MOST_SENTENCES - len(told)]
+    told = [first_line(incident, clock), *then_told(incident, clock), *_longest(incident)]
+    told += masters_told(incident, clock)[1:]
+    told += advice[: max(1, MOST_SENTENCES - len(told))]
     parts = [
         f"# Post-mortem: {escaped(why_told(incident))}, {clock.day(incident.start_s)}",
         " ".join(map(escaped, told)),

@@ -21,9 +21,12 @@ from sengu.experiments.explain.scanning import (
     Scanned,
     Silence,
     Voice,
+    host_in,
     scanned,
 )
 from sengu.experiments.explain.voices import Voices
+from sengu.models.log_lines import LogLine
+from sengu.models.mysql.log_lines import OF_REPLICA
 
 HALF_AN_HOUR_S: Final = 1800.0
 """Time zones are so far apart, or several times that."""
@@ -41,6 +44,9 @@ KNOWN_S: Final = 300.0
 BOOT_S: Final = 60.0
 """Chosen: so long after its first line a host may say that it boots."""
 
+_NAME: Final = ("promoted", "will-become-the-new-master")
+"""The lines in which managers of MySQL name the next source."""
+
 
 @dataclass
 class Logs:
@@ -50,6 +56,7 @@ class Logs:
         events: the lines of the tables, in order.
         failures: what applications could not do.
         interruptions: for each application when nobody could write.
+        refusals: when a server says that it turned writes down.
         voices: when hosts and their programs could be heard.
         silences: for each host when a file of it had no line, the longest of each.
         last: for each host the time of its last line.
@@ -62,6 +69,7 @@ class Logs:
     events: list[Event] = field(default_factory=list)
     failures: Failures = field(default_factory=Failures)
     interruptions: dict[Application, list[Span]] = field(default_factory=dict)
+    refusals: list[Span] = field(default_factory=list)
     voices: Voices = field(default_factory=Voices)
     silences: dict[str, list[Silence]] = field(default_factory=dict)
     last: dict[str, float] = field(default_factory=dict)
@@ -234,7 +242,7 @@ def _put_on_one_clock(logs: Logs, files: Sequence[Scanned]) -> None:
             offsets[clock] += logs.ahead_s.get(clock.host, 0.0)
     for file in files:
         _add(logs, file, offsets)
-    logs.events.sort(key=lambda event: event.at_s)
+    logs.events = sorted([*logs.events, *_promotions(logs.events)], key=lambda one: one.at_s)
     _call_members_by_hosts(logs)
     troubles = [
         one.at_s
@@ -242,7 +250,25 @@ def _put_on_one_clock(logs: Logs, files: Sequence[Scanned]) -> None:
         if one.line.means in (*TROUBLES, "ordered", "boots") and program_of(one)
     ]
     of_servers = any(voice.program in MEMBERS for voice in logs.voices)
-    logs.interruptions = logs.failures.interruptions(troubles if of_servers else None)
+    for who, spans in logs.failures.interruptions(troubles if of_servers else None).items():
+        if who.is_server:
+            logs.refusals += spans
+        else:
+            logs.interruptions[who] = spans
+
+
+def _promotions(events: Sequence[Event]) -> Iterator[Event]:
+    """That a MySQL server leads from now on, which only its manager says: by name or address."""
+    servers = {one.host for one in events if one.program == "mysql"}
+    for one in events:
+        if one.line.means == "promoted" and one.program in ("orchestrator", "mysqlfailover"):
+            near = [other for other in events if abs(other.at_s - one.at_s) < BOOT_S]
+            named = {host_in(other.fields["leader"]) for other in near if other.line.event in _NAME}
+            # Of those that have missed their source, all others follow the new one.
+            left = {other.host for other in near if other.line.event in OF_REPLICA}
+            left -= {other.host for other in near if other.line.means == "follows"}
+            if len(chosen := named & servers or left) == 1:
+                yield Event(one.at_s, True, min(chosen), "mysql", LogLine("leads", "", "leads"), {})
 
 
 def _call_members_by_hosts(logs: Logs) -> None:

@@ -76,6 +76,12 @@ TROUBLES: Final = frozenset({
 })  # fmt: skip
 """What the servers of an ordinary day do not say."""
 
+_FOR_CLIENTS: Final = {
+    "not-served": ("<NOSRV>", False),
+    "refuses-write": ("in a read-only transaction", True),
+}
+"""What a proxy or a server logs of a client that failed: the words, and whether they are vague."""
+
 _ROLES: Final[Mapping[str, LogLine]] = {
     "M": LogLine("leads", "", "leads"),
     "S": LogLine("follows", "", "follows"),
@@ -440,8 +446,9 @@ class _Scanner:
         matched: re.Match[str],
     ) -> None:
         known_zone, fields = line.stamp.zone_s is not None, matched.groupdict()
-        if entry.event == "not-served":
-            failed = Failed(Application(host, program.name), "", entry.says, "<NOSRV>", False)
+        if entry.event in _FOR_CLIENTS:
+            words, vague = _FOR_CLIENTS[entry.event]
+            failed = Failed(Application(host, program.name), "", entry.says, words, vague)
             self.found.failures.add(failed, line.stamp.at_s, 0.0)
             return
         if entry.same:
@@ -532,3 +539,8 @@ def _telling(piece: bytes, programs: tuple[ProgramLog, ...]) -> Iterator[tuple[i
 def short(host: str) -> str:
     """A host without its domain."""
     return host if host.replace(".", "").isdecimal() else host.partition(".")[0]
+
+
+def host_in(address: str) -> str:
+    """The host of ``user@host:port``, without its domain."""
+    return short(address.rpartition("@")[2].partition(":")[0])

@@ -8,6 +8,7 @@ from typing import Final
 
 from sengu.experiments.explain.advice import Advice
 from sengu.experiments.explain.causes import Cause, program_of
+from sengu.experiments.explain.failures import SHORTEST_S
 from sengu.experiments.explain.fitting import Fit
 from sengu.experiments.explain.incidents import SURELY, Incident
 from sengu.experiments.explain.local_time import LocalTime
@@ -86,6 +87,8 @@ def cause_told(cause: Cause) -> str:
             return f"{where} was shut down on purpose"
         if cause.kind == "program hung":
             return f"{where} stood still"
+    if cause.program == "switch":
+        return f"{where} could not reach each other"
     if cause.program == "store":
         return f"somebody took the role of master away from {where}"
     program = _CALLED.get(cause.program, cause.program) or "a program"
@@ -109,7 +112,9 @@ def _other_told(incident: Incident, place: int) -> str:
 
 
 def evidence_told(incident: Incident, clock: LocalTime) -> Iterator[str]:
-    """What the logs do say where they do not say why."""
+    """What the logs do say where they do not say why, and which would."""
+    if incident.unseen and incident.cause.sure < PROBABLE:
+        yield f"Add the logs of {listed(incident.unseen)}: they would tell."
     if incident.cause.kind == "unknown":
         # Of some words the table has only what is the same in small and in capital letters.
         words = [_CUT.sub(lambda cut: _WHOLE[cut[0]], one.strip()) for one in incident.drivers]
@@ -131,8 +136,20 @@ def first_line(incident: Incident, clock: LocalTime) -> str:
         return f"A master was replaced, and no application logged an error: {why}. {when}."
     if incident.goes_on:
         return f"Nobody could write, and these logs end before it was over: {why}. {when}."
+    if incident.down_s < SHORTEST_S and incident.inferred and not incident.lost:
+        return f"A master was replaced within a second: {why}. {when}."
     lost = ", and what was saved before is gone" if incident.lost else ""
-    return f"Nobody could write for {lasting(incident.down_s)}{often}{lost}: {why}. {when}."
+    about = "at least " if incident.began_earlier else "about " * incident.inferred
+    if incident.by_defaults and not incident.began_earlier:
+        often += ", if your time-outs are the defaults"
+    return f"Nobody could write for {about}{lasting(incident.down_s)}{often}{lost}: {why}. {when}."
+
+
+def then_told(incident: Incident, clock: LocalTime) -> Iterator[str]:
+    """The faults that came on top of the first."""
+    for one in incident.then:
+        probably = "probably " * (one.sure < PROBABLE)
+        yield f"Then, at {clock.time(one.at_s or incident.end_s)}, {probably}{cause_told(one)}."
 
 
 def others_told(events: Sequence[Event], clock: LocalTime) -> Iterator[str]:

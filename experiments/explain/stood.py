@@ -7,19 +7,20 @@ All other settings are then those that the programs have by themselves.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Final
 
 from sengu.experiments.api.designs import Design
 from sengu.experiments.explain.causes import program_of
-from sengu.experiments.explain.masters import leader_of
+from sengu.experiments.explain.masters import STORES, leader_before, leader_of, missed_after
 from sengu.experiments.explain.reading import Logs
-from sengu.experiments.explain.scanning import MEMBERS, Event, short
+from sengu.experiments.explain.scanning import MEMBERS, Event, host_in, short
 from sengu.models.changes import groups_of
 from sengu.models.cloudnative_pg.log_lines import OF_OPERATOR
 from sengu.models.design.design import DesignSpec
 from sengu.models.files.errors import SpecError
+from sengu.models.orchestrator.log_lines import GIVES_UP_S
 from sengu.models.spec.quantities import read_name
 from sengu.models.systems import SYSTEMS
 
@@ -35,7 +36,7 @@ _UNSEEN: Final = "unseen-"
 _DOWN_AFTER_S: Final = (1, 2, 3, 5, 10, 15, 20, 30, 60)
 """Chosen: the round values that people give ``down-after-milliseconds``."""
 
-_OF_GROUP: Final = ("primary-elected", "unreachable", "was-expelled")
+_OF_GROUP: Final = ("primary-elected", "unreachable", "was-expelled", "no-group")
 """What only MySQL with Group Replication says."""
 
 _LONG: Final = 12
@@ -78,8 +79,12 @@ class Stood:
             if not system.stores_data:
                 continue
             for path, _, block in groups_of(self.spec, system):
-                if len(block.short_form) < 2:
-                    continue  # its servers choose who leads, or all take writes
+                if len(block.short_form) < 2:  # the first member leads, unless all take writes
+                    members = getattr(block, key := block.short_form[0])
+                    if leader in members and system.log is not None and system.log.name in STORES:
+                        led, order = True, ", ".join(dict.fromkeys([leader, *members]))
+                        settings.append(f"{path}.{key}=[{order}]")
+                    continue
                 first, others = block.short_form[:2]
                 master, copies = getattr(block, first), getattr(block, others)
                 led |= leader in (master, *copies)
@@ -199,19 +204,25 @@ class _Guess:
             found.append(self._unseen[-1])
         return found
 
+    def _incident(self) -> Iterator[Event]:
+        return (one for one in self._logs.events if 0 <= one.at_s - self._at_s + 1.0 < 900.0)
+
     def _next(self, *events: str) -> Event | None:
         """The first of some lines in the incident."""
-        near = (one for one in self._logs.events if 0 <= one.at_s - self._at_s + 1.0 < 900.0)
-        return next((one for one in near if one.line.event in events), None)
+        return next((one for one in self._incident() if one.line.event in events), None)
 
     def _servers(self, hosts: list[str], least: int) -> list[str]:
         """The servers of a store, the master first; its log is the one most often missing."""
         named = {self.called[host]: host for host in hosts}
         first = named.get(leader_of(self._logs, named, self._at_s) or "")
+        source = missed_after(self._logs, self._at_s)
+        if source and source not in named and len(hosts) < least:
+            first = first if leader_before(self._logs, self._at_s) else None
         if first is None:
             (first,) = self._with_unseen((), 1)
             missed = self._next("+sdown", "DOWN")
             name = missed and (missed.fields.get("address") or missed.fields["server"])
+            name = name or source
             self.called[first] = name if name and name not in self.called.values() else "the master"
         self.leader = self.called[first] if self.leader is None else self.leader
         return self._with_unseen([first, *(one for one in hosts if one != first)], least)
@@ -307,6 +318,9 @@ class _Guess:
         for one in self._logs.events:
             if one.line.event == "+monitor" and one.fields["quorum"].isdecimal():
                 block["quorum"] = min(int(one.fields["quorum"]), len(block["processes"]))
+        missing = {one.host for one in self._incident() if one.line.event == "+sdown"}
+        if len(missing) > 1 and not self._next("+odown"):  # they were too few
+            block["quorum"] = min(len(missing) + 1, len(block["processes"]))
         if (waited_s := self._down_after_s()) is not None:
             block["down-after-milliseconds"] = f"{waited_s}s"
         loaded = (
@@ -326,6 +340,8 @@ class _Guess:
             for one in self._logs.events
             if one.line.event in ("lost-master", "stops", "killed") and program_of(one) == "redis"
         ]
+        if silent := self._next("master-silent"):  # after `repl-timeout`, by default
+            signs = [one for one in signs if one < silent.at_s - 1.0] + [silent.at_s - 60.5]
         if down := self._next("DOWN"):  # after three checks, 2 s apart: `fall` and `inter`
             signs.append(down.at_s - 5.0)
         signs += [] if self._down_s is None else [self._down_s]
@@ -338,16 +354,28 @@ class _Guess:
 
     def _mysql(self) -> dict[str, Any]:
         if galera := self._on("galera"):
-            return {"galera": {"galera": self._with_unseen(galera, 3, self._on("mysql"))}}
+            nodes, missed = self._with_unseen(galera, 3, self._on("mysql")), self._next("nonlive")
+            if missed is not None and nodes[-1] in self._unseen:
+                self.called[nodes[-1]] = host_in(missed.fields["address"].removeprefix("tcp://"))
+            return {"galera": {"galera": nodes}}
         if any(one.line.event in _OF_GROUP for one in self._logs.events):
             return {"group-replication": {"group": self._servers(self._on("mysql"), 3)}}
         if managers := self._on("orchestrator"):
-            return {
-                "mysql": {"mysql": self._servers(self._on("mysql"), 3)},
-                "orchestrator": {"mysql": managers},
-            }
+            master, *replicas = self._servers(self._on("mysql"), 3)
+            mysql = {"source": master, "replicas": replicas} | self._net_timeout()
+            if self._next("semi-sync-off"):
+                mysql |= {f"rpl-semi-sync-{one}-enabled": "yes" for one in ("source", "replica")}
+            return {"mysql": {"mysql": mysql}, "orchestrator": {"mysql": managers}}
         monitors = self._on("mysqlfailover")
         if not (self._on("mysql") or monitors):
             return {}
         document = {"mysql": {"mysql": self._servers(self._on("mysql"), 1 + bool(monitors))}}
         return document | ({"mysqlfailover": {"monitor": monitors[0]}} if monitors else {})
+
+    def _net_timeout(self) -> dict[str, str]:
+        """How long replicas wait for a silent source: Orchestrator acts when they have given up."""
+        silent, dead = self._next("no-answer"), self._next("recover-dead-master")
+        if silent is None or dead is None:
+            return {}
+        waited_s = round(dead.at_s - silent.at_s + GIVES_UP_S) - 2
+        return {"replica-net-timeout": f"{max(waited_s, 2)}s"} if waited_s < 50 else {}

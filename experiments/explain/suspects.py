@@ -19,6 +19,12 @@ from sengu.models.system import PlacedProgram
 
 BEGINS: Final = "60s"
 
+_MAJORITIES: Final = ("etcd", "consul", "galera", "group_replication")
+"""The systems that stop when too many of their members are away."""
+
+MOST_MEMBERS: Final = 5
+"""Chosen: of more there are too many majorities to play each."""
+
 
 class Suspect(NamedTuple):
     """A fault that may have been the cause.
@@ -58,6 +64,12 @@ def suspects(design: DesignSpec) -> Iterator[Suspect]:
     for one in programs:
         yield from _of_program(one)
     yield from _of_voters(programs)
+    for name in _MAJORITIES:
+        yield from _of_majority([one for one in programs if one.system.name == name])
+    mates = sorted({one.host for one in programs if one.system.stores_data or decides(one.system)})
+    if 2 < len(mates) <= 2 * MOST_MEMBERS:  # a switch
+        alone = tuple(f"isolate {one} at {BEGINS} for {{lasts}}" for one in mates)
+        yield Suspect("network cut", tuple(mates), "switch", alone, rare=1.5)
     if design.kubernetes is not None:
         where = design.kubernetes.control_plane
         away = tuple(f"restart kube-apiserver@{one} at {BEGINS} after {{lasts}}" for one in where)
@@ -121,7 +133,7 @@ def _of_program(one: PlacedProgram) -> Iterator[Suspect]:
 
 
 def _of_voters(programs: list[PlacedProgram]) -> Iterator[Suspect]:
-    """Those that decide together: too many of them away, or all on slow disks."""
+    """Those that decide together wait for their disks."""
     voters = [one for one in programs if one.system.name in ("etcd", "consul")]
     for name in dict.fromkeys(one.system.name for one in voters):
         members = [one for one in voters if one.system.name == name]
@@ -137,13 +149,19 @@ def _of_voters(programs: list[PlacedProgram]) -> Iterator[Suspect]:
         for process, order in stalls.items():
             host = process.rpartition("@")[2]
             yield Suspect("slow storage", (host,), name, (order,), {process: "slow"})
-        if len(members) > 5:
-            continue
-        for lost in combinations(members, len(members) // 2 + 1):
-            where = tuple(one.host for one in lost)
-            killed = tuple(f"restart {name}@{one} at {BEGINS} after {{lasts}}" for one in where)
-            yield Suspect("program killed", where, name, killed, rare=1.0)
-            stopped = tuple(f"down {name}@{one} at {BEGINS} for {{lasts}}" for one in where)
-            yield Suspect("planned work", where, name, stopped, rare=1.0)
-            gone = tuple(f"down {one} at {BEGINS} for {{lasts}}" for one in where)
-            yield Suspect("host lost", where, "host", gone, rare=1.5)
+
+
+def _of_majority(members: list[PlacedProgram]) -> Iterator[Suspect]:
+    """Too many of those that decide together are away; servers of a store also all at once."""
+    if not 0 < len(members) <= MOST_MEMBERS:
+        return
+    sizes = {len(members) // 2 + 1, *[len(members)] * members[0].system.stores_data}
+    for lost in (some for size in sorted(sizes) for some in combinations(members, size)):
+        name, where = lost[0].system.name, tuple(one.host for one in lost)
+        processes = [f"{one.process}@{one.host}" for one in lost]
+        killed = tuple(f"restart {one} at {BEGINS} after {{lasts}}" for one in processes)
+        yield Suspect("program killed", where, name, killed, rare=1.0)
+        stopped = tuple(f"down {one} at {BEGINS} for {{lasts}}" for one in processes)
+        yield Suspect("planned work", where, name, stopped, rare=1.0)
+        gone = tuple(f"down {one} at {BEGINS} for {{lasts}}" for one in where)
+        yield Suspect("host lost", where, "host", gone, rare=1.5)

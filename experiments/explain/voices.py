@@ -52,8 +52,8 @@ class _Part(NamedTuple):
     def is_steady(self, until_s: float) -> bool:
         """Whether it has spoken at its usual pace most of the time before, and not in bursts."""
         long = (one for one in self.silences if one.lasted_s > TELLING * self.usual_s)
-        quiet_s = sum(one.lasted_s for one in long if one.end_s <= until_s)
-        return 2 * quiet_s < until_s - self.first_s
+        quiet_s = sum(max(0.0, min(one.end_s, until_s) - one.start_s) for one in long)
+        return max(2 * quiet_s, SHORTEST_S) < until_s - self.first_s
 
     def is_silent(self, start_s: float, end_s: float) -> bool | None:
         """Whether it has no line between two times; None if so short a silence was not kept."""

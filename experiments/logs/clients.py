@@ -39,13 +39,10 @@ def failures(trial: Trial, listener: Listener) -> Iterator[Failure]:
         )
         for instance in trial.world.instances
     }
-    for process, noticed, start_ns, end_ns in listener.heard:
-        if process not in patience_s or len(noticed) != 3:
-            continue
-        kind, how, server = noticed
+    for process, (kind, how, server), start_ns, end_ns in listener.failing:
         spec = design.hosts.get(server)
         address = (spec.address if spec else None) or "10.0.0.12"
-        said = SAYS[kind][how].format(address=address)  # type: ignore[index]
+        said = SAYS[kind][how].format(address=address)
         wait_s = min(patience_s[process], 30.0) if how == "silent" else EVERY_S
         begun_s = to_seconds(start_ns - trial.start_ns)
         over_s = to_seconds(end_ns - trial.start_ns)

@@ -198,7 +198,7 @@ class _Day:
 
     def _unserved(self, process: str) -> Iterator[Span]:
         start_ns = self._trial.start_ns
-        for one in self._listener.heard:
+        for one in self._listener.failing:
             if one.process == process:
                 yield (one.start_ns - start_ns) / 1e9, (one.end_ns - start_ns) / 1e9
 

@@ -49,10 +49,10 @@ def written(entry: Entry, at: datetime, zone: Zone) -> Written:
     pid = 300 + sum(map(ord, entry.process)) % 900
     then = f"{local - timedelta(seconds=40):%Y-%m-%d %H:%M:%S}{zone.name}"
     text = line.text({**entry.values, "then": then})
-    if log.ends:  # JSON: in UTC, its fields apart
-        local, text = at, _FIELD.sub(r'","\1":"\2', text)
+    if log.ends:  # JSON, its fields apart
+        text = _FIELD.sub(r'","\1":"\2', text)
     head = log.begins.format(
-        at=local,
+        at=at if "Z" in log.begins else local,
         ms=milliseconds,
         pid=pid,
         zone=zone.name,

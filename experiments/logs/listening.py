@@ -2,59 +2,63 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import partial
-from typing import Final, NamedTuple
+from typing import Any, NamedTuple
 
 from sengu.experiments.trials.trial import Trial
 from sengu.models.application.application import Application
 from sengu.models.application.log_lines import SAYS, Failing
 from sengu.models.application.pool import Pool
-from sengu.models.etcd.cluster import EtcdCluster
-from sengu.models.etcd.member import Member
+from sengu.models.hosts.process import Process
+from sengu.models.log_lines import Notice
 from sengu.sim.metering import StateMeter
 
-Noticed = tuple[str, ...]
-"""Of an application: the kind of its store, how a write fails, at which host. Of a member of etcd:
-the hosts of those that do not answer it, each with ``!`` if it refuses."""
 
-_NOTHING: Final[Noticed] = ()
+class Failed(NamedTuple):
+    """How an application's writes fail: the kind of its store, how, and at which host."""
+
+    store: str
+    how: Failing
+    host: str
 
 
 class Heard(NamedTuple):
     """What a process noticed, from when to when, ns."""
 
     process: str
-    noticed: Noticed
+    noticed: Any
     start_ns: int
     end_ns: int
 
 
 class Listener:
-    """``heard``: what each program noticed, in the order in which it ended."""
+    """What has lasted for a while, in the order in which it ended.
+
+    ``failing`` has each `Failed` of the applications, ``aware`` all `Notice` of other programs.
+    """
 
     def __init__(self) -> None:
-        self.heard: list[Heard] = []
-        self._meters: list[StateMeter[Noticed]] = []
+        self.failing: list[Heard] = []
+        self.aware: list[Heard] = []
+        self._meters: list[StateMeter[object]] = []
 
     def attach(self, trial: Trial) -> None:
         """Take note from now on."""
         world = trial.world
-        kinds = {name: block for block in SAYS for name in world.service.design.stores_in(block)}
+        design = world.service.design
+        kinds = {name: block for block in SAYS for name in design.stores_in(block)}
         for instance in world.instances:
-            self._follow(trial, instance.process.path, partial(_failing, instance, kinds))
-        etcd = world.clusters.get("etcd")
-        for member in etcd.members.values() if isinstance(etcd, EtcdCluster) else ():
-            self._follow(trial, member.process.path, partial(_missed, member))
+            self._follow(instance.process, partial(_failing, instance, kinds), self.failing)
+        for one in design.programs():
+            if one.system.log is not None and (notices := one.system.log.notices) is not None:
+                process = world.processes[f"{one.process}@{one.host}"]
+                self._follow(process, partial(_aware, notices, process.program), self.aware)
 
-    def _follow(self, trial: Trial, process: str, read: Callable[[], Noticed]) -> None:
-        meter = StateMeter(trial.world.kernel, f"logs/{process}", read, _NOTHING)
-        meter.listen(partial(self._hear, process))
+    def _follow(self, process: Process, read: Callable[[], object], heard: list[Heard]) -> None:
+        meter: StateMeter[object] = StateMeter(process.kernel, f"logs/{process.path}", read, None)
+        meter.listen(partial(_hear, heard, process.path))
         self._meters.append(meter)
-
-    def _hear(self, process: str, noticed: Noticed, start_ns: int, end_ns: int) -> None:
-        if noticed:
-            self.heard.append(Heard(process, noticed, start_ns, end_ns))
 
     def close(self) -> None:
         """Finish what goes on at the end of the trial."""
@@ -62,19 +66,23 @@ class Listener:
             meter.close()
 
 
-REFUSES: Final = "!"
+def _hear(heard: list[Heard], process: str, noticed: object, start_ns: int, end_ns: int) -> None:
+    if noticed:
+        heard.append(Heard(process, noticed, start_ns, end_ns))
 
 
-def _failing(instance: Application, kinds: dict[str, str]) -> Noticed:
-    if not instance.process.running:
-        return ()
-    for pool in instance.pools:
+def _aware(notices: Callable[[Any], Iterable[Notice]], program: object) -> tuple[Notice, ...]:
+    return tuple(notices(program))
+
+
+def _failing(instance: Application, kinds: dict[str, str]) -> Failed | None:
+    for pool in instance.pools if instance.process.running else ():
         if not pool.serves and (how := _how(pool)) and pool.store in kinds:
             way = pool.resolution
             servers = (pool.server,) if pool.server is not None else way.servers
             asked = [*(one.process for one in way.relays), *(one.process for one in servers)]
-            return kinds[pool.store], how, asked[0].host.name if asked else ""
-    return ()
+            return Failed(kinds[pool.store], how, asked[0].host.name if asked else "")
+    return None
 
 
 def _how(pool: Pool) -> Failing | None:
@@ -85,13 +93,3 @@ def _how(pool: Pool) -> Failing | None:
     if pool.connection is not None:
         return "silent"
     return "silent" if pool.outlook.attempt.takes_ns else "refused"
-
-
-def _missed(member: Member) -> Noticed:
-    if not member.process.running:
-        return ()
-    return tuple(
-        f"{one.host}{REFUSES if one.process.refuses else ''}"
-        for one in member.others
-        if not member.reaches(one)
-    )

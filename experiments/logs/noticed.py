@@ -5,17 +5,16 @@ Times count from the start of the script.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
 
-from sengu.experiments.logs.listening import REFUSES, Listener
+from sengu.experiments.logs.listening import Listener
 from sengu.experiments.trials.trial import Trial
+from sengu.models.log_lines import Notice
 from sengu.models.system import PlacedProgram
 from sengu.sim.clock import NS_PER_S, from_seconds
 from sengu.sim.trace import Record
-
-MISSED_NS: Final = from_seconds(4.3)
-"""So long etcd waits for a silent peer (``ConnReadTimeout`` of rafthttp is 5 s)."""
 
 ASKED_NS: Final = from_seconds(6)
 """Patroni asks the others before it takes the leader's key, each for up to 2 s."""
@@ -56,7 +55,7 @@ def noticed(trial: Trial, listener: Listener) -> list[Record]:
         *_voters(trace, programs),
         *_candidates(trace, programs),
         *_proxies(trial, trace),
-        *_peers(trial, listener),
+        *_notices(trial, listener),
         *_slow_disks(trial, programs),
     ]
     return sorted(found, key=lambda one: one.time_ns)
@@ -198,25 +197,27 @@ def _proxies(trial: Trial, trace: Iterable[Record]) -> Iterator[Record]:
             yield _told(one.time_ns, one.entity, "no-server", server=f"{section}/{server}")
 
 
-def _peers(trial: Trial, listener: Listener) -> Iterator[Record]:
-    """Which members of etcd another misses, and when they are back."""
-    missed: dict[tuple[str, str], list[tuple[int, int, bool]]] = {}
-    for process, peers, start_ns, end_ns in listener.heard:
-        for one in peers if process.startswith("etcd@") else ():
-            spans = missed.setdefault((process, one.removesuffix(REFUSES)), [])
+def _notices(trial: Trial, listener: Listener) -> Iterator[Record]:
+    """What programs say that have been aware of something for a while, and when it is over."""
+    lasted: dict[tuple[str, str], list[tuple[Notice, int, int]]] = defaultdict(list)
+    for process, notices, start_ns, end_ns in listener.aware:
+        for notice in notices:
+            spans = lasted[process, notice.told]
             # A peer that refused, and is silent now, has not been back.
-            if spans and spans[-1][1] == start_ns:
-                since_ns, _, refused = spans.pop()
-                spans.append((since_ns, end_ns, refused))
-            else:
-                spans.append((start_ns, end_ns, one.endswith(REFUSES)))
-    for (process, host), spans in missed.items():
-        for start_ns, end_ns, refused in spans:
-            at_ns = start_ns - trial.start_ns + (0 if refused else MISSED_NS)
-            if 0 <= at_ns < end_ns - trial.start_ns:
-                yield _told(at_ns, process, "peer-inactive", member=host)
-                if end_ns < trial.end_ns:
-                    yield _told(end_ns - trial.start_ns, process, "peer-active", member=host)
+            goes_on = spans and spans[-1][2] == start_ns
+            spans.append((*spans.pop()[:2], end_ns) if goes_on else (notice, start_ns, end_ns))
+    for (process, _), spans in lasted.items():
+        for notice, start_ns, end_ns in spans:
+            at_ns = start_ns + from_seconds(notice.after_s)
+            if trial.start_ns < at_ns < end_ns:
+                yield _worded(at_ns - trial.start_ns, process, notice.told)
+                if notice.ends and end_ns < trial.end_ns:
+                    yield _worded(end_ns - trial.start_ns, process, notice.ends)
+
+
+def _worded(at_ns: int, who: str, told: str) -> Record:
+    event, *words = told.split()
+    return _told(at_ns, who, event, **dict(one.split("=", 1) for one in words))
 
 
 def _slow_disks(trial: Trial, programs: Programs) -> Iterator[Record]:

@@ -127,6 +127,7 @@ SAYS: Final[Mapping[str, Mapping[Failing, str]]] = {
     },
     "mysql": _OF_MYSQL,
     "galera": _OF_MYSQL,
+    "group_replication": _OF_MYSQL,
 }
 """What psycopg, redis-py and PyMySQL say then, by the data store."""
 

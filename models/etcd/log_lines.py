@@ -5,10 +5,24 @@ Since 3.5 it writes JSON (zap). Its fields stand behind the message here: ``peer
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Final
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING, Final
 
-from sengu.models.log_lines import LogLine, ProgramLog, Scene
+from sengu.models.log_lines import LogLine, Notice, ProgramLog, Scene
+
+if TYPE_CHECKING:
+    from sengu.models.etcd.member import Member
+
+_MISSED_S: Final = 4.3
+"""So long etcd waits for a silent peer (``ConnReadTimeout`` of rafthttp is 5 s)."""
+
+
+def _notices(member: Member) -> Iterator[Notice]:
+    for one in member.others if member.process.running else ():
+        if not member.reaches(one):
+            after_s = 0.0 if one.process.refuses else _MISSED_S
+            whom = f"member={one.host}"
+            yield Notice(f"peer-inactive {whom}", after_s, f"peer-active {whom}")
 
 
 def _values(words: Mapping[str, str], scene: Scene) -> Mapping[str, str]:
@@ -36,6 +50,7 @@ ETCD_LOG: Final = ProgramLog(
     '"caller":"etcdserver/server.go:2062","msg":"',
     ends='"}',
     values=_values,
+    notices=_notices,
     lines=(
         # A candidate and those whom it asks log the election within a round trip.
         LogLine(

@@ -5,25 +5,58 @@ The logs of the measured clusters have the same words (``tests/fidelity/data/gal
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Final
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING, Any, Final
 
-from sengu.models.log_lines import LogLine, Meaning, ProgramLog, Scene
+from sengu.models.log_lines import LogLine, Meaning, Notice, ProgramLog, Scene
+from sengu.sim.clock import to_seconds
+
+if TYPE_CHECKING:
+    from sengu.models.galera.member import Arbitrator
+    from sengu.models.galera.node import GaleraNode
+
+_PEER_TIMEOUT_S: Final = 3.0
+"""``gmcast.peer_timeout`` by default."""
 
 
-def _of_galera(event: str, says: str, means: Meaning = "", same: str = "", at: str = "") -> LogLine:
-    return LogLine(event, f"WSREP: {says}", means, same=same, at=at)
+def _of_galera(event: str, says: str, means: Meaning = "", **more: Any) -> LogLine:
+    return LogLine(event, f"WSREP: {says}", means, **more)
 
 
 def _values(words: Mapping[str, str], scene: Scene) -> Mapping[str, str]:
-    own = scene.member_of(scene.host)
+    own, other = scene.member_of(scene.host), words.get("member", scene.host)
     return {
-        "self": f"evs::proto({own[:8]}-{own[8:12]}, OPERATIONAL, view_id(REG,{own[:8]},3))",
+        "self": f"({own[:8]}-{own[8:12]}, 'tcp://0.0.0.0:4567')",
+        "member": scene.member_of(other)[:8],
+        "address": f"tcp://{scene.address_of(other)}:4567",
+        "state": "8d85bff4-fe73-11f1-8a50-520559a7af87",
+        "seconds": "9.1",
         "bootstrap": "no",
         "place": "0",
         "path": "/usr/sbin/mariadbd",
-        "who": "root[root] @ localhost []",
+        "who": "unknown",
+        "file": "./mysqld-bin.000007",
     }
+
+
+def _notices(node: GaleraNode | Arbitrator) -> Iterator[Notice]:
+    """Each node logs what the trace has of one of them."""
+    member = node.member
+    if member.view is None:
+        return
+    if member.view.number:
+        primary = "yes" if member.view.primary else "no"
+        yield Notice(f"component primary={primary} members={len(member.view.members)}")
+    for one in member.outlook.missing:
+        if member.cluster.members[one].process.refuses:
+            yield Notice(f"nonlive member={one}", ends="all-reachable")
+            yield Notice(f"peer-refuses member={one}", 1.0)
+        else:
+            yield Notice(f"nonlive member={one}", _PEER_TIMEOUT_S, "all-reachable")
+            yield Notice(f"peer-silent member={one}", _PEER_TIMEOUT_S)
+        yield Notice(
+            f"suspecting member={one}", to_seconds(member.cluster.spec.evs_suspect_timeout)
+        )
 
 
 GALERA_LOG: Final = ProgramLog(
@@ -35,49 +68,65 @@ GALERA_LOG: Final = ProgramLog(
     begins="{at:%Y-%m-%d %H:%M:%S} 0 [{level}] ",
     file="mysql/error.log",
     values=_values,
+    notices=_notices,
     lines=(
         _of_galera(
-            "silent",
-            "{self...} connection to peer {member} with addr {address} timed out",
-            "noticed",
+            "nonlive", "{self...} turning message relay requesting on, nonlive peers: {address}",
+            "noticed", at="nonlive",
         ),
         _of_galera(
-            "silent",
-            "{self...} turning message relay requesting on, nonlive peers: {address}",
-            "noticed",
+            "silent", "{self...} connection to peer {member} with addr {address} timed out",
+            "cut off", at="peer-silent", more=", no messages seen in PT3S",
         ),
         _of_galera(
-            "suspects", "{self...} suspecting node: {member}", "agreed", "suspects", "suspects"
+            "peer-refuses", "Failed to establish connection: Connection refused", "cut off",
+            at="peer-refuses", sometimes=True,
+        ),
+        _of_galera(
+            "suspects", "{self...} suspecting node: {member}", "agreed", same="suspects {member}",
+            at="suspecting", sometimes=True,  # who is told by another is spared it
         ),
         _of_galera(
             "view",
             "New COMPONENT: primary = yes, bootstrap = {bootstrap}, my_idx = {place}, memb_num = "
-            "{members}",
-            "promoted",
-            "{members} nodes",
-            "view status=primary",
+            "{members}", "promoted", same="{members} nodes", at="component primary=yes",
         ),
-        _of_galera("removed", "forgetting {member} ({address})", "elected", "removed"),
-        # A node that hung is back in time.
-        _of_galera("all-reachable", "{self...} turning message relay requesting off", "promoted"),
+        _of_galera("removed", "forgetting {member} ({address})", "elected", same="removed"),
         _of_galera(
-            "no-majority", "New COMPONENT: primary = no", "held back", at="view status=non-primary"
+            "all-reachable", "{self...} turning message relay requesting off", "found",
+            at="all-reachable",
         ),
+        _of_galera(
+            "stood-still", "last inactive check more than PT1.5S ago (PT{seconds}S)", "hung",
+            at="resumed", more=", skipping check", level="Warning",
+        ),
+        _of_galera(
+            "no-majority", "New COMPONENT: primary = no", "steps down", at="component primary=no"
+        ),
+        _of_galera("no-majority", "New COMPONENT: primary = no", "steps down", at="shutdown"),
         _of_galera("synced", "Synchronized with group, ready for connections", at="synced"),
         _of_galera("copies", "Member {place} ({name}) requested state transfer from {donor...}. "),
         _of_galera(
-            "refuses",
-            "It may not be safe to bootstrap the cluster from this node",
-            "refused",
+            "refuses", "It may not be safe to bootstrap the cluster from this node", "refused",
             at="not-safe-to-bootstrap",
         ),
         _of_galera("no-cluster", "failed to open gcomm backend connection: 110: ", "held back"),
+        # A node that was stopped in order has saved how far it had come.
+        _of_galera("crashed", "Found saved state: {state}:-1", "crashed", at="recovers"),
+        LogLine("crashed", "InnoDB: Starting crash recovery from checkpoint", "crashed"),
         LogLine(
             "stops", "{path} (initiated by: {who...}): Normal shutdown", "ordered", at="shutdown"
         ),
+        LogLine("starts", "Starting MariaDB ", "starts", at="started", more="10.11.19-MariaDB"),
+        LogLine("ready", "{path}: ready for connections.", "starts"),
         LogLine(
-            "crashed", "InnoDB: Starting crash recovery from checkpoint", "crashed", at="recovers"
+            "disk-full", "{path}: Disk is full writing '{file...}'", "full disk",
+            at="waits-for-space", more=' (Errcode: 28 "No space left on device").',
         ),
-        LogLine("ready", "{path}: ready for connections.", "starts", at="started"),
+        LogLine("disk-full", "{what...}No space left on device", "full disk"),
+        LogLine(
+            "too-many", "Aborted connection {connection...} (Too many connections)", "overloaded",
+            setting="max_connections",
+        ),
     ),
-)
+)  # fmt: skip

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.changes import more_voters, started_again, voter_elsewhere
-from sengu.models.group_replication.log_lines import MYSQL_LOG
+from sengu.models.group_replication.log_lines import GROUP_LOG
 from sengu.models.system import HALTED, ProposedChange, System, by_name
 
 if TYPE_CHECKING:
@@ -71,7 +71,7 @@ GROUP_REPLICATION: Final = System(
         "primary-elected": by_name,
     },
     milestones={"expelled": "expelled", "elected": "primary-elected"},
-    log=MYSQL_LOG,
+    log=GROUP_LOG,
     decides={"agree": (("group-replication", "group-replication-member-expel-timeout"),)},
     changes=(voter_elsewhere, more_voters, sooner, comes_back, started_again),
 )

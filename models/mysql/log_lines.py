@@ -2,22 +2,77 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Final
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING, Final
 
-from sengu.models.log_lines import LogLine, ProgramLog, Scene
+from sengu.models.log_lines import LogLine, Notice, ProgramLog, Scene
+from sengu.models.network.connection import call_now
+from sengu.sim.clock import to_seconds
+
+if TYPE_CHECKING:
+    from sengu.models.mysql.server import MySqlServer
 
 
 def _values(words: Mapping[str, str], scene: Scene) -> Mapping[str, str]:
-    master = words.get("master", scene.leader)
+    address = f"{scene.address_of(words.get('master', scene.leader))}:3306"
     return {
         "program": "/usr/sbin/mysqld",
-        "source": f"repl@{scene.address_of(master)}:3306",
+        "version": "8.4.2",
+        "source": address,
+        "attempt": f"Replica I/O for channel '': Error reconnecting to source 'repl@{address}'. "
+        "This was attempt 1/10, with a delay of 60 seconds between attempts. Message",
         "user": "<via user signal>",
         "file": "./binlog.000007",
         "option": "innodb_bufer_pool_size=4G",
     }
 
+
+def _notices(server: MySqlServer) -> Iterator[Notice]:
+    """A replica says how an attempt to connect has ended, which takes as long as it waits."""
+    master, host = server.master, server.process.host.name
+    if master is not None and server.io_thread.running == "Connecting":
+        arrives = server.network.route(host, master.process.host.name).open
+        found = call_now(
+            server.network, host, master.process, arrives=arrives, listening=master.listening
+        )
+        after_s = 0.0 if found == "refused" else min(to_seconds(server.spec.net_timeout_ns), 1.0)
+        yield Notice(f"connects found={found} master={master.address}", after_s)
+
+
+OF_SERVER: Final = (
+    LogLine("starts", "{program} (mysqld {version}) starting as process ", "starts", at="started",
+            more="{pid}"),
+    LogLine(
+        "ready", "{program}: ready for connections.", "starts", at="ready-for-connections",
+        more=" Version: '8.4.2'  socket: '/run/mysqld/mysqld.sock'  port: 3306",
+    ),
+    LogLine("crashed", "Starting XA crash recovery", "crashed", at="recovers", more="..."),
+    LogLine("crashed", "Starting crash recovery", "crashed"),
+    LogLine("crashed", "InnoDB: Starting crash recovery", "crashed"),
+    LogLine("crashed", "Database was not shutdown normally!", "crashed"),
+    LogLine("killed", "mysqld got signal {signal}", "killed"),
+    LogLine(
+        "disk-full", "Disk is full writing '{file...}'", "full disk", at="waits-for-space",
+        more=" (OS errno 28 - No space left on device). Waiting for someone to free space...",
+    ),
+    LogLine("disk-full", "{what...}: No space left on device", "full disk"),
+    LogLine(
+        "too-many", "Too many connections", "overloaded", setting="max_connections",
+        at="refuses-logins", level="Warning",
+    ),
+    LogLine("refuses-file", "unknown variable '{option...}'", "refused", at="refuses-file"),
+    LogLine("refuses-file", "{program}: unknown variable '{option...}'", "refused"),
+    LogLine("refuses-file", "unknown option '{option...}'", "refused"),
+)  # fmt: skip
+"""What each server says, also one in a group."""
+
+OF_REPLICA: Final = ("lost-master", "master-refuses", "master-unreachable", "master-hangs")
+"""The events in which a replica misses its source."""
+
+STOPS: Final = LogLine(
+    "stops", "Received SHUTDOWN from user {user...}. Shutting down", "ordered", at="stopped",
+    more=" mysqld (Version: 8.4.2).",
+)  # fmt: skip
 
 MYSQL_LOG: Final = ProgramLog(
     "mysql",
@@ -31,48 +86,35 @@ MYSQL_LOG: Final = ProgramLog(
     begins="{at:%Y-%m-%dT%H:%M:%S}.{ms}000Z 0 [{level}] [MY-010931] [Server] ",
     file="mysql/error.log",
     values=_values,
+    notices=_notices,
     lines=(
-        LogLine(
-            "ready", "{program}: ready for connections.", "starts", at="ready-for-connections",
-            more=" Version: '8.0.36'  socket: '/run/mysqld/mysqld.sock'  port: 3306",
-        ),
-        LogLine("crashed", "Starting crash recovery", "crashed"),
-        LogLine("crashed", "InnoDB: Starting crash recovery", "crashed"),
-        LogLine(
-            "crashed", "Starting XA crash recovery", "crashed", at="crash-recovery-started",
-            more="...",
-        ),
-        LogLine(
-            "stops", "Received SHUTDOWN from user {user...}. Shutting down", "ordered",
-            at="stopped", more=" mysqld (Version: 8.0.36).",
-        ),
+        *OF_SERVER,
+        STOPS,
         LogLine("stops", "{program}: Normal shutdown", "ordered"),
-        LogLine("killed", "mysqld got signal {signal}", "killed"),
-        LogLine(
-            "follows",
-            "Replica I/O thread{channel...}: connected to source '{source}'", "follows",
-        ),
+        LogLine("follows", "Replica {channel...}: connected to source '{source}'", "follows"),
         LogLine(
             "follows", "Slave I/O thread{channel...}: connected to master '{source}'", "follows"
         ),
+        # The error of the system tells a process that is gone from a host that is, since 8.0.
         LogLine(
-            "lost-master", "error reconnecting to master '{source}'",
-            at="Slave_IO_Running value=Connecting", level="ERROR",
-            more=" - retry-time: 60 retries: 1",
+            "master-refuses", "{attempt...}: Can't connect to MySQL server on '{source}' (111",
+            "cut off", at="connects found=refused", level="ERROR", more=")",
         ),
         LogLine(
-            "lost-master",
-            "Replica I/O for channel {channel}: Error reconnecting to source '{source}'",
+            "master-unreachable", "{attempt...}: Can't connect to MySQL server on '{source}' (11",
+            "cut off", at="connects found=silent", level="ERROR", more="0)", sometimes=True,
         ),
-        LogLine("follows", "Replica {channel...}: connected to source '{source}'", "follows"),
+        LogLine(
+            "master-hangs",
+            "{attempt...}: Lost connection to MySQL server at 'waiting for initial communication",
+            "cut off", at="connects found=hung", level="ERROR", more=" packet'", sometimes=True,
+        ),
+        LogLine("lost-master", "{error...}connecting to source '{source}'"),
+        LogLine("lost-master", "{error...}connecting to master '{source}'"),
         LogLine("lost-master", "Error reading packet from server"),
         LogLine(
-            "disk-full", "Disk is full writing '{file...}'", "full disk", at="waits-for-space",
-            more=" (OS errno 28 - No space left on device). Waiting for someone to free space...",
+            "semi-sync-off", "Timeout waiting for reply of binlog", "held back",
+            setting="rpl_semi_sync_source_timeout",
         ),
-        LogLine("disk-full", "{what...}: No space left on device", "full disk"),
-        LogLine("refuses-file", "unknown variable '{option...}'", "refused", at="refuses-file"),
-        LogLine("refuses-file", "{program}: unknown variable '{option...}'", "refused"),
-        LogLine("refuses-file", "unknown option '{option...}'", "refused"),
     ),
 )  # fmt: skip

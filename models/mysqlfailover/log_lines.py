@@ -14,7 +14,7 @@ MYSQLFAILOVER_LOG: Final = ProgramLog(
     file="mysqlfailover.log",
     values=lambda words, scene: {
         "seconds": words.get("waiting_s", "3"),
-        "slave": f"{words.get('server', scene.leader)}:3306",
+        "leader": f"{words.get('server', scene.leader)}:3306",
         "port": "3306",
     },
     lines=(
@@ -22,7 +22,7 @@ MYSQLFAILOVER_LOG: Final = ProgramLog(
             "master-may-be-down", "Master may be down. Waiting for {seconds} seconds", "noticed",
             at="master-may-be-down", more=".",
         ),
-        LogLine("master-ok", "Master is Ok. Resuming watch.", at="master-ok"),
+        LogLine("master-ok", "Master is Ok. Resuming watch.", "found", at="master-ok"),
         LogLine(
             "master-is-confirmed-down", "Failed to reconnect to the master after 3 attemps.",
             at="failed-to-reconnect",
@@ -36,7 +36,7 @@ MYSQLFAILOVER_LOG: Final = ProgramLog(
             at="failover-starting", more="...",
         ),
         LogLine(
-            "will-become-the-new-master", "Candidate slave {slave} will become the new master",
+            "will-become-the-new-master", "Candidate slave {leader} will become the new master",
             at="will-become-the-new-master", more=".",
         ),
         LogLine(

@@ -6,16 +6,31 @@ have the same words (``tests/fidelity/data/orchestrator``).
 
 from __future__ import annotations
 
-from typing import Final
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
 
-from sengu.models.log_lines import LogLine, Meaning, ProgramLog
+from sengu.models.log_lines import LogLine, Meaning, Notice, ProgramLog
+
+if TYPE_CHECKING:
+    from sengu.models.orchestrator.node import Orchestrator
+
+GIVES_UP_S: Final = 13.0
+"""Half a poll, and ``MySQLDiscoveryReadTimeoutSeconds``. Measured: 12 to 16 s."""
+
+
+def _notices(node: Orchestrator) -> Iterator[Notice]:
+    for server, probe in node.probes.items() if node.process.running else ():
+        if not probe.answers:
+            refused = probe.found == "refused"
+            told = f"{'refused' if refused else 'no-answer'} server={server.address}"
+            yield Notice(told, 3.0 if refused else GIVES_UP_S)
 
 
 def _found(analysis: str, means: Meaning) -> LogLine:
     says = f"executeCheckAndRecoverFunction: proceeding with {analysis} detection on {{source}}"
     acts = str(means == "agreed").lower()
     more = f"; isActionable?: {acts}; skipProcesses: false"
-    return LogLine(analysis, says, means, at=analysis, more=more)
+    return LogLine(analysis, says, means, at=analysis, more=more, sometimes=means == "noticed")
 
 
 def _audit(event: str, says: str, means: Meaning) -> LogLine:
@@ -29,10 +44,21 @@ ORCHESTRATOR_LOG: Final = ProgramLog(
     known_by=("topology_recovery", "executeCheckAndRecoverFunction", "DiscoverInstance"),
     begins="{at:%Y-%m-%d %H:%M:%S} {level} ",
     file="orchestrator.log",
-    values=lambda words, scene: dict.fromkeys(
-        ("source", "leader"), f"{words.get('server', scene.leader)}:3306"
-    ),
+    values=lambda words, scene: {
+        **dict.fromkeys(("source", "leader"), f"{words.get('server', scene.leader)}:3306"),
+        "took": "0.071s, error=dial tcp: connect",
+    },
+    notices=_notices,
     lines=(
+        LogLine(
+            "refused",
+            "DiscoverInstance({source}) instance is nil in {took...}: connection refused",
+            "cut off", at="refused", level="WARNING", sometimes=True,
+        ),
+        LogLine(
+            "no-answer", "DiscoverInstance({source}) instance is nil in ", "cut off",
+            at="no-answer", level="WARNING", more="10.005s, error=invalid connection",
+        ),
         _found("UnreachableMaster", "noticed"),
         _found("UnreachableMasterWithLaggingReplicas", "noticed"),
         _found("DeadMaster", "agreed"),

@@ -83,6 +83,7 @@ POSTGRESQL_LOG: Final = ProgramLog(
             "wraparound", "database is not accepting commands", "held back",
             setting="autovacuum_freeze_max_age",
         ),
+        LogLine("refuses-write", "cannot execute {statement...} in a read-only transaction"),
         LogLine("no-memory", "could not fork new process", "held back"),
         # A reload says it whenever a changed parameter wants a restart, and the server runs on.
         LogLine("reloads-in-part", 'configuration file "{file...}" contains errors; '),

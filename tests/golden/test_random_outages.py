@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+import sengu
+from sengu.experiments.logs.folder import write_logs
 from sengu.experiments.logs.forms import FORMS, Form
 from tests.random_outages import outage, told
 
@@ -49,3 +51,26 @@ def test_without_the_log_of_the_master_two_causes_are_named(tmp_path: Path) -> N
 def test_a_quiet_night_has_no_outage(tmp_path: Path) -> None:
     """Logins, port scans and mails that are refused come every night."""
     assert told(outage(1, quiet=True), tmp_path, design=False).length
+
+
+def test_a_second_fault_is_told_after_the_first(tmp_path: Path) -> None:
+    """The next host is rebooted as soon as it has taken over."""
+    night = next(one for one in map(outage, range(100)) if one.system == "patroni")
+    first, second, _ = night.design["postgresql"]["pg"]
+    design = night.design | {"postgresql": {"pg": [first, second]}}
+    orders = (f"reboot {first} at 60s for 30s", f"reboot {second} at 150s for 30s")
+    shape = replace(night.shape, form="syslog", left_out=(), ahead_s={}, stories={})
+    write_logs(*replace(night, design=design, orders=orders).run(), tmp_path, shape)
+    found = sengu.explain(tmp_path, trials=1)
+    (row,) = found.rows
+    assert [one["where"] for one in (row, *row["then"])] == [[first], [second]]
+    assert f", {second} was shut down on purpose." in str(found)
+
+
+def test_a_length_that_rests_on_assumed_time_outs_says_so(tmp_path: Path) -> None:
+    """Sentinels do not log for how long they have waited."""
+    night = next(one for one in map(outage, range(100)) if one.system == "sentinel")
+    master = night.design["redis"]["cart"][0]
+    shape = replace(night.shape, form="kubectl", left_out=("web1",), ahead_s={}, stories={})
+    found = replace(night, orders=(f"down {master} at 60s for 130s",), shape=shape)
+    assert "if your time-outs are the defaults" in told(found, tmp_path, design=False).said
