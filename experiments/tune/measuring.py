@@ -60,6 +60,11 @@ class Measured(Yearly):
         """The wait that 9 of 10 do not exceed."""
         return quantiles(self.waits_s, n=10, method="inclusive")[-1]
 
+    @property
+    def silent_years(self) -> tuple[YearlyHarm, ...]:
+        """The part of the years that comes from silences, after which all goes on as before."""
+        return Yearly(tuple(one for one in self.faults if one.source.is_silence)).years
+
     def trouble_s(self, silences: float = 1.0) -> float:
         """The mean trouble of a year with so many times as many silences."""
         of_silences = sum(one.trouble_s for one in self.faults if one.source.is_silence)

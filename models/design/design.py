@@ -153,6 +153,12 @@ class DesignSpec(StrictModel):
         return [store for name in sorted(getattr(self, block)) for store in self.parts_of(name)]
 
     @property
+    def names_hosts(self) -> tuple[str, ...]:
+        """The hosts with consul-template and dnsmasq, sorted."""
+        programs = () if self.names is None else self.names.programs("names", self.hosts)
+        return tuple(sorted({program.host for program in programs}))
+
+    @property
     def stated(self) -> tuple[str, ...]:
         """The times that it states of what is not simulated, in words."""
         told = (one.in_words(name) for name, one in self.endpoint.items())
