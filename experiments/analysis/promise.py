@@ -23,6 +23,7 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.analysis.periods import HARMS, PERIODS, Bad, bad_periods, by_period
 from sengu.experiments.results.wording import CAUSES
+from sengu.experiments.spec.phrases import capital
 from sengu.experiments.statistics.interval import Interval, rough_number, short_number
 from sengu.experiments.statistics.rates import proportion
 from sengu.experiments.statistics.shares import runs_to_tell, share_of_periods
@@ -189,7 +190,7 @@ class Promise(NamedTuple):
         have = "have" if 2 * self.months.seen > self.months.periods else "has"
         allowed = short_number(allowed_s("month", self.share) / 60)
         by = f", {self.worst}" if self.worst else ""
-        return f"{about[0].upper()}{about[1:]} {have} more than {allowed} min of downtime{by}"
+        return f"{capital(about)} {have} more than {allowed} min of downtime{by}"
 
     def _needed(self) -> str:
         if self.too_few:

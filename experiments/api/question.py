@@ -14,6 +14,8 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import wraps
 from typing import Any, Final, NamedTuple, ParamSpec, TypeVar
 
+from sengu.experiments.spec.phrases import capital
+
 P = ParamSpec("P")
 T = TypeVar("T")
 
@@ -169,7 +171,7 @@ class Question(NamedTuple):
             one.name,
             flag,
             metavar,
-            f"{said[:1].upper()}{said[1:]}",
+            capital(said),
             several,
             spread,
             default,

@@ -9,7 +9,7 @@ from sengu.experiments.faults.sentences import waiting
 from sengu.experiments.faults.survey import AFTER_NS, findings_by
 from sengu.experiments.faults.wording import Told, told
 from sengu.experiments.figures.style import look
-from sengu.experiments.spec.phrases import listed
+from sengu.experiments.spec.phrases import capital, listed
 from sengu.experiments.timeline.lanes import CLASS_LANE
 from sengu.experiments.timeline.timeline import trial_timeline
 from sengu.experiments.trials.trial import TrialOrder, parse_script
@@ -54,7 +54,7 @@ def struck(design: DesignSpec, orders: tuple[str, ...]) -> dict[str, Any]:
 def _outcome(said: Told) -> str:
     """What it comes to, in the words of `sengu faults`."""
     waits = waiting(said)
-    parts = [waits[0].upper() + waits[1:]]
+    parts = [capital(waits)]
     if said.two_masters.ends:
         of = f" of {listed(said.two_masters_of)}" if said.two_masters_of else ""
         lasts = said.two_masters.text

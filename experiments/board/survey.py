@@ -18,13 +18,15 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.board.striking import struck
 from sengu.experiments.compare.commits import commits_told
+from sengu.experiments.faults.answer import TRIALS
 from sengu.experiments.faults.apart import QUOTED, told_apart
 from sengu.experiments.faults.possible import REPAIRED_NS, PossibleFault, possible_faults
-from sengu.experiments.faults.sentences import hosts_of_masters, what_breaks, when_a_master_dies
+from sengu.experiments.faults.sentences import deaths_of_masters, what_breaks, when_a_master_dies
 from sengu.experiments.faults.single_incidents import LOOKS, YearSample, look_at, sources_of
 from sengu.experiments.faults.survey import FaultOutcome, Work, findings_by
 from sengu.experiments.faults.wording import SOME_TIME, told
 from sengu.experiments.faults.yearly import Yearly, brought
+from sengu.experiments.spec.phrases import capital
 from sengu.experiments.study.workers import (
     InThisProcess,
     MapInOrder,
@@ -39,8 +41,6 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 R = TypeVar("R")
 
-TRIALS: Final = 8
-"""As many as `sengu faults` has."""
 
 NOTHING: Final = "No single fault keeps users waiting for long."
 
@@ -245,7 +245,7 @@ def _instances_told(before: DesignSpec, now: DesignSpec) -> Iterator[str]:
 
 def _faults(design: DesignSpec) -> list[PossibleFault]:
     """What people ask first: a master dies, a site is lost, the network is cut, a host dies."""
-    deaths = {f"down {host}" for host in hosts_of_masters(design)}
+    deaths = deaths_of_masters(design)
     sites = {f"down {site}" for site in design.sites}
 
     def order(fault: PossibleFault) -> tuple[bool, ...]:
@@ -274,7 +274,7 @@ def sentences(found: Sequence[FaultOutcome], design: DesignSpec) -> list[tuple[s
     """What `sengu faults` says first, each in two parts: what fails, and what follows."""
     breaks = what_breaks(found, design)
     parts = [(one.text.removesuffix(f" {one.follows}."), f"{one.follows}.") for one in breaks]
-    deaths = {f"down {host}" for host in hosts_of_masters(design)}
+    deaths = deaths_of_masters(design)
     died = [one for one in found if one.fault in deaths]
     # A death without an end has its sentence among the others.
     is_told = all(told(one).worst.ends > SOME_TIME for one in died)
@@ -302,4 +302,4 @@ def _apart(
 def _bare(text: str) -> str:
     """The two have no names of their own."""
     text = text.replace(QUOTED.format(_OLD), _OLD).replace(QUOTED.format(_NEW), _NEW)
-    return text[0].upper() + text[1:]
+    return capital(text)

@@ -16,7 +16,12 @@ from sengu.experiments.api.progress import shown_progress, tell
 from sengu.experiments.faults.apart import told_apart
 from sengu.experiments.faults.changes import AWAY, Change, change_headline, changes
 from sengu.experiments.faults.possible import REPAIRED_NS, possible_faults, possible_pairs
-from sengu.experiments.faults.sentences import hosts_of_masters, what_breaks, when_a_master_dies
+from sengu.experiments.faults.sentences import (
+    deaths_of_masters,
+    hosts_of_masters,
+    what_breaks,
+    when_a_master_dies,
+)
 from sengu.experiments.faults.single_incidents import LOOKS
 from sengu.experiments.faults.survey import FaultOutcome, findings, worse_together
 from sengu.experiments.faults.table import (
@@ -36,7 +41,7 @@ from sengu.experiments.faults.yearly import (
     yearly_table,
 )
 from sengu.experiments.spec.catalogue import split_overrides
-from sengu.experiments.spec.phrases import listed
+from sengu.experiments.spec.phrases import first_of, listed
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.script.code import given_files, option_for
 from sengu.sim.clock import NS_PER_S
@@ -86,7 +91,7 @@ def surveyed(
     number = whole_number("trials", trials, 1, MOST_TRIALS)
     single = possible_faults(chosen.spec, lasts_ns)
     double = possible_pairs(chosen.spec, lasts_ns) if pairs else ()
-    deaths = {f"down {host}" for host in hosts_of_masters(chosen.spec)}
+    deaths = deaths_of_masters(chosen.spec)
 
     def known(one: FaultOutcome) -> None:
         so_far.append(one)
@@ -151,8 +156,7 @@ def _held_against(found: Faults | FaultChanges, limit_s: float, limit: str) -> E
     why = []
     for kind in filter(None, dict.fromkeys(over.values())):
         named = [fault for fault, harm in over.items() if harm == kind]
-        more = f" and {len(named) - 3} more" if len(named) > 3 else ""
-        why.append(f"{kind.format(limit=limit)} after {', '.join(named[:3])}{more}")
+        why.append(f"{kind.format(limit=limit)} after {first_of(named)}")
     return Ending(1 if why else 0, tuple(why))
 
 

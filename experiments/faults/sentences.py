@@ -78,6 +78,11 @@ def hosts_of_masters(design: DesignSpec) -> dict[str, str]:
     }
 
 
+def deaths_of_masters(design: DesignSpec) -> set[str]:
+    """The names of the faults by which these hosts die."""
+    return {f"down {host}" for host in hosts_of_masters(design)}
+
+
 def at_death(leader: str, host: str = "") -> str:
     """How a sentence on the death of a master begins; ``leader``: what its system calls it."""
     return f"When the {leader}'s host{f' ({host})' * bool(host)} dies"

@@ -14,7 +14,7 @@ from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import GREY, house_style
 from sengu.experiments.results.wording import metric_title
-from sengu.experiments.spec.phrases import listed
+from sengu.experiments.spec.phrases import capital, listed
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -160,7 +160,7 @@ def _field(
 def heat_title(grid: Grid, metric: str) -> str:
     """From what to what it goes, if the intervals of the least and the most lie apart."""
     label = metric_title(metric)
-    label = f"{label[:1].upper()}{label[1:]}"
+    label = capital(label)
     rows = list(grid.cells.items())
     if all(has_mean(row) for _, row in rows):
         (low_line, low_column), least = min(rows, key=lambda item: item[1]["estimate"])

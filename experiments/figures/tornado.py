@@ -12,6 +12,7 @@ from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import BLUE, ORANGE, house_style
 from sengu.experiments.results.wording import metric_title
+from sengu.experiments.spec.phrases import capital
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -136,7 +137,7 @@ def tornado_title(table: pd.DataFrame, label: str) -> str:
     }
     first, *others = effects or [""]
     if not effects or not effects[first][0]:
-        return f"{label[:1].upper()}{label[1:]}, with each value low and high"
+        return f"{capital(label)}, with each value low and high"
     one = table.iloc[0]
     low, high = sorted((float(one["at_low"]), float(one["at_high"])))
     said = f"{label}: from {rounded(low)} to {rounded(high)}"

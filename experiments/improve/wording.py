@@ -9,7 +9,7 @@ from sengu.experiments.api.prices import Prices
 from sengu.experiments.faults.yearly import HARMS
 from sengu.experiments.improve.variant import LEAST, NOTABLE, Variant
 from sengu.experiments.results.number_table import number_table
-from sengu.experiments.spec.phrases import listed
+from sengu.experiments.spec.phrases import capital, counted, listed
 from sengu.experiments.statistics.interval import short_number
 from sengu.sim.clock import NS_PER_S
 
@@ -66,14 +66,14 @@ def said_of(tried: Variant, before: Variant) -> str:
     ]
     costs = [*costs_of(tried, before)]
     told = ", ".join(brings) or "nothing gets worse"
-    return f"{tried.text}: {told}." + (f" {_begun('; '.join(costs))}." if costs else "")
+    return f"{tried.text}: {told}." + (f" {capital('; '.join(costs))}." if costs else "")
 
 
 def costs_of(tried: Variant, before: Variant) -> Iterator[str]:
     """What a change costs, each in a few words."""
     more = tried.hosts - before.hosts
     if more:
-        yield f"{abs(more)} host{'s' * (abs(more) > 1)} {'more' if more > 0 else 'less'}"
+        yield f"{counted(abs(more), 'host')} {'more' if more > 0 else 'less'}"
     if slower_ns := tried.slower_ns - before.slower_ns:
         yield f"each write takes {short_number(slower_ns / NS_PER_S * 1000)} ms longer"
     needless = "needless_failovers"
@@ -139,10 +139,6 @@ def _told(harm: str, tried: Variant) -> str:
 def _amount(harm: str, tried: Variant) -> str:
     told = tried.told(harm)
     return "no" if harm == "writes_lost" and told == "0" else told
-
-
-def _begun(text: str) -> str:
-    return f"{text[:1].upper()}{text[1:]}"
 
 
 def _lower(text: str) -> str:

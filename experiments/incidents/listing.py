@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.results.metrics import HARM_COLUMNS
 from sengu.experiments.results.schema import INCIDENTS
+from sengu.experiments.spec.phrases import first_of
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -126,9 +127,8 @@ def find_incident(directory: Path | str, identity: str) -> dict[str, Any]:
     if len(begins) == 1:
         return find_incident(directory, begins[0])
     if begins:
-        some = ", ".join(begins[:_NEAR])
-        more = f" and {len(begins) - _NEAR} more" if len(begins) > _NEAR else ""
-        raise IncidentError(f"{directory}: '{identity[:200]}' begins several ids: {some}{more}")
+        some = first_of(begins, _NEAR)
+        raise IncidentError(f"{directory}: '{identity[:200]}' begins several ids: {some}")
     nearest = [one for _, one in sorted(near, key=lambda pair: -pair[0])[:3]]
     hint = f"; did you mean {' or '.join(nearest)}?" if nearest else "; see `sengu incidents`"
     raise IncidentError(f"{directory}: no incident '{identity[:200]}'{hint}")

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from sengu.experiments.learn.machines import REBOOT
+from sengu.experiments.spec.phrases import first_of
 from sengu.experiments.spec.profile import FaultSpec
 from sengu.models.spec.quantities import shown
 
@@ -108,6 +109,4 @@ class Causes:
 
 def quoted(texts: list[str], most: int = 3) -> str:
     """Some texts of records as a note has them: ``'a', 'b' and 4 more``."""
-    different = list(dict.fromkeys(texts))
-    told = ", ".join(shown(text, 40) for text in different[:most])
-    return f"{told} and {len(different) - most} more" if len(different) > most else told
+    return first_of([shown(text, 40) for text in dict.fromkeys(texts)], most)

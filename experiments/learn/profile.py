@@ -22,6 +22,7 @@ from sengu.experiments.learn.tables import MARK
 from sengu.experiments.learn.watching import YEAR, Watched, joined, watched
 from sengu.experiments.learn.years import Seen
 from sengu.experiments.spec.durations import roughly
+from sengu.experiments.spec.phrases import capital
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.files.errors import SpecError
 
@@ -103,7 +104,7 @@ def profile_of(records: Sequence[Records], known: Known) -> ProfileSpec:
         said, more = _from_machines([one for one in records if one.machines], causes, known)
         told += said
         found |= more
-    told += [f"{note[0].upper()}{note[1:]}." for one in records for note in one.notes]
+    told += [f"{capital(note)}." for one in records for note in one.notes]
     faults = {
         cause: found.get(cause)
         or fault.model_copy(update={"source": f"not in your records; {known.base}: {fault.source}"})

@@ -88,6 +88,7 @@ class Plan(Rows):
         self.note, self.dangers, self.left_out = beside.note, found, dict(beside.left)
         self.steps: tuple[Line, ...] = run_sheet(best, names)
         self.healthy_again = tuple(healthy_again(chosen.spec, names, beside.invented))
+        self._away = {line.what.split()[-1].rpartition("@")[2] for line in self.steps}
         self._needs = [*names.needs]
         self.writes_stop_s = round(longest(best.middle.writes), 1)
         self.careless_s = round(longest(careless.middle.writes), 1)
@@ -135,8 +136,7 @@ class Plan(Rows):
     @property
     def masters(self) -> list[str]:
         """Where the masters are when the work begins, such as ``shop on db1``."""
-        away = {line.what.split()[-1].rpartition("@")[2] for line in self.steps}
-        found = sorted(masters_at_first(self.design.spec, away).items())
+        found = sorted(masters_at_first(self.design.spec, self._away).items())
         return [f"{store} on {host}" for store, host in found]
 
     @property
@@ -154,10 +154,9 @@ class Plan(Rows):
         if self.masters:
             anew = "If not, plan anew with `--master HOST`"
             found.append(f"First see that the masters are here: {', '.join(self.masters)}. {anew}.")
-        away = {line.what.split()[-1].rpartition("@")[2] for line in self.steps}
         for address in self.design.spec.keepalived.values():
             host = max(address.priority, key=lambda one: (address.priority[one], one))
-            if address.nopreempt and {*address.hosts} <= away and not self.masters:
+            if address.nopreempt and {*address.hosts} <= self._away and not self.masters:
                 swap = "If it is on the other host, take that one last"
                 found.append(f"First see that the moving address is on {host}. {swap}.")
         if host := self.beside.leader:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.plan.run_sheet import Line
 from sengu.experiments.spec.durations import roughly
+from sengu.experiments.spec.phrases import capital
 from sengu.experiments.world.planned_rounds import PATIENCE_S
 
 if TYPE_CHECKING:
@@ -59,7 +60,7 @@ def _seen(told: str) -> str:
 
 
 def _step(line: Line, suffer: str) -> Iterator[str]:
-    yield f"## {line.step}. {line.what[:1].upper()}{line.what[1:]}\n"
+    yield f"## {line.step}. {capital(line.what)}\n"
     hours, minutes = divmod(int(line.at_s) // 60, 60)
     stops = f"users {suffer} for {line.writes_stop_s:g} s" if line.writes_stop_s else ""
     yield f"At {hours}:{minutes:02}. Foretold: {stops or 'users notice nothing'}.\n"

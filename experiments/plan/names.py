@@ -441,8 +441,7 @@ class Names:
 
 def _said(root: Directive, *keys: str) -> str:
     """The value of an option, unless it is left open."""
-    found = root.at(*keys)
-    return "" if found is None or is_placeholder(found.value) else found.value
+    return "" if is_placeholder(found := root.text(*keys)) else found
 
 
 def _word(text: str) -> str:

@@ -20,6 +20,7 @@ from sengu.experiments.plan.first import best_saving
 from sengu.experiments.plan.folder import is_red_hat, master_on, told_masters
 from sengu.experiments.plan.names import Names
 from sengu.experiments.plan.search import WITH_CARE, careless_and_careful
+from sengu.experiments.spec.phrases import first_of
 from sengu.experiments.world.patch_days import work_on
 from sengu.experiments.world.planned_rounds import Work
 from sengu.models.configs.deployment import Deployment
@@ -135,8 +136,7 @@ def _doubts(deployment: Deployment, notes: Sequence[str]) -> Iterator[str]:
     named = {Path(word).name for word in used.split()}
     found = sorted({Path(one[1]).name for one in unread if one} - named)
     if found:
-        more = f" and {len(found) - _NAMED} more" * (len(found) > _NAMED)
-        yield f"No settings that sengu simulates: {', '.join(found[:_NAMED])}{more}"
+        yield f"No settings that sengu simulates: {first_of(found, _NAMED)}"
     yield from (one for one in doubts(deployment) if one not in deployment.unread)
 
 

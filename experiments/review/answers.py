@@ -17,7 +17,7 @@ from sengu.experiments.results.wording import CAUSES, enough, in_plain_words
 from sengu.experiments.review.numbers import Cell, cell_of
 from sengu.experiments.review.recommendation import recommendation
 from sengu.experiments.spec.durations import roughly
-from sengu.experiments.spec.phrases import listed
+from sengu.experiments.spec.phrases import capital, listed
 from sengu.experiments.statistics.differences import gaps
 from sengu.experiments.statistics.interval import short_number
 
@@ -123,7 +123,7 @@ def ranked_words(ranking: Ranking) -> str:
     least = f"{metric.least} in these {ranking.runs} {ranking.period}s: {best.design}"
     if enough(best.value) is None:
         least += f", {in_plain_words(best.value, f'{metric.unit} a year')}"
-    said = [f"{least[0].upper()}{least[1:]}", *(one.text() for one in verdicts(ranking))]
+    said = [capital(least), *(one.text() for one in verdicts(ranking))]
     return " ".join(f"{one}." for one in said)
 
 

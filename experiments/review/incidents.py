@@ -14,6 +14,7 @@ from sengu.experiments.incidents.replaying import replayed
 from sengu.experiments.results.wording import CAUSES, USERS
 from sengu.experiments.review.incident_timeline import Drawing, Lane, drawing_of, lanes_of
 from sengu.experiments.spec.durations import lasting
+from sengu.experiments.spec.phrases import capital
 from sengu.experiments.statistics.interval import short_number
 
 if TYPE_CHECKING:
@@ -109,7 +110,7 @@ def told(incident: ShownIncident) -> ToldIncident:
     shown = _most_telling(events)
     return ToldIncident(
         id=row["id"],
-        title=f"{incident.why[:1].upper()}{incident.why[1:]}: {_cause_words(row)}",
+        title=f"{capital(incident.why)}: {_cause_words(row)}",
         story=_story(row, after_s),
         timeline=drawing_of(lanes, left_out, after_s),
         events=shown,

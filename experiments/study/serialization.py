@@ -12,39 +12,14 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Final, TypeVar
 
 from sengu.models.spec.base import StrictModel, file_key
-from sengu.sim.laws import (
-    Counted,
-    Empirical,
-    Exponential,
-    Fixed,
-    Gamma,
-    Law,
-    Lognormal,
-    Mixture,
-    Ranged,
-    Replay,
-    Uniform,
-    Weibull,
-)
+from sengu.sim import laws
+from sengu.sim.laws import Law
 
 LAW: Final = "=law"
 """The key that marks a law; no name in a spec may contain its sign."""
 
-_LAWS: Final = {
-    law.__name__: law
-    for law in (
-        Counted,
-        Empirical,
-        Exponential,
-        Fixed,
-        Gamma,
-        Lognormal,
-        Mixture,
-        Ranged,
-        Replay,
-        Uniform,
-        Weibull,
-    )
+_LAWS: Final[dict[str, Any]] = {
+    name: law for name, law in vars(laws).items() if dataclasses.is_dataclass(law)
 }
 _SHOWN: Final = 60
 
@@ -82,7 +57,7 @@ def _law_document(law: Law) -> dict[str, Any]:
     name = type(law).__name__
     if _LAWS.get(name) is not type(law):
         return {LAW: name, "text": repr(law)}
-    fields = dataclasses.fields(law)
+    fields = dataclasses.fields(_LAWS[name])
     return {LAW: name, **{one.name: _parameter(getattr(law, one.name)) for one in fields}}
 
 

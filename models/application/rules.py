@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.config import Connection, connections
-from sengu.models.application.connections.driver import ENDS_SILENCE, KERNEL
+from sengu.models.application.connections.driver import ENDS_SILENCE, KERNEL, OF_KERNEL
 from sengu.models.files.addresses import address_of
 from sengu.models.files.errors import Mark
 from sengu.models.files.findings import Breach, rule
@@ -19,7 +19,6 @@ if TYPE_CHECKING:
 _LONG_S: Final = 300
 _LONG_TO_CONNECT_S: Final = 60
 
-_LINUX: Final = "https://docs.kernel.org/networking/ip-sysctl.html"
 _HANGS: Final = "Requests hang when the database falls silent"
 _HAPPENS: Final = (
     "If a host loses power or its network, requests that wait for it hang until Linux gives up. "
@@ -62,13 +61,13 @@ def _told(one: Connection) -> tuple[str, str, str]:
     return f"{one.name}{unset}: up to {_minutes(one.hangs_s)}", instead, driver.source
 
 
-@rule("error", _HANGS, happens=_HAPPENS, source=_LINUX)
+@rule("error", _HANGS, happens=_HAPPENS, source=OF_KERNEL)
 def no_socket_timeout(deployment: Deployment) -> Iterator[Breach]:
     """A driver of Java without ``socketTimeout``; but for a database on the same host."""
     return _endless(deployment, java=True)
 
 
-@rule("warning", _HANGS, happens=_HAPPENS, source=_LINUX)
+@rule("warning", _HANGS, happens=_HAPPENS, source=OF_KERNEL)
 def no_answer_timeout(deployment: Deployment) -> Iterator[Breach]:
     """Any other client without an option that ends the wait for an answer."""
     return _endless(deployment, java=False)
@@ -162,7 +161,7 @@ _FAILOVER: Final = "https://dev.mysql.com/doc/connector-j/en/connector-j-config-
     "Each new connection waits for a silent host first",
     happens="The driver tries the hosts in their order. While the first is silent, every "
     "connection costs its whole time-out, and most requests have given up by then.",
-    source=_LINUX,
+    source=OF_KERNEL,
 )
 def no_connect_timeout(deployment: Deployment) -> Iterator[Breach]:
     """Several hosts, and minutes until the next one is tried; or it never is."""

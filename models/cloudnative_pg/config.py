@@ -115,7 +115,7 @@ def _operator(draft: Draft, name: str, pods: list[str]) -> dict[str, Sourced]:
         draft.pods |= {host: "" for host in hosts if host not in pods}
         return {"operator": Sourced(hosts, told)}
     roots = (one.root for one in draft.deployment.of(MANIFESTS))
-    sets = [one for one in roots if _DEPLOYED.fullmatch("".join(one.values("metadata", "name")))]
+    sets = [one for one in roots if _DEPLOYED.fullmatch(one.text("metadata", "name"))]
     if len(pods) > 1 and not any(number(one.at("spec", "replicas"), 1) > 1 for one in sets):
         draft.unplaced.append(
             "where the operator's pod is: here it is never lost. If it is lost with the primary, "

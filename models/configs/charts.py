@@ -34,14 +34,10 @@ TELLING: Final = re.compile(
 _VOLATILE: Final = "persistence that is off: a pod that is deleted comes back without its data"
 
 
-def _section(values: Directive, *keys: str) -> Directive:
-    return values.at(*keys) or made(values.mark)
-
-
 def _called(values: Directive, release: str, chart: str) -> str:
     """What the names of its pods begin with (``common.names.fullname``)."""
     joined = release if chart in release else "-".join(filter(None, (release, chart)))
-    return as_name("".join(values.values("fullnameOverride")) or joined)
+    return as_name(values.text("fullnameOverride") or joined)
 
 
 def _bitnami_pods(name: str, about: Directive, key: str, default: int) -> PodSet:
@@ -62,14 +58,14 @@ def _bitnami_pods(name: str, about: Directive, key: str, default: int) -> PodSet
 
 
 def _bitnami_redis(values: Directive, release: str) -> Iterator[PodFile]:
-    sentinel, is_valkey = _section(values, "sentinel"), values.last("primary") is not None
+    sentinel, is_valkey = values.section("sentinel"), values.last("primary") is not None
     chart, first = ("valkey", "primary") if is_valkey else ("redis", "master")
-    name, replica = _called(values, release, chart), _section(values, "replica")
+    name, replica = _called(values, release, chart), values.section("replica")
     defaults = made(values.mark, "commonConfiguration", 'appendonly yes\nsave ""')
     common = lines_in(values.last("commonConfiguration") or defaults)
     is_alone = values.values("architecture") == ("standalone",)
     if is_alone or not on(sentinel.last("enabled")):
-        master = _bitnami_pods(f"{name}-{first}", _section(values, first), "count", 1)
+        master = _bitnami_pods(f"{name}-{first}", values.section(first), "count", 1)
         others = 0 if is_alone else min(number(replica.last("replicaCount"), 3), 99)
         pods = replace(
             master,
@@ -87,14 +83,14 @@ def _bitnami_redis(values: Directive, release: str) -> Iterator[PodFile]:
         "down-after-milliseconds": sentinel.last("downAfterMilliseconds") or 60000,
         "failover-timeout": sentinel.last("failoverTimeout") or 180000,
     }
-    watched = "".join(sentinel.values(f"{first}Set")) or f"my{first}"
+    watched = sentinel.text(f"{first}Set") or f"my{first}"
     yield from pod_files.sentinels(pods, pods.pods[0], watched, options)
 
 
 def _bitnami_redis_cluster(values: Directive, release: str) -> Iterator[PodFile]:
-    cluster, name = _section(values, "cluster"), _called(values, release, "redis-cluster")
+    cluster, name = values.section("cluster"), _called(values, release, "redis-cluster")
     count, replicas = counted(cluster.last("nodes"), 6), max(number(cluster.last("replicas"), 1), 0)
-    pods = replace(_bitnami_pods(name, _section(values, "redis"), "", count), mark=cluster.mark)
+    pods = replace(_bitnami_pods(name, values.section("redis"), "", count), mark=cluster.mark)
     yield pod_files.redis_cluster(pods, max(count // (replicas + 1), 1))
 
 
@@ -117,24 +113,24 @@ def _redis_ha(values: Directive, release: str) -> Iterator[PodFile]:
     )
     defaults = {"min-replicas-to-write": "1", "min-replicas-max-lag": "5", "save": "900 1"}
     server = {key: made(mark, key, value) for key, value in defaults.items()}
-    server |= {one.words[0]: one for one in _section(values, "redis", "config").inside}
+    server |= {one.words[0]: one for one in values.section("redis", "config").inside}
     texts = (
         made(one.mark, key, f"{key} {one.value or 2 * chr(34)}") for key, one in server.items()
     )
     yield from pod_files.redis(pods, lines_in(*texts))
-    config = _section(values, "sentinel", "config")
+    config = values.section("sentinel", "config")
     options = {
         "quorum": values.at("sentinel", "quorum") or 2,
         "down-after-milliseconds": config.last("down-after-milliseconds") or 10000,
         "failover-timeout": config.last("failover-timeout") or 180000,
     }
-    watched = "".join(values.values("redis", "masterGroupName")) or "mymaster"
+    watched = values.text("redis", "masterGroupName") or "mymaster"
     yield from pod_files.sentinels(pods, pods.pods[0], watched, options)
 
 
 def _cloudnative_pg(values: Directive, release: str) -> Iterator[PodFile]:
     """Its values have the resource's ``spec`` as ``cluster``, and keep the pods in zones."""
-    cluster = _section(values, "cluster")
+    cluster = values.section("cluster")
     mark = cluster.mark
     zones = made(mark, "topologyKey", ZONE)
     affinity = made(mark, "affinity", inside=(zones, *cluster.inside_of("affinity")))
@@ -202,9 +198,9 @@ def charts_in(values: Directive, name: str = "") -> Iterator[tuple[Chart, Direct
 
 def released(resource: Directive) -> Iterator[tuple[str, Directive]]:
     """The chart and its values in a HelmRelease of Flux, a HelmChart, or an Application of Argo."""
-    spec = _section(resource, "spec")
+    spec = resource.section("spec")
     for source in (spec, *spec.each("source"), *spec.each("sources")):
-        chart = "".join(source.values("chart", "spec", "chart") or source.values("chart"))
+        chart = source.text("chart", "spec", "chart") or source.text("chart")
         about = source.last("helm") or source
         values = next(
             filter(None, map(about.last, ("valuesObject", "valuesContent", "values"))), None

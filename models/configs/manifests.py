@@ -61,7 +61,7 @@ def files_of_pods(resource: Directive) -> Iterator[PodFile]:
     """What the pods of a resource read; or itself, if it speaks of pods in other documents."""
     yield from pods_of(resource)
     kind, words = kind_of(resource)[1], [one.words for one in resource.everywhere() if one.words]
-    release = "".join(resource.values("spec", "releaseName")) or name_of(resource)
+    release = resource.text("spec", "releaseName") or name_of(resource)
     for chart, values in _charts(resource):
         yield from chart(values, release)
     images = (line[-1] for line in words if line[0] == "image")

@@ -59,7 +59,7 @@ def pods_named(
 def cloudnative_pg(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Its pods are kept apart by node, if there is room, unless it says something else."""
     pods = pods_named("postgresql", name, spec, "instances", 1, first=1)
-    affinity = spec.last("affinity") or made(spec.mark)
+    affinity = spec.section("affinity")
     own: Apart = ()
     if (switch := affinity.last("enablePodAntiAffinity")) is None or on(switch):
         is_firm = affinity.values("podAntiAffinityType") == ("required",)
@@ -119,7 +119,7 @@ def _crunchy(resource: Directive, spec: Directive, name: str) -> Iterator[PodFil
     """Each entry of ``instances`` is a set of pods. The operator sets ``ttl`` and ``loop_wait``."""
     sets = [*spec.each("instances")] or [spec]
     own = {"ttl": "leaderLeaseDurationSeconds", "loop_wait": "syncPeriodSeconds"}
-    patroni = spec.last("patroni") or made(spec.mark)
+    patroni = spec.section("patroni")
     written = patroni.inside_of("dynamicConfiguration")
     dynamic = [one for one in written if one.words[0] not in own]
     for key, field in own.items():
@@ -161,7 +161,7 @@ def _spotahome(resource: Directive, spec: Directive, name: str) -> Iterator[PodF
         own = () if about.last("affinity") else PREFERS_NODES
         return replace(found, group=name, apart=(*found.apart, *own))
 
-    redis, sentinel = (spec.last(key) or made(spec.mark) for key in ("redis", "sentinel"))
+    redis, sentinel = (spec.section(key) for key in ("redis", "sentinel"))
     servers = replace(pods_of(redis, "rfr"), hands_over="plain")
     saves = [made(servers.mark, "save", *rule) for rule in ((900, 1), (300, 10))]
     yield from pod_files.redis(servers, [*saves, *lines_in(*redis.each("customConfig"))])
@@ -194,12 +194,10 @@ def _opstree_redis(resource: Directive, spec: Directive, name: str) -> Iterator[
 
 
 def _opstree_sentinel(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    config = spec.last("redisSentinelConfig") or made(spec.mark)
+    config = spec.section("redisSentinelConfig")
     pods = pods_named("redis", f"{name}-sentinel", spec, "clusterSize", 3)
-    watched = as_name("".join(config.values("redisReplicationName")) or name)
-    return _opstree_watch(
-        pods, watched, "".join(config.values("masterGroupName")) or "myMaster", config
-    )
+    watched = as_name(config.text("redisReplicationName") or name)
+    return _opstree_watch(pods, watched, config.text("masterGroupName") or "myMaster", config)
 
 
 def _opstree_watch(pods: PodSet, watched: str, name: str, config: Directive) -> Iterator[PodFile]:
@@ -240,18 +238,16 @@ RESOURCES: Final[Mapping[tuple[str, str], Pods]] = {
 
 def kind_of(resource: Directive) -> tuple[str, str]:
     """Its group, which is empty for what Kubernetes began with, and its kind."""
-    return "".join(resource.values("apiVersion")).rpartition("/")[0], "".join(
-        resource.values("kind")
-    )
+    return resource.text("apiVersion").rpartition("/")[0], resource.text("kind")
 
 
 def name_of(resource: Directive) -> str:
     """What it is called, as a design can have it."""
-    return as_name("".join(resource.values("metadata", "name")) or "database")
+    return as_name(resource.text("metadata", "name") or "database")
 
 
 def pods_of(resource: Directive) -> Iterator[PodFile]:
     """The files in the pods of a resource, if its operator is known."""
     if found := RESOURCES.get(kind_of(resource)):
-        spec = resource.last("spec") or made(resource.mark)
+        spec = resource.section("spec")
         yield from found(resource, spec, name_of(resource))

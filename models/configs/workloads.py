@@ -69,7 +69,7 @@ def containers(workload: Directive) -> Iterator[tuple[str, Directive]]:
     """Those that run Redis, a Sentinel or Patroni, each with that word."""
     pod = workload.at("spec", "template", "spec")
     for one in pod.each("containers") if pod is not None else ():
-        image = "".join(one.values("image")).rpartition("/")[2]
+        image = one.text("image").rpartition("/")[2]
         starts = (
             word.partition("\n")[0] for key in ("command", "args") for word in one.values(key)
         )

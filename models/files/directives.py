@@ -55,6 +55,14 @@ class Directive:
             tuple(word for one in above.each(keys[-1]) for word in one.words[1:]) if above else ()
         )
 
+    def text(self, *keys: str) -> str:
+        """The value to which the keys lead; nothing if they lead nowhere."""
+        return self.section(*keys).value
+
+    def section(self, *keys: str) -> Directive:
+        """Where the keys lead, or an empty section at this place."""
+        return self.at(*keys) or Directive((), self.mark)
+
     def everywhere(self) -> Iterator[Directive]:
         """This directive, and all that are inside it at any depth."""
         yield self
