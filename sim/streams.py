@@ -11,7 +11,7 @@ place whenever it fetches a block: 2 us, where a generator of its own costs 13 u
 streams of a run serve a few draws only. A draw out of a block costs 0.04 us.
 
 To load numpy takes as long as the first draws of 30,000 streams in plain Python. So it is loaded
-when one serves its fifth number: who only checks a design need not wait for it.
+when one has served 256 numbers: who only checks a design need not wait for it.
 """
 
 import random
@@ -50,11 +50,11 @@ _FACTORS: Final = (0xD2E7470EE14C6C93, 0xCA5A826395121157)
 _KEY_STEPS: Final = (0x9E3779B97F4A7C15, 0xBB67AE8584CAA73B)
 
 
-def _first_numbers(key: int) -> list[float]:
-    """Return the first four numbers of a key's sequence."""
+def _four_numbers(key: int, drawn: int) -> list[float]:
+    """Return the next four numbers of a key's sequence after ``drawn`` ones, without numpy."""
     low, high = key & _WORD, key >> _WORD_BITS
     # The counter is raised before it is used.
-    a, b, c, d = 1, 0, 0, 0
+    a, b, c, d = drawn // _AT_A_COUNT + 1, 0, 0, 0
     for _ in range(_ROUNDS):
         one, other = _FACTORS[0] * a, _FACTORS[1] * c
         a, b = other >> _WORD_BITS ^ b ^ low, other & _WORD
@@ -134,8 +134,8 @@ class Stream:
 
     def _refill(self) -> None:
         key = int.from_bytes(self._sequence, "little")
-        if not (self._drawn or _generator.cache_info().currsize):
-            self._block = _first_numbers(key)
+        if self._drawn < BLOCK and not _generator.cache_info().currsize:
+            self._block = _four_numbers(key, self._drawn)
         else:
             size = BLOCK if self._drawn else FIRST_BLOCK
             self._block = _numbers(key, self._drawn, size)

@@ -11,7 +11,7 @@ from itertools import permutations
 import numpy as np
 import pytest
 
-from sengu.sim.streams import Stream, Streams
+from sengu.sim.streams import BLOCK, Stream, Streams, _generator
 
 PROGRAM = """
 from sengu.sim.streams import Streams
@@ -75,6 +75,16 @@ def test_blocks_are_invisible() -> None:
     stream = Streams(1, 0).stream("a")
     philox = np.random.Philox(key=int.from_bytes(stream.key, "little"))
     assert draws(stream, 1000) == np.random.Generator(philox).random(1000).tolist()
+
+
+def test_numbers_are_the_same_before_numpy_is_loaded() -> None:
+    """If this failed, a result would hang on what its process has drawn before."""
+    stream = Streams(1, 0).stream("a")
+    philox = np.random.Philox(key=int.from_bytes(stream.key, "little"))
+    _generator.cache_clear()
+    first = draws(stream, BLOCK)
+    assert not _generator.cache_info().currsize
+    assert first + draws(stream, 100) == np.random.Generator(philox).random(BLOCK + 100).tolist()
 
 
 def test_the_numbers_are_pinned() -> None:
