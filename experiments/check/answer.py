@@ -11,7 +11,7 @@ from sengu.experiments.api.answer import Answer, Ending
 from sengu.experiments.api.configs import Findings, check_configs, check_design, require_use
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import by_command
-from sengu.experiments.configs.drafts.every import configs_in, drafted, files_of
+from sengu.experiments.configs.drafts.every import configs_in, files_of, require_draft
 from sengu.experiments.configs.drafts.sites import sites_of_folders
 from sengu.experiments.configs.reports import as_lines, as_text, as_workflow_command, counted
 from sengu.models.configs.deployment import Deployment
@@ -138,7 +138,7 @@ def _next_step(deployment: Deployment, clients: Iterable[str]) -> str:
     try:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")  # told with the findings
-            drafted(deployment)
+            require_draft(deployment)
     except SpecError as error:
         return str(error) if error.line else error.message
     sites: dict[str, list[str]] = {}

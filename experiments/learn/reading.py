@@ -21,7 +21,7 @@ from sengu.experiments.learn.outage import Records
 from sengu.experiments.learn.tables import Reading, read_csv, read_rows
 from sengu.models.files.contents import read_bytes
 from sengu.models.files.errors import SpecError
-from sengu.sim.laws.mapping import decoded
+from sengu.sim.encoding import decoded
 
 MOST_BYTES: Final = 100_000_000
 """Chosen: `up` of 40 hosts every 5 min for a year."""

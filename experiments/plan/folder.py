@@ -13,7 +13,7 @@ from sengu.experiments.configs.drafts.every import files_of
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.design.design import DesignSpec
 from sengu.models.files.hosts import names_site
-from sengu.sim.laws.mapping import decoded
+from sengu.sim.encoding import decoded
 
 _LONGEST: Final = 100_000
 """Bytes: the answer of a command is shorter."""

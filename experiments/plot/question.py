@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     typed={
         "kind": "KIND",
         "directory": "DIR",
-        "incident": "[ID]",
+        "incident": "ID",
         "out": "--out FILE",
         "size": "--size NAME",
         "designs": "--design NAME",

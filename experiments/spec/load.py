@@ -24,8 +24,8 @@ from sengu.experiments.spec.ranges import ranges_written_out
 from sengu.experiments.spec.short_forms import in_full
 from sengu.experiments.spec.yaml_document import parse_document, read_text
 from sengu.models.files.errors import Mark, SpecError
-from sengu.models.spec.base import AtPath, StrictModel, file_key
-from sengu.models.spec.quantities import nearest, shown
+from sengu.models.spec.base import AtPath, StrictModel
+from sengu.models.spec.quantities import file_key, nearest, shown
 from sengu.models.spec.shapes import Shape, as_meant, known_keys, step, with_unit
 from sengu.sim.laws import Contradiction
 

@@ -11,8 +11,8 @@ from dataclasses import dataclass, replace
 
 from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode
 from sengu.models.files.errors import Mark
-from sengu.models.spec.base import StrictModel, file_key
-from sengu.models.spec.quantities import shown
+from sengu.models.spec.base import StrictModel
+from sengu.models.spec.quantities import file_key, shown
 from sengu.models.spec.shapes import Shape, is_table, models_of, narrow, step
 
 

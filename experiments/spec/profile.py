@@ -18,9 +18,8 @@ from sengu.models.spec.base import (
     Probability,
     StrictModel,
     YesNo,
-    file_key,
 )
-from sengu.models.spec.quantities import LETTERS
+from sengu.models.spec.quantities import LETTERS, file_key
 from sengu.models.systems import SYSTEMS
 from sengu.sim.clock import NS_PER_S, format_duration
 from sengu.sim.laws import Contradiction, law_to_text

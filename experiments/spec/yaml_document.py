@@ -28,7 +28,7 @@ from sengu.models.files.syntax_errors import (
     syntax_error,
 )
 from sengu.models.spec.quantities import shown
-from sengu.sim.laws.mapping import decoded
+from sengu.sim.encoding import decoded
 
 MAX_DEPTH = 20
 MAX_VALUES = 50_000

@@ -13,8 +13,8 @@ from math import log
 from typing import Final, NamedTuple
 
 from sengu.models.design.design import DesignSpec
-from sengu.models.spec.base import file_key
 from sengu.models.spec.blocks import blocks_in
+from sengu.models.spec.quantities import file_key
 from sengu.sim.clock import NS_PER_S, format_duration, parse_duration
 
 STEPS: Final = (1, 2, 3, 5, 10, 15, 20, 30, 45, 60, 90, 120, 180, 300)

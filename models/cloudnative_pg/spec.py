@@ -9,6 +9,7 @@ from pydantic import BeforeValidator, Field
 
 from sengu.models.cloudnative_pg.system import CLOUDNATIVE_PG
 from sengu.models.spec.base import (
+    RELEASE_SCHEMA,
     AtPath,
     Duration,
     Name,
@@ -18,7 +19,7 @@ from sengu.models.spec.base import (
     YesNo,
 )
 from sengu.models.spec.blocks import Place, listed
-from sengu.models.spec.releases import RELEASE_SCHEMA, Releases
+from sengu.models.spec.releases import Releases
 from sengu.models.system import PlacedProgram
 from sengu.sim.clock import from_seconds
 

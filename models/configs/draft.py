@@ -21,10 +21,11 @@ from sengu.models.files.directives import Directive
 from sengu.models.files.drafts import ASSUMED, ASSUMED_HOSTS, MOST_HOSTS, RESTART, Sourced, as_name
 from sengu.models.files.errors import Mark, SpecError
 from sengu.models.files.hosts import Called, called, names_nobody
-from sengu.models.files.options import Options, duration
+from sengu.models.files.options import Options
 from sengu.models.files.placeholders import is_placeholder
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.servers import Server
+from sengu.models.files.values import duration
 from sengu.models.kubernetes.config import pod_sets, running_pods
 from sengu.models.kubernetes.pods import PodSet
 
@@ -35,6 +36,7 @@ class Draft:
 
     Attributes:
         deployment: what it is made from.
+        outline: it is only to tell whether a design can be made, which no option decides.
         blocks: the design's blocks, such as ``redis``, by their names in the file.
         hosts: each host that was named, and where.
         stores: each data store, and how an application finds its master.
@@ -54,6 +56,7 @@ class Draft:
     """
 
     deployment: Deployment
+    outline: bool = False
     blocks: dict[str, dict[str, Any]] = field(default_factory=dict)
     hosts: dict[str, str] = field(default_factory=dict)
     stores: dict[str, dict[str, Any]] = field(default_factory=dict)
@@ -174,7 +177,7 @@ class Draft:
     def options(self, options: Options, found: Iterable[Directive]) -> dict[str, Sourced]:
         """What these directives set of the options that the design knows; the last one counts."""
         values = {}
-        for one in found:
+        for one in () if self.outline else found:
             if one.words[0] in options:
                 option = options[one.words[0]]
                 value = None if is_placeholder(one.value) else option.read(one)

@@ -42,7 +42,7 @@ from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.kubernetes.pods import PodSet
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
 from sengu.models.patroni.config import PATRONI_FILES
-from sengu.sim.laws.mapping import decoded
+from sengu.sim.encoding import decoded
 
 URL: Final = "URL"
 """What stands for the file of a URL that was given in place of one."""

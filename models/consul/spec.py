@@ -14,6 +14,7 @@ from pydantic import BeforeValidator, Field, model_validator
 
 from sengu.models.consul.system import CONSUL
 from sengu.models.spec.base import (
+    RELEASE_SCHEMA,
     AtPath,
     Duration,
     Name,
@@ -23,7 +24,7 @@ from sengu.models.spec.base import (
     YesNo,
 )
 from sengu.models.spec.blocks import Place, listed
-from sengu.models.spec.releases import RELEASE_SCHEMA, Releases
+from sengu.models.spec.releases import Releases
 from sengu.models.system import PlacedProgram
 from sengu.sim.clock import from_seconds
 

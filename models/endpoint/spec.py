@@ -8,15 +8,9 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final, Literal
 from pydantic import model_validator
 
 from sengu.models.endpoint.system import ENDPOINT
-from sengu.models.spec.base import (
-    AtPath,
-    Duration,
-    LawField,
-    StrictModel,
-    YesNo,
-    file_key,
-)
+from sengu.models.spec.base import AtPath, Duration, LawField, StrictModel, YesNo
 from sengu.models.spec.blocks import Place, listed
+from sengu.models.spec.quantities import file_key
 from sengu.models.system import PlacedProgram
 from sengu.sim.clock import from_seconds
 from sengu.sim.laws import law_to_text

@@ -9,6 +9,7 @@ from typing import Final
 
 from sengu.models.files.directives import Directive
 from sengu.models.files.errors import Mark
+from sengu.sim.clock import format_duration, from_seconds, parse_duration
 
 _SECONDS: Final = {"us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0, "d": 86400.0}
 _WHOLE: Final = re.compile(r"(-?\d{1,18})(?:\.0+)?")
@@ -84,3 +85,13 @@ def _not_read(found: Directive, kind: str) -> None:
 def on(found: Directive | None) -> bool:
     """Whether a switch is on, in any program's words for it."""
     return found is not None and found.value.lower() in ("yes", "true", "on", "1")
+
+
+def duration(text: str, unit: str) -> str | None:
+    """The time that a word says, whose number alone is in this unit: ``20s``."""
+    held_s = read_time(text, unit)
+    try:
+        held_ns = parse_duration(text) if held_s is None else from_seconds(held_s)
+    except ValueError:
+        return None
+    return format_duration(held_ns)

@@ -202,7 +202,7 @@ def _section(draft: Draft, backend: Backend, store: str) -> dict[str, Any]:
 
 def _checks(draft: Draft, backend: Backend) -> dict[str, Sourced]:
     """How often it looks at a server, and when that is down."""
-    given = [one for option in SERVER if (one := backend.servers[0].option(option))]
+    given = (one for option in SERVER if (one := backend.servers[0].option(option)))
     return draft.options(SERVER, given)
 
 
@@ -218,11 +218,10 @@ def _backup(draft: Draft, backend: Backend, servers: Sequence[str]) -> dict[str,
 
 def _timeouts(draft: Draft, backend: Backend) -> dict[str, Sourced]:
     """How long it waits, and how often it tries; HAProxy alone would wait for ever."""
-    names = [name for name in PROXY if name.startswith("timeout-")]
-    lines = [(name, backend.setting(*name.split("-"))) for name in names]
-    given = [Directive((name, line.value), line.mark) for name, line in lines if line]
-    retries = backend.setting("retries")
-    found = draft.options(PROXY, [*given, *([retries] if retries else [])])
+    names = (name for name in PROXY if name.startswith("timeout-") or name == "retries")
+    lines = ((name, backend.setting(*name.split("-"))) for name in names)
+    given = (Directive((name, line.value), line.mark) for name, line in lines if line)
+    found = draft.options(PROXY, given)
     assumed = {name: Sourced(value, ASSUMED) for name, value in PROXY_TIMEOUTS.items()}
     return {name: found.pop(name, value) for name, value in assumed.items()} | found
 

@@ -6,7 +6,6 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.log_lines import LogLine, Notice, ProgramLog, Scene
-from sengu.models.network.connection import call_now
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
@@ -29,6 +28,8 @@ def _values(words: Mapping[str, str], scene: Scene) -> Mapping[str, str]:
 
 def _notices(server: MySqlServer) -> Iterator[Notice]:
     """A replica says how an attempt to connect has ended, which takes as long as it waits."""
+    from sengu.models.network.connection import call_now  # every command loads this table
+
     master, host = server.master, server.process.host.name
     if master is not None and server.io_thread.running == "Connecting":
         arrives = server.network.route(host, master.process.host.name).open

@@ -18,7 +18,7 @@ from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.servers import Server
 from sengu.models.mysql.config import STORE, mysql_servers
 from sengu.models.mysql.drafting import add_replication, read_only_lines
-from sengu.models.spec.base import file_key
+from sengu.models.spec.quantities import file_key
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment

@@ -13,8 +13,9 @@ from pydantic import BeforeValidator, Field, WithJsonSchema, model_validator
 
 from sengu.models.patroni.system import PATRONI
 from sengu.models.patroni.timers import DEFAULTS_S, Timers, timers_in_force
-from sengu.models.patroni.versions import HAS_QUORUM_COMMIT, PatroniVersion
+from sengu.models.patroni.versions import HAS_QUORUM_COMMIT, RELEASES
 from sengu.models.spec.base import (
+    RELEASE_SCHEMA,
     AtPath,
     Duration,
     LawField,
@@ -38,6 +39,9 @@ if TYPE_CHECKING:
 def _read_mode(value: object) -> object:
     return "quorum" if str(value).lower() == "quorum" else read_yes_no(value)
 
+
+PatroniVersion = Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA]
+"""A release such as `3.2.2`; `3.0` and `4.1` stand for those that were measured."""
 
 SynchronousModeField = Annotated[
     bool | Literal["quorum"],

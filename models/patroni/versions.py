@@ -5,16 +5,11 @@ Found by comparing the tags of its repository. The rules stand where they are us
 
 from __future__ import annotations
 
-from typing import Annotated, Final
+from typing import Final
 
-from pydantic import BeforeValidator
-
-from sengu.models.spec.releases import RELEASE_SCHEMA, Releases
+from sengu.models.spec.releases import Releases
 
 RELEASES: Final = Releases("Patroni", {"3.0": "3.0.2", "4.1": "4.1.5"}, "3.0.2", "4.1.5")
-
-PatroniVersion = Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA]
-"""A release such as `3.2.2`; `3.0` and `4.1` stand for those that were measured."""
 
 LEAVES_KEY_OF_OTHERS: Final = RELEASES.since("3.0.3")
 """A renewal does not take the key from a new leader (``dcs/etcd3.py``, ``update_leader``)."""

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
 
-from pydantic import Field
+from pydantic import BeforeValidator, Field, WithJsonSchema
 
 from sengu.models.redis.system import REDIS
-from sengu.models.redis.versions import SAVES_HOURLY, SYNCS_DISKLESS, RedisVersion
+from sengu.models.redis.versions import REDIS_RELEASES, SAVES_HOURLY, SYNCS_DISKLESS
 from sengu.models.spec.base import (
     AtPath,
     Duration,
@@ -28,6 +28,21 @@ if TYPE_CHECKING:
 # redis.conf, seconds and changes.
 _DEFAULT_SAVE: Final = "3600 1 300 100 60 10000"
 _DEFAULT_SAVE_BEFORE: Final = "900 1 300 10 60 10000"
+
+RedisVersion = Annotated[
+    str,
+    BeforeValidator(REDIS_RELEASES.read),
+    WithJsonSchema(
+        {
+            "title": "version",
+            "type": "string",
+            "examples": ["6.2.14", "valkey-8.0.1"],
+            "pattern": r"^(valkey[-: ]?)?v?[0-9][0-9.]*$",
+        }
+    ),
+]
+"""A release such as `6.2.14`, or `valkey-8.0.1`; `2015` stands for 2.8 and 3.0, `7.0` for
+7.0.15."""
 
 
 class DatasetSpec(StrictModel):

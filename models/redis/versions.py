@@ -7,9 +7,7 @@ Found by comparing the tags of its repository. The rules stand where they are us
 
 from __future__ import annotations
 
-from typing import Annotated, Final
-
-from pydantic import BeforeValidator, WithJsonSchema
+from typing import Final
 
 from sengu.models.spec.releases import Releases
 
@@ -39,21 +37,6 @@ class _OnlyValkey(Releases):
 REDIS_RELEASES: Final = _Redis("Redis", {"2015": "3.0.7", "7.0": "7.0.15"}, "2.8.0", "7.4.1")
 VALKEY: Final = Releases("Valkey", {}, "7.2.5", "8.0.1")
 _SINCE_VALKEY: Final = _OnlyValkey("Valkey", {}, VALKEY.oldest, VALKEY.newest)
-
-RedisVersion = Annotated[
-    str,
-    BeforeValidator(REDIS_RELEASES.read),
-    WithJsonSchema(
-        {
-            "title": "version",
-            "type": "string",
-            "examples": ["6.2.14", "valkey-8.0.1"],
-            "pattern": r"^(valkey[-: ]?)?v?[0-9][0-9.]*$",
-        }
-    ),
-]
-"""A release such as `6.2.14`, or `valkey-8.0.1`; `2015` stands for 2.8 and 3.0, `7.0` for
-7.0.15."""
 
 SAYS_REPLICA: Final = REDIS_RELEASES.since("5.0.0")
 """``REPLICAOF`` and ``min-replicas-to-write``; before that they are called slaves."""

@@ -8,8 +8,7 @@ from typing import TYPE_CHECKING, Annotated, ClassVar
 
 from pydantic import Field
 
-from sengu.models.redis.spec import RedisGroupSpec, RedisSpec
-from sengu.models.redis.versions import RedisVersion
+from sengu.models.redis.spec import RedisGroupSpec, RedisSpec, RedisVersion
 from sengu.models.spec.base import (
     AtPath,
     Name,

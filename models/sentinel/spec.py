@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field, model_validator
 
-from sengu.models.redis.versions import KNOWS_LOADING, RedisVersion
+from sengu.models.redis.spec import RedisVersion
+from sengu.models.redis.versions import KNOWS_LOADING
 from sengu.models.sentinel.system import SENTINEL
 from sengu.models.spec.base import (
     AtPath,

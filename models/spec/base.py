@@ -25,6 +25,7 @@ from sengu.models.spec.quantities import (
     NAME_PATTERN,
     check_bounded,
     check_positive,
+    file_key,
     rate_reader,
     read_duration,
     read_law,
@@ -49,11 +50,6 @@ class AtPath(ValueError):
     def __init__(self, path: tuple[str | int, ...], message: str) -> None:
         super().__init__(message)
         self.path = path
-
-
-def file_key(field_name: str) -> str:
-    """The key in a file for a field: `down_after_milliseconds` -> `down-after-milliseconds`."""
-    return field_name.rstrip("_").replace("_", "-")
 
 
 class StrictModel(BaseModel):
@@ -139,6 +135,10 @@ Probability = Annotated[
     ),
 ]
 """Between 0 and 1; `0.5` or `50%` in files."""
+
+RELEASE_SCHEMA: Final = WithJsonSchema(
+    {"title": "version", "type": "string", "examples": ["3.2.2"], "pattern": r"^v?[0-9][0-9.]*$"}
+)
 
 _YES_NO_SCHEMA: Final = WithJsonSchema(
     {"title": "yes or no", "enum": ["yes", "no", "on", "off", True, False]}

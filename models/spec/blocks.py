@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from sengu.models.spec.base import AtPath, StrictModel, file_key
+from sengu.models.spec.base import AtPath, StrictModel
+from sengu.models.spec.quantities import file_key
 from sengu.models.spec.remembered import remembered
 
 Place = tuple[str | int, ...]

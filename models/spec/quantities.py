@@ -11,12 +11,14 @@ import difflib
 import math
 import re
 from collections.abc import Callable, Mapping, Sequence
-from typing import Final, TypeGuard, cast
-
-from pydantic import ValidationInfo
+from typing import TYPE_CHECKING, Final, TypeGuard, cast
 
 from sengu.sim.clock import parse_duration
-from sengu.sim.laws import Law, law_from_mapping
+
+if TYPE_CHECKING:
+    from pydantic import ValidationInfo
+
+    from sengu.sim.laws import Law
 
 # Times and tables are 64-bit: 292 years in nanoseconds.
 _LONGEST_NS: Final = 2**63 - 1
@@ -49,6 +51,11 @@ def shown(value: object, limit: int = 60) -> str:
 def printable(text: str) -> str:
     """`text` on one line: line breaks and control characters as escapes."""
     return "".join(c if c.isprintable() else c.encode("unicode_escape").decode() for c in text)
+
+
+def file_key(field_name: str) -> str:
+    """The key in a file for a field: `down_after_milliseconds` -> `down-after-milliseconds`."""
+    return field_name.rstrip("_").replace("_", "-")
 
 
 def read_duration(value: object, info: ValidationInfo) -> int:
@@ -135,8 +142,10 @@ def read_probability(value: object) -> float:
 
 def read_law(value: object, info: ValidationInfo) -> Law:
     """A law of a mapping or of one fixed duration; traces are in the context's `folder`."""
+    from sengu.sim.laws import law_from_mapping
+
     if hasattr(value, "sample_ns"):
-        return cast(Law, value)
+        return cast("Law", value)
     if isinstance(value, Mapping) or (isinstance(value, str) and len(value) <= 60):
         # A trace's file is named relative to the file that names it.
         return law_from_mapping(value, (info.context or {}).get("folder"))

@@ -10,17 +10,11 @@ from collections.abc import Mapping
 from functools import cache
 from typing import Final, NamedTuple
 
-from pydantic import WithJsonSchema
-
 from sengu.models.spec.remarks import remark
 
 _NUMBER: Final = re.compile(r"v?(\d{1,6}(?:\.\d{1,6}){0,3})")
 # `3.2` stands for the last release of that series.
 _LAST: Final = 10**6
-
-RELEASE_SCHEMA: Final = WithJsonSchema(
-    {"title": "version", "type": "string", "examples": ["3.2.2"], "pattern": r"^v?[0-9][0-9.]*$"}
-)
 
 
 @cache

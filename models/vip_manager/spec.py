@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
 from pydantic import BeforeValidator, Field, model_validator
 
 from sengu.models.spec.base import (
+    RELEASE_SCHEMA,
     AtPath,
     Name,
     PositiveDuration,
@@ -19,7 +20,7 @@ from sengu.models.spec.base import (
     SupervisorDelay,
 )
 from sengu.models.spec.blocks import Place, listed, require_server
-from sengu.models.spec.releases import RELEASE_SCHEMA, Releases
+from sengu.models.spec.releases import Releases
 from sengu.models.system import PlacedProgram
 from sengu.models.vip_manager.system import VIP_MANAGER
 from sengu.sim.clock import from_seconds

@@ -1,6 +1,5 @@
 """Laws as profiles write them: `{law: weibull, shape: 0.7, mean: 1000h}`, or `30s` for fixed."""
 
-import codecs
 import difflib
 import math
 import re
@@ -9,6 +8,7 @@ from pathlib import Path
 from typing import Final
 
 from sengu.sim.clock import YEAR_NS, parse_duration, to_seconds
+from sengu.sim.encoding import decoded
 from sengu.sim.laws.base import Law
 from sengu.sim.laws.bounded import Fixed, Uniform
 from sengu.sim.laws.composed import Empirical, Mixture, Replay
@@ -239,12 +239,6 @@ def _trace(file: object, base: Path) -> tuple[float, ...]:
     if not values:
         raise ValueError(f"trace file: {path} holds no duration")
     return tuple(values)
-
-
-def decoded(data: bytes) -> str:
-    """Return the text of a file: UTF-8, or UTF-16 that says so by its first two bytes."""
-    marked = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    return data.decode("utf-16" if marked else "utf-8-sig")
 
 
 def _duration_s(value: object, where: str) -> float:

@@ -35,15 +35,14 @@ def test_help_imports_nothing_heavy() -> None:
         assert f" {command} " in done.stdout
 
 
-def test_check_of_a_file_loads_only_its_own_spec(tmp_path: Path) -> None:
+def test_check_of_a_file_loads_no_spec(tmp_path: Path) -> None:
     """Every check would wait for the specs of all systems, for the kernel and for tables."""
     file = tmp_path / "sentinel.conf"
     file.write_text("sentinel monitor shop 10.0.0.1 6379 2\nsentinel failover-timeout shop 9000\n")
     code = (
         "import sys; from sengu.experiments.cli import main; main(['check', sys.argv[1]]);"
-        "specs = {one.split('.')[2] for one in sys.modules if one.count('.') == 3 and "
-        "one.endswith('.spec')} - {'sentinel', 'redis'};"
-        "sys.exit(', '.join(specs | {'rich', 'ruamel', 'simpy'} & {*sys.modules}) or 0)"
+        "heavy = {'sengu.models.spec.base', 'sengu.sim.laws', 'rich', 'ruamel', 'simpy'};"
+        "sys.exit(', '.join(heavy & {*sys.modules}) or 0)"
     )
     words = [sys.executable, "-c", code, file]
     done = subprocess.run(words, capture_output=True, text=True, check=False)
@@ -54,7 +53,7 @@ def test_check_of_a_file_loads_only_its_own_spec(tmp_path: Path) -> None:
 def test_check_of_a_design_does_not_load_numpy() -> None:
     """Every check would wait for it, though a quiet minute draws a few numbers only."""
     code = (
-        "import sys; from sengu.experiments.cli import main; main(['check', 'sentinel-3-hosts']);"
+        "import sys; from sengu.experiments.cli import main; main(['check', 'patroni-haproxy']);"
         "sys.exit('numpy' in sys.modules)"
     )
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, check=False)

@@ -20,8 +20,8 @@ from sengu.models.spec.base import (
     Rate,
     StrictModel,
     YesNo,
-    file_key,
 )
+from sengu.models.spec.quantities import file_key
 from sengu.models.spec.shapes import as_meant
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.laws import Exponential, Fixed

@@ -17,7 +17,7 @@ from sengu.models.files.drafts import ASSUMED
 from sengu.models.files.errors import SpecError
 from sengu.models.haproxy.config import HAPROXY_FILES
 from sengu.models.names.config import add_names
-from sengu.models.spec.base import file_key
+from sengu.models.spec.quantities import file_key
 from sengu.models.systems import SYSTEMS
 
 _TEMPLATES: Final = Path(__file__).parents[1] / "templates"
@@ -37,6 +37,11 @@ _ADDS: Final = tuple(
 def drafted(deployment: Deployment) -> str:
     """The YAML of a design that is made from these configurations."""
     return _drafted(deployment)[0]
+
+
+def require_draft(deployment: Deployment) -> None:
+    """Raise the SpecError that :func:`drafted` would, without the wait for specs."""
+    _drafted(deployment, outline=True)
 
 
 def files_of(word: str | Path) -> list[str]:
@@ -93,7 +98,7 @@ def doubts(deployment: Deployment) -> list[str]:
     return [*dict.fromkeys(_drafted(deployment)[1].doubts)]
 
 
-def _drafted(deployment: Deployment) -> tuple[str, Draft]:
+def _drafted(deployment: Deployment, *, outline: bool = False) -> tuple[str, Draft]:
     """The YAML, and what it was written from.
 
     Templates of HAProxy have their servers in conditions, so all of these lines count.
@@ -102,7 +107,7 @@ def _drafted(deployment: Deployment) -> tuple[str, Draft]:
         replace(one, root=one.perhaps) if one.program is HAPROXY_FILES and one.perhaps else one
         for one in deployment.configs
     ]
-    draft = Draft(replace(deployment, configs=configs))
+    draft = Draft(replace(deployment, configs=configs), outline)
     for add in _ADDS:
         add(draft)
     programs = [*dict.fromkeys(config.program.name for config in deployment.configs)]
