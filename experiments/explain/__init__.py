@@ -12,6 +12,7 @@ masters.py      which server was master, from when to when
 stood.py        the design that it happened to
 causes.py       what an outage may begin with; suspects.py: each fault that the design can have
 case.py         what the logs have of one incident
+absences.py     who was away already when it began
 playing.py      what the logs would have if it was that
 fitting.py      how well this agrees with what they have
 incidents.py    when nobody could write, why, and how the failover went

@@ -34,7 +34,11 @@ LEAST_WAIT_S: Final = 2.0
 _KNOWN: Final = ("patroni", "sentinel", "haproxy", "keepalived")
 """Their settings are named one by one here; of the others, the time-outs that `tune` chooses."""
 
-_FOR_WRITES: Final = ("synchronous_mode", "appendonly", "min-replicas-to-write")
+_FOR_WRITES: Final = {
+    "synchronous_mode": ("true",),
+    "appendonly": ("yes",),
+    "min-replicas-to-write": ("1",),
+}
 
 OF_WORK: Final = "the order of work"
 
@@ -89,7 +93,7 @@ def advice_for(incident: Incident, seed: int = 0) -> list[Advice]:
         worth = saved_s + saved
         if worth < max(LEAST_S, LEAST_GAIN * min(incident.down_s, before[0].down_s)):
             continue
-        if one.setting in _FOR_WRITES and saved < LEAST_S:
+        if one.better in _FOR_WRITES.get(one.setting, ()) and saved < LEAST_S:
             continue  # another standby was promoted, or at another moment, by chance
         # Of a play that is longer than the outage was, the same share is saved.
         before_s = max(sum(one.down_s for one in before) / len(seeds), incident.down_s, LEAST_S)
@@ -148,10 +152,22 @@ def _proposed(design: DesignSpec) -> Iterator[Advice]:
                 "the old master took writes that no replica had",
                 (f"redis.{name}.min-replicas-to-write=1",),
             )  # fmt: skip
+        if redis.min_replicas_to_write:
+            yield Advice(
+                "min-replicas-to-write", "redis.conf", str(redis.min_replicas_to_write), "0",
+                "the master refused writes that no replica would get; with 0 these can be lost",
+                (f"redis.{name}.min-replicas-to-write=0",),
+            )  # fmt: skip
     for name, haproxy in design.haproxy.items():
         yield from _of_haproxy(f"haproxy.{name}", haproxy)
     for name, address in design.keepalived.items():
         yield from _of_keepalived(f"keepalived.{name}", address)
+        for proxy in design.haproxy if not address.track_script else ():
+            yield Advice(
+                "track_script", "keepalived.conf", "not set", "for HAProxy",
+                "keepalived did not watch HAProxy, and kept the address on a host without one",
+                (f"keepalived.{name}.track-script={{haproxy: {{of: {proxy}}}}}",),
+            )  # fmt: skip
     for system in SYSTEMS:
         for path, _, block in groups_of(design, system) if system.name not in _KNOWN else ():
             for name, (least, _) in block.worth_choosing.items():
@@ -182,6 +198,12 @@ def _of_patroni(path: str, patroni: Any) -> Iterator[Advice]:
             "failsafe_mode", file, "false", "true",
             "Patroni gave up a healthy primary as its store did not answer (from Patroni 3.0 on)",
             (f"{path}.failsafe-mode=yes",),
+        )  # fmt: skip
+    if patroni.synchronous_mode_strict:
+        yield Advice(
+            "synchronous_mode_strict", file, "true", "false",
+            "commits waited for a standby; without it the primary goes on alone, at a risk",
+            (f"{path}.synchronous-mode-strict=no",),
         )  # fmt: skip
     if not patroni.synchronous_mode:
         yield Advice(
@@ -273,7 +295,8 @@ def _against(design: DesignSpec, played: Played) -> Iterator[Advice]:
                 )  # fmt: skip
     elif suspect.kind == "bad change":
         check = {"haproxy": "haproxy -c", "keepalived": "keepalived --config-test"}
+        since = " (from keepalived 2.0.4 on)" * (suspect.program == "keepalived")
         yield Advice(
             check.get(suspect.program, "a trial start"), OF_WORK, "none", "before each restart",
-            "it was stopped before anybody knew that the new file is wrong", habit=True,
+            f"it was stopped before anybody knew that the new file is wrong{since}", habit=True,
         )  # fmt: skip

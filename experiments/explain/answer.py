@@ -19,7 +19,9 @@ from sengu.experiments.api.display import told
 from sengu.experiments.api.planning import DesignLike
 from sengu.experiments.api.progress import remark
 from sengu.experiments.explain.advice import Advice, advice_for
+from sengu.experiments.explain.causes import Cause
 from sengu.experiments.explain.files import is_log
+from sengu.experiments.explain.fitting import SOON_S
 from sengu.experiments.explain.incidents import Incident, doubtful, incidents_of, watched
 from sengu.experiments.explain.local_time import HERE, LocalTime, local_time
 from sengu.experiments.explain.reading import Logs, read_logs
@@ -185,10 +187,8 @@ class Explained:
                 "where": list(second[0].cause(incident.stood, second[1]).where),
                 "sure": round(second[1], 2),
             },
-            "then": [
-                {"kind": one.kind, "where": list(one.where), "at": one.at_s and _iso(one.at_s)}
-                for one in incident.then
-            ],
+            "before": [*map(_fault_row, incident.before)],
+            "then": [*map(_fault_row, incident.then)],
             "stages": {name: _iso(at_s) for name, at_s in incident.moments.items()},
             "stages_s": {name: round(held_s, 3) for name, held_s in incident.stages.items()},
             "setting": best.setting if best else None,
@@ -248,10 +248,12 @@ class Explained:
 
     def _held_against(self) -> Iterator[str]:
         usual = self.usual
-        if usual is None:
+        if usual is None or not max(usual.down_s):
             return
         first = self.incident.interruptions[0]
         expected = "until somebody acts" if usual.endless else f"usually {spread(*usual.range_s)}"
+        if usual.range_s[0] > (self.incident.cause.lasted_s or float("inf")) - 1.0 > SOON_S:
+            expected = "nothing fails over, and it lasts as long as its cause"
         also = ", in the first part" if len(self.incident.interruptions) > 1 else ""
         yield f"Here {lasting(first[1] - first[0])}{also}; with these settings {expected}."
 
@@ -397,10 +399,17 @@ def _notes(logs: Logs, clock: LocalTime) -> Iterator[str]:
         )
     for host, ahead_s in logs.ahead_s.items():
         side = "ahead" if ahead_s > 0 else "behind"
+        if abs(ahead_s) > 900 and abs(ahead_s - 1800 * round(ahead_s / 1800)) < 2.0:
+            yield f"{host} logs in a time zone that is {lasting(abs(ahead_s))} {side}"
+            continue
         yield f"the clock of {host} was {lasting(abs(ahead_s))} {side}; its times are put right"
     for reason, files in logs.left_out.items():
         more = f" and {len(files) - 1} more files" if len(files) > 1 else ""
         yield f"{files[0]}{more} left out: {reason}"
+
+
+def _fault_row(cause: Cause) -> dict[str, Any]:
+    return {"kind": cause.kind, "where": list(cause.where), "at": cause.at_s and _iso(cause.at_s)}
 
 
 def _iso(at_s: float) -> str:

@@ -18,6 +18,7 @@ from sengu.experiments.explain.reading import Logs
 from sengu.experiments.explain.scanning import MEMBERS, PROGRAMS, Event, Voice
 from sengu.experiments.explain.stood import Stood
 from sengu.experiments.explain.suspects import Suspect
+from sengu.models.application.log_lines import NAMES_CAUSE
 from sengu.models.log_lines import LogLine, Meaning
 from sengu.models.systems import SYSTEMS
 
@@ -144,6 +145,13 @@ class Case:
             weight = weight_of(line) * (0.2 if usual else 1.0)
             found[sign] = Seen(tuple(one.at_s for one in events), weight, line.means)
         return found
+
+    @cached_property
+    def told(self) -> set[Kind]:
+        """The causes that a server has named to clients when it began."""
+        first = self.logs.failures.between(self.first_s - 1.0, self.first_s + NOTICED_S / 4)
+        means = {NAMES_CAUSE.get(one.words) for one in first}
+        return {kind for kind, meaning in _SAID.items() if meaning in means}
 
     @cached_property
     def pauses(self) -> Sequence[tuple[Voice, Span]]:

@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final, NamedTuple
 
+from sengu.experiments.explain.absences import on_top
 from sengu.experiments.explain.case import NOTICED_S, Case, weight_of
 from sengu.experiments.explain.causes import Cause
 from sengu.experiments.explain.playing import NOTHING, Played, Player, Sign
@@ -145,6 +146,7 @@ def fitted(case: Case, seed: int) -> list[Fit]:
     """Play every suspect, and the best ones again; the best fit first."""
     player, other = Player(case.stood, seed), Player(case.stood, seed + 1)
     some = [one for one in suspects(case.stood.spec) if case.may_be(one)]
+    some += on_top(case, some[:])
     every = _ordered(fit(case, player.played(one, _first_length(case, one))) for one in some)
     for first in every[:]:  # whom it silences may have spoken only as it was played for too long
         if _hope(first) > max(first.score, every[0].score - HOPELESS / 2):
@@ -252,7 +254,7 @@ def fit(case: Case, played: Played) -> Fit:
         rare += 2 * CERTAIN
 
     def at(began_s: float) -> Fit:
-        points = dict(_of_lines(case, expected, began_s))
+        points = dict(_of_lines(case, expected, began_s, on_top=bool(played.suspect.earlier)))
         points |= _of_silences(case, silent, began_s)
         named = any(points.get(one, 0.0) > 0 for one in case.outright(played.suspect))
         points |= _of_users(case, played, began_s, named)
@@ -281,7 +283,9 @@ def _expected(case: Case, played: Played) -> dict[Sign, Expected]:
 
 def _silent(case: Case, played: Played) -> dict[Voice, tuple[float, float]]:
     """The longest silence of each of whom there is a log."""
-    found = {}
+    found: dict[Voice, tuple[float, float]] = {}
+    if played.suspect.kind == "disk full":
+        return found  # who cannot start for it tries again and again
     for who, span in sorted(played.silent, key=lambda one: one[1][1] - one[1][0]):
         for voice in case.logs.voices.of_host(who.host):
             if who.program in ("", voice.program):
@@ -317,8 +321,9 @@ def near(offset_s: float, apart_s: float) -> float:
 
 
 def _of_lines(
-    case: Case, expected: Mapping[Sign, Expected], began_s: float
+    case: Case, expected: Mapping[Sign, Expected], began_s: float, *, on_top: bool
 ) -> Iterator[tuple[object, float]]:
+    """``on_top``: earlier faults explain what was logged before."""
     matched = set()
     for sign, one in expected.items():
         at_s, seen = began_s + one.offset_s, case.seen.get(sign)
@@ -340,7 +345,7 @@ def _of_lines(
     since_s = min(began_s, case.first_s) - NOTICED_S / 2
     for sign, seen in case.seen.items():
         first_s = next((at_s for at_s in seen.times if at_s >= since_s), float("inf"))
-        if sign not in matched and first_s <= until_s:
+        if sign not in matched and first_s <= until_s and not (on_top and first_s < began_s):
             repair = seen.means in _REPAIRS and first_s > max(began_s, case.first_s) + SOON_S
             yield ("unexplained", sign), -AGAINST * seen.weight * (0.2 if repair else 1.0)
 
@@ -388,6 +393,10 @@ def _of_users(
         if played.down_s > UNNOTICED_S:
             yield "users", -USERS  # a driver may have words that sengu does not know
         return
+    if played.suspect.kind in case.told:
+        yield "told", 2 * USERS
+    if not played.down and played.suspect.kind in case.told:
+        return  # pools keep their connections, but not for ever
     if not played.down:
         # What comes in the same second is no chance, even if this design would have borne it.
         yield "users", 0.0 if named and abs(case.first_s - began_s) < SOON_S / 3 else -3 * USERS
@@ -415,6 +424,8 @@ def something_else(case: Case, best: Fit) -> Fit:
     for point, worth in best.points.items():
         if point not in ("begin", "end"):
             evidence += worth / 2 if _is(point, "unexplained") else worth
+    if "told" in best.points:  # server and clients name it; what followed may have gone otherwise
+        evidence = sum(worth for worth in best.points.values() if worth > 0)
     nothing = fit(case, NOTHING)
     return nothing._replace(score=max(nothing.score, best.score - evidence + ENOUGH))
 

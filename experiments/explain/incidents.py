@@ -76,6 +76,7 @@ _ANEW: Final[frozenset[Meaning]] = frozenset({"noticed", "agreed", "killed", "sh
 
 _ENDS: Final[tuple[Meaning, ...]] = ("elected", "promoted", "published", "starts", "found")
 _AWAY: Final[tuple[Meaning, ...]] = ("agreed", "elected", "promoted", "withdrawn", "steps down")
+_WRITES_NOTHING: Final = ("program hung", "host lost", "disk full", "slow storage")
 _FRONTS: Final = ("haproxy", "keepalived")
 _BACK: Final = ("-sdown", "+switch-master")
 _FOUND_AGAIN: Final = frozenset({"peer-active", "finds", "+convert-to-slave"})
@@ -148,6 +149,11 @@ class Incident:
         return sum(end - start for start, end in self.interruptions)
 
     @property
+    def before(self) -> list[Cause]:
+        """The faults that had done no harm so far, and still lasted when the cause struck."""
+        return [one.cause for one in self.fit.played.suspect.earlier] if self.fit else []
+
+    @property
     def said(self) -> set[str]:
         """What the applications' drivers said."""
         return {*self.drivers}
@@ -171,7 +177,7 @@ class Incident:
         """When two servers took writes; only where that follows from the cause."""
         if self.fit is not None and (not self.fit.played.two_masters_s or self.cause.sure < SURELY):
             return []
-        stopped = self.cause.where if self.cause.kind in ("program hung", "host lost") else ()
+        stopped = self.cause.where if self.cause.kind in _WRITES_NOTHING else ()
         ordered = sorted(
             (one for one in self.reigns if one.host not in stopped), key=lambda one: one.start_s
         )
@@ -215,7 +221,7 @@ def _with_what_followed(
             break
         if (last := _explained(logs, rest, design, seed)) is None:
             break
-        window, known = rest, {one[:2] for one in (first.cause, *first.then)}
+        window, known = rest, {one[:2] for one in (*first.before, first.cause, *first.then)}
         if last.fit is not None and last.cause.sure >= SURELY and last.cause[:2] not in known:
             first = replace(first, then=(*first.then, last.cause))
         if first.inferred and not (last.fit and last.began_earlier):
@@ -545,6 +551,10 @@ def moments_of(events: Sequence[Event], began_s: float, first: Span) -> dict[str
     if last_s is None:  # no master was missed; an address may have moved
         moved = [one.at_s for one in after if one.line.event == "Entering MASTER STATE"]
         return {"published": moved[0]} | found if moved else found
+    # A proxy has sections for the replicas, too.
+    masters = {one.host for one in after if one.line.means == "promoted"}
+    if any(one.fields.get("server") in masters for one in after if one.line.event == "UP"):
+        after = [one for one in after if one.line.event != "UP" or one.fields["server"] in masters]
     for meaning, _ in STAGES[1:]:
         at_s = next(
             (one.at_s for one in after if one.line.means == meaning and one.at_s >= last_s - 0.05),

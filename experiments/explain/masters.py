@@ -52,10 +52,11 @@ def leader_before(logs: Logs, at_s: float) -> str | None:
 
 
 def missed_after(logs: Logs, at_s: float) -> str | None:
-    """The name or address of the source that MySQL or Orchestrator misses first after a time."""
+    """The name or address of the master that a manager or a replica misses first after a time."""
     for one in logs.events:
-        if one.at_s >= at_s - 1.0 and "source" in one.fields and one.line.means != "follows":
-            return host_in(one.fields["source"])
+        named = one.fields.get("address" if one.line.event == "+sdown" else "source")
+        if named and one.at_s >= at_s - 1.0 and one.line.means != "follows":
+            return host_in(named)
     return None
 
 
@@ -73,7 +74,10 @@ def leader_of(logs: Logs, hosts: Iterable[str], at_s: float) -> str | None:
             one.line.means in _ROLES or one.line.event in OF_REPLICA
         ):
             # A server that opens after a crash was promoted by nobody.
-            first.setdefault(one.host, one.line.means in ("leads", "crashed", "steps down"))
+            led = one.line.means in ("leads", "crashed", "steps down")
+            # Redis calls itself master in the line that tells of its promotion.
+            if one.line.means != "leads" or one.at_s < at_s:
+                first.setdefault(one.host, led)
     likely = [one for one in hosts if first.get(one, True)]
     return min(likely, key=lambda one: one not in first, default=None)
 

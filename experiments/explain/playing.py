@@ -105,20 +105,21 @@ class Player:
         """What follows from a suspect that lasts so long; raises ValueError if it cannot be."""
         lasts = format_duration(from_seconds(max(lasts_s, 0.1)))
         names = self._rig.names
-        script = tuple(parse_fault(one.format(lasts=lasts), names) for one in suspect.orders)
+        script = tuple(parse_fault(one, names) for one in suspect.script(lasts))
         over_s = BEGAN_S + (lasts_s if suspect.lasts else 0.0) + AFTER_S
         trial = self._rig.run(script, from_seconds(over_s))
+        fault_ns = trial.start_ns + from_seconds(BEGAN_S) if suspect.earlier else trial.fault_ns
         entries = entries_of(trial, self._ear, suspect.stories)
         down = [
-            (to_seconds(start - trial.fault_ns), to_seconds(end - trial.fault_ns))
+            (to_seconds(start - fault_ns), to_seconds(end - fault_ns))
             for second, start, end in trial.classes
-            if second == "down" and end > trial.fault_ns
+            if second == "down" and end > fault_ns
         ]
         masterless = joined(
             (
-                (to_seconds(start - trial.fault_ns), to_seconds(end - trial.fault_ns))
+                (to_seconds(start - fault_ns), to_seconds(end - fault_ns))
                 for stage, start, end in self._ear.stages
-                if stage != "reconnect" and end > trial.fault_ns
+                if stage != "reconnect" and end > fault_ns
             ),
             1.0,
         )
@@ -158,4 +159,4 @@ class Player:
             # Who waits for a disk can still say so, and who does not start tries again.
             if who not in stories and (one is None or log is not None):
                 for start_s, end_s in spans:
-                    yield voice, (start_s - BEGAN_S, end_s - BEGAN_S)
+                    yield voice, (max(start_s - BEGAN_S, 0.0), end_s - BEGAN_S)

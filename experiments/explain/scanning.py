@@ -48,8 +48,11 @@ NO_CLIENTS: Final = re.compile(
 
 _NAMES_STORE: Final = re.compile(
     r"(?i)postgres|psycopg|jdbc|redis|sentinel|mysql|mariadb|database|\bsql|\bdb\b"
-    r"|\b(?:5432|6432|6379|26379|3306)\b"
+    r"|\b(?:5432|6432|6379|3306)\b"
 )
+
+_ONE_SENTINEL: Final = ":26379"
+"""Who does not reach one asks the next, and says in other words if none answers."""
 
 _HARMLESS: Final = re.compile(r"\b(?:INFO|DEBUG|TRACE|NOTICE)\b")
 
@@ -424,6 +427,8 @@ class _Scanner:
             if entry.same:
                 if matched := pattern.search(line.text):
                     self._note(line, host, APPLICATION_LOG, entry, matched)
+                return
+            if literal in ANY_PROGRAM and _ONE_SENTINEL in line.text:
                 return
             vague = literal in ANY_PROGRAM and not _NAMES_STORE.search(line.text)
             if literal in ANY_DRIVER and _HARMLESS.search(line.text, 0, 100):

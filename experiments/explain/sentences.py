@@ -146,7 +146,9 @@ def first_line(incident: Incident, clock: LocalTime) -> str:
 
 
 def then_told(incident: Incident, clock: LocalTime) -> Iterator[str]:
-    """The faults that came on top of the first."""
+    """The faults on top of which the cause came, and those that came on top of it."""
+    for one in incident.before:
+        yield f"Before that, {cause_told(one)}; it was not back yet."
     for one in incident.then:
         probably = "probably " * (one.sure < PROBABLE)
         yield f"Then, at {clock.time(one.at_s or incident.end_s)}, {probably}{cause_told(one)}."
@@ -231,7 +233,7 @@ def _reason(other: Fit, best: Fit) -> str:
         return f"{point.event!r} in the log of {program}{f' on {point.host}' if point.host else ''}"
     if isinstance(point, tuple):
         return f"the silence of {point[1] or NAMELESS}"
-    return "how long it lasted"
+    return "what clients were told" if point == "told" else "how long it lasted"
 
 
 def advice_told(advice: Advice, down_s: float) -> str:
@@ -240,13 +242,13 @@ def advice_told(advice: Advice, down_s: float) -> str:
     instead = (
         f" in place of {advice.was}" if advice.was not in ("", "not set", "none", "set") else ""
     )
-    effect = "it would have been shorter"
+    if advice.down_s is None:
+        return f"Look at {advice.setting} ({advice.file}): {advice.why}."
+    effect = f"it would have been about {lasting(advice.down_s)}"
     if advice.lost is not None:
         effect = "hardly an acknowledged write would have been lost"
         if advice.lost < 1:
             effect = "no acknowledged write would have been lost"
-    elif advice.down_s is not None:
-        effect = f"it would have been about {lasting(advice.down_s)}"
-        if advice.down_s < 0.5 <= down_s:
-            effect = "users would have noticed nothing"
+    elif advice.down_s < 0.5 <= down_s:
+        effect = "users would have noticed nothing"
     return f"With {change}{instead} ({advice.file}) {effect}: {advice.why}."

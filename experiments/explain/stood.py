@@ -20,6 +20,7 @@ from sengu.models.changes import groups_of
 from sengu.models.cloudnative_pg.log_lines import OF_OPERATOR
 from sengu.models.design.design import DesignSpec
 from sengu.models.files.errors import SpecError
+from sengu.models.galera.log_lines import PEER_TIMEOUT_S
 from sengu.models.orchestrator.log_lines import GIVES_UP_S
 from sengu.models.spec.quantities import read_name
 from sengu.models.systems import SYSTEMS
@@ -73,7 +74,10 @@ class Stood:
         hosts = {name: host for host, name in self.called.items()}
         stores = {one.host for one in self.spec.programs() if one.system.stores_data}
         known = sorted(map(self.name, stores), key=lambda one: (one in logs.last, one))
-        leader = hosts.get(leader_of(logs, known, at_s) or "", "")
+        missed = missed_after(logs, at_s)
+        at = {str(spec.address).partition("/")[0]: host for host, spec in self.spec.hosts.items()}
+        named = None if leader_before(logs, at_s) else at.get(missed or "", missed)
+        leader = named if named in stores else hosts.get(leader_of(logs, known, at_s) or "", "")
         settings, led = [], False
         for system in SYSTEMS:
             if not system.stores_data:
@@ -107,7 +111,7 @@ def stood_at(logs: Logs, design: Design | None, at_s: float, down_s: float | Non
     """
     programs = _programs(logs)
     if design is not None:
-        called = {host: host for host in design.spec.hosts} | _called(design.spec, programs)
+        called = {host: host for host in design.spec.hosts} | _called(design.spec, programs, logs)
         return Stood(design, called, guessed=False).led_by(logs, at_s)
     if len(programs) > _LONG:
         return None
@@ -150,7 +154,7 @@ def _is_name(host: str) -> bool:
         return False
 
 
-def _called(design: DesignSpec, programs: Mapping[str, set[str]]) -> dict[str, str]:
+def _called(design: DesignSpec, programs: Mapping[str, set[str]], logs: Logs) -> dict[str, str]:
     """What the logs call the hosts of a design: the same, or where the same programs run."""
     by_name = {name.lower(): name for name in programs}
     found = {
@@ -162,10 +166,16 @@ def _called(design: DesignSpec, programs: Mapping[str, set[str]]) -> dict[str, s
     runs: dict[str, set[str]] = defaultdict(set)
     for one in design.programs():
         runs[one.host].add(one.system.name)
+    # Nobody misses itself.
+    missed = {
+        (one.host, one.fields["address"]) for one in logs.events if one.line.event == "misses"
+    }
     for host in sorted(design.hosts, key=lambda one: -len(runs[one])):
         if host not in found:
             free = (name for name in sorted(programs) if name not in found.values())
-            alike = [name for name in free if programs[name] & runs[host]]
+            alike = [
+                name for name in free if programs[name] & runs[host] and (name, host) not in missed
+            ]
             best = max(alike, key=lambda name: len(programs[name] & runs[host]), default=None)
             if best is not None:
                 found[host] = best
@@ -220,9 +230,8 @@ class _Guess:
             first = first if leader_before(self._logs, self._at_s) else None
         if first is None:
             (first,) = self._with_unseen((), 1)
-            missed = self._next("+sdown", "DOWN")
-            name = missed and (missed.fields.get("address") or missed.fields["server"])
-            name = name or source
+            down = self._next("DOWN")
+            name = source or (down and down.fields["server"])
             self.called[first] = name if name and name not in self.called.values() else "the master"
         self.leader = self.called[first] if self.leader is None else self.leader
         return self._with_unseen([first, *(one for one in hosts if one != first)], least)
@@ -357,9 +366,10 @@ class _Guess:
             nodes, missed = self._with_unseen(galera, 3, self._on("mysql")), self._next("nonlive")
             if missed is not None and nodes[-1] in self._unseen:
                 self.called[nodes[-1]] = host_in(missed.fields["address"].removeprefix("tcp://"))
-            return {"galera": {"galera": nodes}}
+            return {"galera": {"galera": {"members": nodes} | self._suspect_timeout()}}
         if any(one.line.event in _OF_GROUP for one in self._logs.events):
-            return {"group-replication": {"group": self._servers(self._on("mysql"), 3)}}
+            group = {"members": self._servers(self._on("mysql"), 3)} | self._expel_timeout()
+            return {"group-replication": {"group": group}}
         if managers := self._on("orchestrator"):
             master, *replicas = self._servers(self._on("mysql"), 3)
             mysql = {"source": master, "replicas": replicas} | self._net_timeout()
@@ -371,6 +381,24 @@ class _Guess:
             return {}
         document = {"mysql": {"mysql": self._servers(self._on("mysql"), 1 + bool(monitors))}}
         return document | ({"mysqlfailover": {"monitor": monitors[0]}} if monitors else {})
+
+    def _between_s(self, first: str, then: str) -> float:
+        """How long after one line of the incident another comes; 0 without them."""
+        one, other = self._next(first), self._next(then)
+        return other.at_s - one.at_s if one and other else 0.0
+
+    def _suspect_timeout(self) -> dict[str, str]:
+        """A silent node is missed after 3 s, and suspected when that time-out is over."""
+        waited_s = 5 * round((self._between_s("silent", "suspects") + PEER_TIMEOUT_S) / 5)
+        times = {"evs-suspect-timeout": waited_s, "evs-inactive-timeout": 2 * waited_s}
+        return {key: f"{one}s" for key, one in times.items() if 5 < waited_s <= 120}
+
+    def _expel_timeout(self) -> dict[str, str]:
+        """Whom they may expel, members look every 15 s; so the default takes as long."""
+        waited_s = self._between_s("unreachable", "removed")
+        if not 0 < waited_s < 600 or 10 < waited_s < 20:
+            return {}
+        return {"member-expel-timeout": f"{15 * round(waited_s / 15)}s"}
 
     def _net_timeout(self) -> dict[str, str]:
         """How long replicas wait for a silent source: Orchestrator acts when they have given up."""

@@ -11,7 +11,7 @@ from itertools import combinations
 from types import MappingProxyType
 from typing import Final, NamedTuple
 
-from sengu.experiments.explain.causes import Kind
+from sengu.experiments.explain.causes import Cause, Kind
 from sengu.experiments.logs.entries import Stories
 from sengu.models.changes import decides
 from sengu.models.design.design import DesignSpec
@@ -26,6 +26,13 @@ MOST_MEMBERS: Final = 5
 """Chosen: of more there are too many majorities to play each."""
 
 
+class Earlier(NamedTuple):
+    """A fault that the logs tell of and that still lasted, and how it is played."""
+
+    cause: Cause
+    order: str
+
+
 class Suspect(NamedTuple):
     """A fault that may have been the cause.
 
@@ -36,6 +43,7 @@ class Suspect(NamedTuple):
         orders: what `sengu inject --fault` takes, with ``{lasts}`` for how long.
         stories: the processes that do not start with their configuration, or wait for a disk.
         rare: how much less likely it is than others, before any line is read.
+        earlier: the faults on top of which it came.
     """
 
     kind: Kind
@@ -44,6 +52,12 @@ class Suspect(NamedTuple):
     orders: tuple[str, ...]
     stories: Stories = MappingProxyType({})
     rare: float = 0.0
+    earlier: tuple[Earlier, ...] = ()
+
+    def script(self, lasts: str) -> list[str]:
+        """All that is to be played if it lasts so long."""
+        own = (one.format(lasts=lasts) for one in self.orders)
+        return [*(one.order for one in self.earlier), *own]
 
     @property
     def lasts(self) -> bool:

@@ -57,7 +57,7 @@ def usual_of(stood: Stood, cause: Cause, suspect: Suspect, trials: int, seed: in
     played = [Player(stood, seed + one).played(suspect, lasts_s) for one in range(trials)]
     return Usual(
         cause.kind,
-        "; ".join(one.format(lasts=f"{lasts_s:.0f}s") for one in suspect.orders),
+        "; ".join(suspect.script(f"{lasts_s:.0f}s")),
         tuple(one.down_s for one in played),
         tuple(StageSeconds(one.stages) for one in played),
         sum(one.is_endless for one in played) > trials / 2,

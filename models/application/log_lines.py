@@ -1,6 +1,6 @@
 """What drivers tell an application that could not write, as its own log quotes it.
 
-From libpq (``fe-connect.c``, ``fe-misc.c``) and the errors of PostgreSQL and Redis themselves,
+From libpq (``fe-connect.c``, ``fe-misc.c``) and the errors of the data stores and ProxySQL,
 pgjdbc, HikariCP, redis-py, Jedis, Lettuce, node-postgres, Go's ``net`` and the names of errno. An
 application logs them in any form.
 """
@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, Literal
 
-from sengu.models.log_lines import LogLine, ProgramLog
+from sengu.models.log_lines import LogLine, Meaning, ProgramLog
 
 ANY_PROGRAM: Final = (
     "onnection refused",
@@ -52,7 +52,19 @@ ANY_DRIVER: Final = (
 """Chosen: what errors of drivers have in them that this table does not know. They count only where
 the servers are in trouble, too."""
 
+NAMES_CAUSE: Final[Mapping[str, Meaning]] = {
+    "too many clients already": "overloaded",
+    "remaining connection slots are reserved": "overloaded",
+    "Too many connections": "overloaded",
+    "max number of clients reached": "overloaded",
+    "could not extend file": "full disk",
+    "could not write to file": "full disk",
+    "MISCONF ": "full disk",
+}
+"""With which words servers tell their clients what is wrong with them."""
+
 COULD_NOT_WRITE: Final = (
+    *NAMES_CAUSE,
     # PostgreSQL
     "server closed the connection unexpectedly",
     "in a read-only transaction",
@@ -68,8 +80,6 @@ COULD_NOT_WRITE: Final = (
     "The connection attempt failed",
     "Connection is not available, request timed out",
     "driver: bad connection",
-    "too many clients already",
-    "remaining connection slots are reserved",
     "refused. Check that the hostname and port",
     "SSL SYSCALL error: EOF detected",
     "Connection terminated unexpectedly",
@@ -81,6 +91,10 @@ COULD_NOT_WRITE: Final = (
     "Lost connection to MySQL server",
     "MySQL server has gone away",
     "read-only option so it cannot execute",
+    "WSREP has not yet prepared node",
+    "The server is currently in offline mode",
+    "Error on observer while running replication hook",
+    "Max connect timeout reached while reaching hostgroup",
     # Redis
     "READONLY You can't write against",
     "No master found for",
@@ -89,9 +103,7 @@ COULD_NOT_WRITE: Final = (
     "Timeout connecting to",
     "NOREPLICAS Not enough good replicas",
     "MASTERDOWN Link with MASTER is down",
-    "MISCONF ",
     "All sentinels down",
-    "max number of clients reached",
     "OOM command not allowed",
     "Could not get a resource from the pool",
     "Connection closed by server",

@@ -75,11 +75,9 @@ ETCD_LOG: Final = ProgramLog(
             "no-quorum", "{id} stepped down to follower since quorum is not active", "cut off",
             at="stepped-down reason=no-quorum", level="warn",
         ),
-        LogLine("peer-active", "peer {member} became active", same="peer {member} active"),
-        LogLine(
-            "peer-active", "peer became active peer-id={member}", same="peer {member} active",
-            at="peer-active",
-        ),
+        # Not the same moment for all: a member that starts finds the others only then.
+        LogLine("peer-active", "peer {member} became active"),
+        LogLine("peer-active", "peer became active peer-id={member}", at="peer-active"),
         LogLine(
             "peer-inactive", "peer {member} became inactive", "cut off", "peer {member} inactive"
         ),

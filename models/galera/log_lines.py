@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from sengu.models.galera.member import Arbitrator
     from sengu.models.galera.node import GaleraNode
 
-_PEER_TIMEOUT_S: Final = 3.0
+PEER_TIMEOUT_S: Final = 3.0
 """``gmcast.peer_timeout`` by default."""
 
 
@@ -52,8 +52,8 @@ def _notices(node: GaleraNode | Arbitrator) -> Iterator[Notice]:
             yield Notice(f"nonlive member={one}", ends="all-reachable")
             yield Notice(f"peer-refuses member={one}", 1.0)
         else:
-            yield Notice(f"nonlive member={one}", _PEER_TIMEOUT_S, "all-reachable")
-            yield Notice(f"peer-silent member={one}", _PEER_TIMEOUT_S)
+            yield Notice(f"nonlive member={one}", PEER_TIMEOUT_S, "all-reachable")
+            yield Notice(f"peer-silent member={one}", PEER_TIMEOUT_S)
         yield Notice(
             f"suspecting member={one}", to_seconds(member.cluster.spec.evs_suspect_timeout)
         )

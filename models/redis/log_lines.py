@@ -52,6 +52,10 @@ REDIS_LOG: Final = ProgramLog(
         LogLine("stops", "User requested shutdown", "ordered", at="stopped", more="...", level="#"),
         LogLine("stops", "Received SIGTERM scheduling shutdown", "ordered"),
         LogLine("slow-disk", "Asynchronous AOF fsync is taking too long", "slow disk"),
+        LogLine(
+            "disk-full", "Write error saving DB on disk{where...} No space left", "full disk",
+            setting="stop-writes-on-bgsave-error",
+        ),
         LogLine("disk-full", "{what...}: No space left on device", "full disk"),
         LogLine(
             "refuses-file", "*** FATAL CONFIG FILE ERROR", "refused", at="refuses-file",

@@ -74,3 +74,17 @@ def test_a_length_that_rests_on_assumed_time_outs_says_so(tmp_path: Path) -> Non
     shape = replace(night.shape, form="kubectl", left_out=("web1",), ahead_s={}, stories={})
     found = replace(night, orders=(f"down {master} at 60s for 130s",), shape=shape)
     assert "if your time-outs are the defaults" in told(found, tmp_path, design=False).said
+
+
+def test_a_fault_is_told_with_the_one_on_top_of_which_it_came(tmp_path: Path) -> None:
+    """One member of etcd may be away; then the next one is stopped."""
+    night = next(one for one in map(outage, range(100)) if one.system == "patroni")
+    _, lost, stopped = night.design["postgresql"]["pg"]
+    orders = (f"down {lost} at 60s for 300s", f"down etcd@{stopped} at 200s for 60s")
+    shape = replace(night.shape, form="syslog", left_out=(), ahead_s={}, stories={})
+    write_logs(*replace(night, orders=orders).run(), tmp_path, shape)
+    found = sengu.explain(tmp_path, trials=1)
+    (row,) = found.rows
+    told = [(one["kind"], one["where"]) for one in (*row["before"], row)]
+    assert told == [("host lost", [lost]), ("planned work", [stopped])]
+    assert f"Before that, {lost} fell silent" in str(found)

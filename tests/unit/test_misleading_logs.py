@@ -15,6 +15,7 @@ import pytest
 import sengu
 from sengu.experiments.explain.answer import Explanation
 from sengu.experiments.explain.causes import program_of
+from sengu.experiments.explain.incidents import moments_of
 from sengu.experiments.explain.reading import read_logs
 
 BEGAN = datetime(2026, 3, 1, 12, 0, tzinfo=UTC)
@@ -269,3 +270,38 @@ def test_local_time_without_a_zone_is_that_of_postgresql(tmp_path: Path) -> None
         "db1/patroni.log": leads(range(3600, 4200, 10)),
     }
     assert read_logs(written(tmp_path, files)).events[0].at_s == BEGAN.timestamp()
+
+
+def test_one_sentinel_that_refuses_a_client_is_no_outage(tmp_path: Path) -> None:
+    """The client asks the next one."""
+    said = "WARN Cannot reconnect to [10.0.5.33:26379]: Connection refused"
+    files = {"web1/shop.log": [f"{at(one)} {said}" for one in range(0, 12, 2)]}
+    assert not explained(tmp_path, files).incidents
+
+
+def test_what_server_and_clients_both_name_is_the_cause(tmp_path: Path) -> None:
+    """Pools keep their connections, so that the play has no outage; after a restart they have none."""
+    said = "remaining connection slots are reserved for non-replication superuser connections"
+    files = {
+        "db1/postgresql.log": [postgres(one, f"FATAL:  {said}") for one in range(45)],
+        "web1/shop.log": [f"{at(one)} ERROR not saved: FATAL: {said}" for one in range(12, 45)],
+    }
+    (found,) = explained(tmp_path, files).incidents
+    assert found.incident.cause[:2] == ("no connections", ("db1",))
+
+
+def test_the_proxy_is_updated_when_it_has_the_new_master(tmp_path: Path) -> None:
+    """It has a section for the replicas, too."""
+    files = {
+        "db2/patroni.log": [
+            f"{at(0)},000 WARNING: Request failed to db1: GET http://db1:8008/patroni",
+            f"{at(1)},000 INFO: promoted self to leader by acquiring session lock",
+            postgres(2, "database system is ready to accept connections"),
+        ],
+        "lb1/haproxy.log": [
+            syslog(3, "lb1 haproxy[7]: Server replicas/db3 is UP, reason: Layer7 check passed"),
+            syslog(6, "lb1 haproxy[7]: Server primary/db2 is UP, reason: Layer7 check passed"),
+        ],
+    }
+    events, began_s = read_logs(written(tmp_path, files)).events, BEGAN.timestamp()
+    assert moments_of(events, began_s, (began_s, began_s + 7))["published"] == began_s + 6
