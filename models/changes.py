@@ -145,7 +145,7 @@ def servers(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
         first, others = block.short_form[:2]
         master, copies = getattr(block, first), getattr(block, others)
         used = {design.hosts[one].site for one in block.hosts}
-        kind = others.removesuffix("s")
+        kind = _stand_by(block)
         if design.hosts[master].pod:
             yield from _more_pods(design, name, f"{path}.{others}", master, copies)
             continue
@@ -159,6 +159,11 @@ def servers(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
             host, setting = new_host(site)
             text = f"Add a {kind} of {name} on a new host {at_site(design, site)}"
             yield ProposedChange(text, (setting, f"{path}.{others}=[{host}]"), "down_s", (master,))
+
+
+def _stand_by(block: Any) -> str:
+    """What its system calls one, in the version that runs."""
+    return str(getattr(block, "roles", block.short_form)[1].removesuffix("s"))
 
 
 def _more_pods(
@@ -230,7 +235,7 @@ def fewer_servers(design: DesignSpec, system: System) -> Iterator[ProposedChange
         spare = [one for one in copies if one not in needed]
         if len(copies) > 1 and spare:
             left = [one for one in copies if one != spare[-1]]
-            text = f"Leave out the {others.removesuffix('s')} of {name} on {spare[-1]}"
+            text = f"Leave out the {_stand_by(block)} of {name} on {spare[-1]}"
             if design.hosts[spare[-1]].pod:
                 text = f"Set the number of pods of {name} to {len(copies)}"
             yield ProposedChange(text, (_listed(f"{path}.{others}", left),), "hosts")
@@ -258,6 +263,16 @@ def started_again(design: DesignSpec, system: System) -> Iterator[ProposedChange
             struck = tuple(f"{one.process}@{one.host}" for one in programs)
             text = f"Let a supervisor start {system.plural} again after a crash"
             yield ProposedChange(text, (f"{path}.restart=100ms",), "down_s", struck)
+
+
+def beside_applications(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """A proxy on the host of each instance that uses it, where its loss harms no other."""
+    for path, name, block in groups_of(design, system):
+        users = (one for one in design.applications.values() if name in one.stores)
+        hosts = {host for one in users for host in one.instances.values()}
+        if not hosts <= {*block.hosts}:
+            text = f"Run {system.singular} on each host of the application"
+            yield ProposedChange(text, (_listed(f"{path}.hosts", sorted(hosts)),))
 
 
 def _listed(path: str, hosts: Iterable[str]) -> str:

@@ -130,7 +130,7 @@ class System:
     ``selector`` is the word by which the faults of a profile strike all of them (``on: redis``),
     ``host_selector`` that for the hosts on which they run. ``stores_data``: it is a data store.
     ``has_role_check``: a script of Consul can ask its servers which is the master. ``leader`` is
-    what its documentation calls a master.
+    what its documentation calls a master. ``all_write``: each of its servers takes writes.
 
     ``unit``: its systemd unit, if not as its process; ``package``: its Debian package, if not as
     its unit; ``runs``: the process on the same host that it starts and stops itself.
@@ -170,6 +170,7 @@ class System:
     stores_data: bool = False
     has_role_check: bool = False
     leader: str = "master"
+    all_write: bool = False
     unit: str = ""
     package: str = ""
     runs: str = ""

@@ -26,6 +26,8 @@ LINKS: Final[dict[Link, str]] = {
     "watches": "watches",
 }
 
+_BOTH_WAYS: Final = "shares each write with"
+
 
 class Relation(NamedTuple):
     """What ``number`` programs on host ``source`` have to do with those of ``target``."""
@@ -35,6 +37,7 @@ class Relation(NamedTuple):
     target: str
     of: str
     number: int
+    both_ways: bool = False
 
 
 class Topology(NamedTuple):
@@ -123,7 +126,8 @@ def _relations(programs: list[PlacedProgram]) -> list[Relation]:
         # What runs beside a server says by its name what it watches; lines would hide all else.
         for host in servers if one.watches and one.host not in servers else ():
             found["watches", one.host, host, one.watches] += 1
-    return [Relation(*key, number) for key, number in found.items() if key[1] != key[2]]
+    equal = {one.group for one in programs if one.system.all_write}
+    return [Relation(*key, n, key[3] in equal) for key, n in found.items() if key[1] != key[2]]
 
 
 def _everywhere(design: DesignSpec) -> Iterator[str]:
@@ -154,6 +158,7 @@ def in_words(topology: Topology) -> str:
             runs = "; ".join(program.text for program in topology.programs[host])
             parts.append(f"{host} at {site}: {runs or 'nothing of its own'}.")
     parts += [
-        f"{one.source} {LINKS[one.link]} {one.target} ({one.of})." for one in topology.relations
+        f"{one.source} {_BOTH_WAYS if one.both_ways else LINKS[one.link]} {one.target} ({one.of})."
+        for one in topology.relations
     ]
     return " ".join(parts)

@@ -282,11 +282,11 @@ class Switchovers(Swaps):
             return
         if self.handed_over and not left.accepts_writes:  # a node of Galera goes on to take them
             return
+        host = left.process.host.name
         relays = {
-            one.process.path: one.state_command
+            one.process.path: f"{one.state_command}   # until {host} {one.when_left}"
             for pool in self.pools
             for one in pool.resolution.relays
         }
-        until = f"   # until {left.process.host.name} is DOWN"
-        self.runbook.does(lambda: None, *(f"{relays[one]}{until}" for one in sorted(relays)))
+        self.runbook.does(lambda: None, *(relays[one] for one in sorted(relays)))
         self.runbook.drop_clients(left)

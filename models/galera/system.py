@@ -51,6 +51,7 @@ GALERA: Final = System(
     package='"mariadb-server*"',
     stores_data=True,
     leader="writer",
+    all_write=True,
     shows_health=(
         "for h in <hosts>; do mysql -h $h -Ne \"SHOW STATUS LIKE 'wsrep_%'\" | "
         "grep -E 'cluster_size|state_comment'; done   "
@@ -79,7 +80,7 @@ GALERA: Final = System(
 GARBD: Final = System(
     singular="garbd",
     plural="garbd",
-    letter="A",
+    letter="G",
     role="garbd, the arbitrator of a Galera cluster",
     name="galera",
     omits="It has the options of the nodes.",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from sengu.models.changes import started_again
+from sengu.models.changes import beside_applications, started_again
 from sengu.models.system import HALTED, System, leads_to
 
 MYSQL_ROUTER: Final = System(
@@ -28,5 +28,5 @@ MYSQL_ROUTER: Final = System(
     },
     beliefs={"mysql-router": "MySQL Router"},
     marks={"leads-to": leads_to},
-    changes=(started_again,),
+    changes=(beside_applications, started_again),
 )

@@ -118,13 +118,15 @@ class Server(Entity):
 class Relay(Entity):
     """A program before one server, and the connections that it carries there.
 
-    ``state_command``: what a person types to see to which servers it leads.
+    ``state_command``: what a person types to see to which servers it leads. ``when_left``: what
+    that tells of a server to which it leads no more.
 
     ``refusal_ns`` and ``unreachable_ns``: how long a new client waits for an error while the server
     refuses connections, or does not answer. ``silence_ns``: how long the server may be silent until
     the client's connection is closed. ``closed`` counts how often it has closed all of them.
     """
 
+    when_left: ClassVar[str] = "is DOWN"
     process: Final[Process]
     state_command: Final[str]
     refusal_ns: Final[int]

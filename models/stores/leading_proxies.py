@@ -21,6 +21,10 @@ if TYPE_CHECKING:
     from sengu.models.application.spec import StoreUseSpec
 
 
+class _Line(Relay):
+    when_left: ClassVar[str] = "is not among the writers"
+
+
 class LeadingProxy(Entity):
     """One such proxy. ``lines``: what it carries, by the address of the server."""
 
@@ -45,7 +49,7 @@ class LeadingProxy(Entity):
         self.process, self.end, self.servers = process, End(process, network), store.servers
         waits = {"refusal_ns": refusal_ns, "unreachable_ns": unreachable_ns}
         self.lines = MappingProxyType(
-            {one: Relay(process, one, state_command, **waits) for one in store.servers}
+            {one: _Line(process, one, state_command, **waits) for one in store.servers}
         )
         process.program = self
 

@@ -7,8 +7,11 @@ from typing import Any
 import pytest
 
 import sengu
+from sengu.experiments.drawings.topology import topology_of
 from sengu.experiments.spec.profile import PeopleSpec
 from sengu.experiments.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.models.changes import beside_applications
+from sengu.models.proxysql.system import PROXYSQL
 from sengu.sim.clock import from_seconds
 from sengu.sim.laws import Fixed
 
@@ -169,3 +172,32 @@ def test_engines_agree(script: str) -> None:
     """If this fails, a state that a guard reads is not declared."""
     fast, naive = (tried(script, 150, proxy=CHECKED, engine=one) for one in ("audit", "naive"))
     assert fast.world.trace.records == naive.world.trace.records
+
+
+BEHIND_ONE_PROXYSQL: dict[str, Any] = {
+    "hosts": [*"abcpxy"],
+    "galera": {"db": [*"abc"]},
+    "proxysql": {"db": ["p"]},
+    "applications": {"app": {"instances": ["x", "y"], "stores": ["db"]}},
+}
+
+
+def test_no_node_is_drawn_as_a_master() -> None:
+    """If this fails, a review shows a cluster as a master with standbys."""
+    relations = topology_of(sengu.design(BEHIND_ONE_PROXYSQL).spec).relations
+    assert [one.both_ways for one in relations] == [True, True]
+
+
+def test_a_single_proxysql_is_proposed_beside_each_application() -> None:
+    """If this fails, `sengu improve` leaves the one host alone whose loss stops all."""
+    design = sengu.design(BEHIND_ONE_PROXYSQL)
+    (change,) = beside_applications(design.spec, PROXYSQL)
+    better = sengu.Design.of(design, change.settings).spec
+    assert better.proxysql["db"].hosts == ("x", "y")
+    assert not [*beside_applications(better, PROXYSQL)]
+
+
+def test_a_sheet_waits_for_what_proxysql_shows() -> None:
+    """If this fails, people wait for a word of HAProxy."""
+    sheet = sengu.plan(sengu.design(BEHIND_ONE_PROXYSQL), upgrade="mysql", trials=1).sheet()
+    assert "is not among the writers" in sheet
