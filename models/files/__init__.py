@@ -11,6 +11,7 @@ formats/          a reader for each way to write them
 placeholders.py   what is put in later, and what of a template is certain
 programs.py       what a system says of its file
 options.py        the options of a file as a design has them, made from the specs
+option_values.py  what the words of an option mean
 values.py         values as rules calculate with them
 hosts.py          words for hosts
 addresses.py      who listens where

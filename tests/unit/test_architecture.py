@@ -5,6 +5,8 @@ from importlib import import_module
 from itertools import chain
 from pathlib import Path
 
+from sengu.experiments.api.question import Question
+from sengu.experiments.cli.questions import QUESTIONS
 from sengu.experiments.world.kinds import CLUSTERS, FRONTS, MANAGERS, STORES
 from sengu.models.design.design import DesignSpec
 from sengu.models.system import System
@@ -29,6 +31,17 @@ def test_every_system_gets_into_a_world() -> None:
     built = {*(one.block for one in (*STORES, *MANAGERS)), *CLUSTERS, *FRONTS}
     beside_others = {"application", "consul_template", "dnsmasq", "script"}
     assert {one.name for one in SYSTEMS} == built - {"address"} | beside_others
+
+
+def test_every_question_is_a_command() -> None:
+    """A new question would work from Python, and the command line would not know it."""
+    found = {
+        one.question.function
+        for place in (ROOT / "experiments").glob("*/question.py")
+        for one in vars(import_module(f"sengu.experiments.{place.parent.name}.question")).values()
+        if isinstance(getattr(one, "question", None), Question)
+    }
+    assert found == {one.function for one in QUESTIONS}
 
 
 def test_what_decides_a_stage_is_an_option() -> None:
