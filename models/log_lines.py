@@ -37,6 +37,7 @@ Meaning = Literal[
     "hung",
     "slow disk",
     "full disk",
+    "full memory",
     "overloaded",
     "cut off",
     "held back",
@@ -44,6 +45,7 @@ Meaning = Literal[
     "boots",
     "starts",
     "restarts",
+    "reloads",
     "found",
     # Nothing but an event of the timeline.
     "",
@@ -66,6 +68,7 @@ crashed      what was not stopped in order is started again
 hung         the program, or its host, did not run for a while
 slow disk    a write to disk took too long
 full disk    a disk is full
+full memory  a server has used all that it may
 overloaded   a server has no connection left for a client
 cut off      another host does not answer
 held back    a failover does not go on; ``setting`` of the line says what decides that
@@ -73,6 +76,7 @@ shuts down   the host is shut down or rebooted in order
 boots        the host starts
 starts       the program starts
 restarts     a supervisor starts it again
+reloads      it takes a new configuration while it runs
 found        who was missed answers again
 """
 

@@ -9,13 +9,13 @@ reading.py      many logs of many hosts on one clock; clocks.py: how far clocks 
 voices.py       who was silent that mostly is not
 failures.py     when applications could not write
 masters.py      which server was master, from when to when
-stood.py        the design that it happened to
+stood.py        the design that it happened to; guess.py: one made of the logs
 causes.py       what an outage may begin with; suspects.py: each fault that the design can have
 case.py         what the logs have of one incident
 absences.py     who was away already when it began
 playing.py      what the logs would have if it was that
 fitting.py      how well this agrees with what they have
-incidents.py    when nobody could write, why, and how the failover went
+incidents.py    each incident with its cause; lengths.py: how long; stages.py: step by step
 usual.py        how long that usually lasts; advice.py: which setting would have made it shorter
 sentences.py    an incident in words; timeline.py: as lanes; post_mortem.py: in Markdown
 local_time.py   times as people have read them on their clocks

@@ -104,6 +104,7 @@ def advice_for(incident: Incident, seed: int = 0) -> list[Advice]:
         found.append((worth, one._replace(down_s=would_be_s, lost=lost)))
     # What must be done each time is forgotten once; a setting is not.
     found.sort(key=lambda one: (one[1].habit and one[1].orders == (), -one[0]))
+    told = [one for one in told if all(one.setting != other.setting for _, other in found)]
     kept = {one.setting: one for one in reversed([*told, *(advice for _, advice in found)])}
     return [*reversed(kept.values())]
 
@@ -152,6 +153,12 @@ def _proposed(design: DesignSpec) -> Iterator[Advice]:
                 "the old master took writes that no replica had",
                 (f"redis.{name}.min-replicas-to-write=1",),
             )  # fmt: skip
+        if 0 in (redis.replica_priority, *redis.replica_priorities.values()):
+            yield Advice(
+                "replica-priority", "redis.conf", "0", "100",
+                "Sentinel promotes no replica with a priority of 0",
+                (f"redis.{name}.replica-priority=100", f"redis.{name}.replica-priorities={{}}"),
+            )  # fmt: skip
         if redis.min_replicas_to_write:
             yield Advice(
                 "min-replicas-to-write", "redis.conf", str(redis.min_replicas_to_write), "0",
@@ -198,6 +205,12 @@ def _of_patroni(path: str, patroni: Any) -> Iterator[Advice]:
             "failsafe_mode", file, "false", "true",
             "Patroni gave up a healthy primary as its store did not answer (from Patroni 3.0 on)",
             (f"{path}.failsafe-mode=yes",),
+        )  # fmt: skip
+    if patroni.pause:
+        yield Advice(
+            "pause", file, "true", "false",
+            "Patroni was in maintenance mode, and left all as it was (patronictl resume)",
+            (f"{path}.pause=no",),
         )  # fmt: skip
     if patroni.synchronous_mode_strict:
         yield Advice(
@@ -293,7 +306,7 @@ def _against(design: DesignSpec, played: Played) -> Iterator[Advice]:
                     "the master was stopped while it was master",
                     orders=(handed, *suspect.orders), habit=True,
                 )  # fmt: skip
-    elif suspect.kind == "bad change":
+    elif suspect.kind == "bad change" and suspect.program != "reload":
         check = {"haproxy": "haproxy -c", "keepalived": "keepalived --config-test"}
         since = " (from keepalived 2.0.4 on)" * (suspect.program == "keepalived")
         yield Advice(

@@ -232,7 +232,8 @@ class Explained:
 
     def _stages(self) -> Table:
         usual = self.usual if self.usual is not None and not self.usual.endless else None
-        if usual and not any(usual.of_stage(one)[1] for one in self.incident.stages):
+        here = self.incident.stages
+        if usual and 2 * sum(usual.of_stage(one)[1] for one in here) <= usual.range_s[0]:
             usual = None  # the play has spent its time on other things
         first = self.incident.interruptions[0]
         longer = usual is not None and not usual.explains(first[1] - first[0])

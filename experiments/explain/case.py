@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Final, NamedTuple
 
-from sengu.experiments.explain.causes import Kind, program_of
+from sengu.experiments.explain.causes import REFUSING, Kind, program_of
 from sengu.experiments.explain.failures import Span
 from sengu.experiments.explain.playing import Sign
 from sengu.experiments.explain.reading import Logs
@@ -31,7 +31,7 @@ OUTRIGHT: Final[Mapping[Meaning, float]] = {
 STEPS: Final[Mapping[Meaning, float]] = {
     "elected": 2.0, "promoted": 2.0, "crashed": 2.0, "starts": 3.0, "restarts": 2.0,
     "noticed": 1.5, "agreed": 1.5, "published": 1.5, "withdrawn": 1.5, "steps down": 1.5,
-    "cut off": 1.5, "held back": 1.0, "found": 1.0,
+    "cut off": 1.5, "held back": 1.0, "found": 1.0, "reloads": 5.0,
 }  # fmt: skip
 """What follows, step by step."""
 
@@ -59,12 +59,15 @@ _OF_PROGRAM: Final[frozenset[Meaning]] = frozenset({"killed", "refused", "starts
 _OF_ANY_HOST: Final[frozenset[Meaning]] = frozenset(
     {"noticed", "agreed", "elected", "promoted", "published", "held back", "restarts", ""}
 )
+_MISSES: Final = ("peer-inactive", "unreachable", "silent")
+"""The lines in which a member names another that does not answer."""
+
 _PLACED: Final = ("host", "haproxy", "keepalived")
 """Programs of which it always tells something where they say a thing."""
 
 _SAID: Final[Mapping[Kind, Meaning]] = {
     "program killed": "killed", "bad change": "refused", "no connections": "overloaded",
-    "disk full": "full disk", "slow storage": "slow disk",
+    "disk full": "full disk", "slow storage": "slow disk", "memory full": "full memory",
 }  # fmt: skip
 
 _LOG_OF: Final = {one.name: one.log.name for one in SYSTEMS if one.log is not None}
@@ -78,6 +81,11 @@ def weight_of(line: LogLine) -> float:
         return 0.0
     found = OUTRIGHT.get(line.means) or STEPS.get(line.means)
     return found or (OTHERS if line.event in _PLAYED else 0.0)
+
+
+def kind_named(words: str) -> Kind | None:
+    """The cause that a server names to its clients with these words."""
+    return next((kind for kind in _SAID if _SAID[kind] == NAMES_CAUSE.get(words)), None)
 
 
 def _seconds(event: Event) -> float:
@@ -139,6 +147,7 @@ class Case:
                 *_PLAYED,
                 *_OF_PROGRAM,
                 "link-down",
+                "reloads",
             ):
                 continue  # no play writes it, so it speaks against none
             usual = outside[sign] >= MOST_USUAL * len(events)
@@ -150,8 +159,7 @@ class Case:
     def told(self) -> set[Kind]:
         """The causes that a server has named to clients when it began."""
         first = self.logs.failures.between(self.first_s - 1.0, self.first_s + NOTICED_S / 4)
-        means = {NAMES_CAUSE.get(one.words) for one in first}
-        return {kind for kind, meaning in _SAID.items() if meaning in means}
+        return {kind for one in first if (kind := kind_named(one.words))}
 
     @cached_property
     def pauses(self) -> Sequence[tuple[Voice, Span]]:
@@ -173,6 +181,12 @@ class Case:
         about = event.fields.get("server") or ""
         if event.line.means == "hung" and 0 < _seconds(event) < STILL_S:
             return None
+        if (event.program, event.line.means) == ("haproxy", "starts"):  # or only a new worker
+            reloads = (one for one in self._said("reloads") if one.host == event.host)
+            if any(0 <= event.at_s - one.at_s < STILL_S for one in reloads):
+                return None
+        if event.line.event == "not-running":  # of its server, as systemd would say it
+            event = event._replace(program="host")
         if event.program == "host" and {"unit", "program"} & {*event.fields}:
             about = program_of(event)
             if not about:
@@ -211,7 +225,9 @@ class Case:
         """The lines that would name a suspect, whichever program writes them."""
         program, means = _LOG_OF.get(suspect.program, suspect.program), _SAID.get(suspect.kind)
         for host in map(self.stood.name, suspect.where):
-            if means is not None:
+            if suspect.program == "reload":
+                yield Sign(host, "haproxy", "reloads")
+            elif means is not None:
                 yield Sign(host, "host" if means in _OF_HOST else program, means)
             elif suspect.kind == "planned work" and program == "store":
                 yield SWITCHOVER
@@ -231,7 +247,9 @@ class Case:
 
     def struck(self, suspect: Suspect) -> list[Voice]:
         """Those of whom there are logs, and who would fall silent by a suspect."""
-        if suspect.stories or suspect.kind in ("network cut", "no connections", "disk full"):
+        if suspect.program == "reload":
+            return []
+        if suspect.stories or suspect.kind in ("network cut", "disk full", *REFUSING):
             return []
         program = _LOG_OF.get(suspect.program)
         return [
@@ -241,10 +259,21 @@ class Case:
             if suspect.program == "host" or voice.program == program
         ]
 
+    def _said(self, *events: str) -> list[Event]:
+        near = (one for one in self.logs.events if self.start_s <= one.at_s <= self.end_s)
+        return [one for one in near if one.line.event in events]
+
     def may_be(self, suspect: Suspect) -> bool:
         """Whether a suspect is worth playing: the logs have what it would leave for certain."""
+        if suspect.program == "reload" and not self._said("no-server"):
+            return False
         if any(one in self.seen for one in self.outright(suspect)):
             return True
+        if suspect.kind in self.told:  # only clients say it, and they write to the master
+            return self.stood.leader == self.stood.name(suspect.where[0])
+        if suspect.program == "switch":  # nobody misses only one
+            missed = {(one.host, one.fields["member"]) for one in self._said(*_MISSES)}
+            return 1 not in Counter(host for host, _ in missed).values()
         if suspect.kind in _SAID and suspect.kind != "program killed":
             return False
         voices, hosts = self.logs.voices, [*map(self.stood.name, suspect.where)]

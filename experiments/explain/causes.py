@@ -16,6 +16,7 @@ Kind = Literal[
     "slow storage",
     "disk full",
     "no connections",
+    "memory full",
     "bad change",
     "planned work",
     "unknown",
@@ -29,11 +30,15 @@ KINDS: Final[dict[Kind, str]] = {
     "slow storage": "writes to disk took seconds",
     "disk full": "a disk had no room left",
     "no connections": "a server had no connection left for clients",
-    "bad change": "a program did not start with its new configuration",
+    "memory full": "a server refused writes, as the memory that it may use was full",
+    "bad change": "a program did not start, or not work, with its new configuration",
     "planned work": "people stopped, rebooted or switched something on purpose",
     "unknown": "nothing says what it was",
 }
 """What an outage began with."""
+
+REFUSING: Final[tuple[Kind, ...]] = ("no connections", "memory full")
+"""A server runs and turns clients down, and no manager minds."""
 
 
 class Cause(NamedTuple):

@@ -15,7 +15,8 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.explain.absences import on_top
 from sengu.experiments.explain.case import NOTICED_S, Case, weight_of
-from sengu.experiments.explain.causes import Cause
+from sengu.experiments.explain.causes import REFUSING, Cause
+from sengu.experiments.explain.masters import STORES
 from sengu.experiments.explain.playing import NOTHING, Played, Player, Sign
 from sengu.experiments.explain.scanning import Voice
 from sengu.experiments.explain.stood import Stood
@@ -182,9 +183,10 @@ def _ordered(fits: Iterable[Fit]) -> list[Fit]:
 
 def _first_length(case: Case, suspect: Suspect) -> float:
     """How long a suspect may have lasted, before anybody knows when it struck."""
-    if suspect.kind == "no connections":
-        times = [at_s for one in case.outright(suspect) for at_s in case.seen[one].times]
-        return max(times) - min(times)
+    if suspect.kind in REFUSING or suspect.program == "reload":
+        said = (case.seen[one].times for one in case.outright(suspect) if one in case.seen)
+        if len(times := next(said, ())) > 1 or not case.down:
+            return max(times, default=0.0) - min(times, default=0.0)
     if suspect.kind == "program hung" and (said_s := case.stood_still_s(suspect)):
         return min(said_s, FOREVER_S)
     if suspect.kind == "slow storage" and not case.down:
@@ -235,10 +237,13 @@ def _lengths(case: Case, first: Fit) -> Iterator[float]:
         for at_s in case.seen[sign].times[:1]
     ]
     found = [lasts_s for _, lasts_s in sorted(ending, reverse=True) if lasts_s > 0][:2]
+    missed = [one.times[0] for one in case.seen.values() if one.means == "noticed"]
+    if case.down and min(missed, default=case.first_s) < case.first_s - SOON_S:
+        found.append(case.first_s - min(missed))  # users notice only its end
     if not ending:  # it was played until those that wait for it had given up
         answers = (one.times[0] for one in case.seen.values() if one.means == "found")
         found += [at_s - first.began_s for at_s in sorted(answers)[:1]]
-    if played.suspect.kind != "no connections":
+    if played.suspect.kind not in REFUSING:
         back_s = _back_s(case, played.suspect, case.first_s)
         found += _noticed_for(case) if back_s is None else [back_s - first.began_s]
         found += [] if ending else [_forever_s(case)]
@@ -379,7 +384,12 @@ def _of_silences(
     told = {voice.host for voice in silent}
     for voice, _ in case.pauses:
         # That a host is silent as a whole says no more if only one of its programs speaks often.
-        if voice not in silent and (voice.program or voice.host not in told):
+        # A server may have nothing to say while no client reaches it.
+        if (
+            voice not in silent
+            and voice.program not in STORES
+            and (voice.program or voice.host not in told)
+        ):
             yield ("unexplained", voice.host), -AGAINST * SILENCE
 
 

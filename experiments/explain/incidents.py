@@ -8,12 +8,12 @@ the design is played. The one that gives these logs is the cause; none may be it
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple
 
 from sengu.experiments.api.designs import Design
-from sengu.experiments.explain.case import OUTRIGHT, Case
+from sengu.experiments.explain.case import OUTRIGHT, Case, kind_named
 from sengu.experiments.explain.causes import Cause, program_of
 from sengu.experiments.explain.failures import JOINED_S, SHORTEST_S, Span, joined
 from sengu.experiments.explain.fitting import (
@@ -25,10 +25,20 @@ from sengu.experiments.explain.fitting import (
     likeliest,
     something_else,
 )
-from sengu.experiments.explain.masters import Reign, reigns, vacancies
+from sengu.experiments.explain.lengths import (
+    AFTER_S,
+    AGAIN_S,
+    begins,
+    by_lines,
+    with_clients,
+    with_refusals,
+    without_clients,
+)
+from sengu.experiments.explain.masters import Reign, reigns
 from sengu.experiments.explain.playing import NOTHING
 from sengu.experiments.explain.reading import Logs
 from sengu.experiments.explain.scanning import MEMBERS, Event, Voice
+from sengu.experiments.explain.stages import moments_of, stages_of
 from sengu.experiments.explain.stood import Stood, stood_at
 from sengu.models.log_lines import Meaning
 from sengu.models.stores.stages import Stage
@@ -39,20 +49,11 @@ TOGETHER_S: Final = 300.0
 BEFORE_S: Final = 600.0
 """Chosen: while a master is cut off its clients may go on writing to it, and notice that late."""
 
-AFTER_S: Final = 60.0
-"""What was logged so long after it belongs to it, as what came before the cause does."""
-
 MOST_INCIDENTS: Final = 20
 """Chosen: of more of them only the weightiest are looked at."""
 
 MOST_FAULTS: Final = 3
 """Chosen: so many faults of one incident are told apart."""
-
-AGAIN_S: Final = 5.0
-"""Chosen: what comes so soon after an interruption still belongs to it."""
-
-WAITS_S: Final = (2.0, 60.0)
-"""Chosen: so long clients may have waited before the first of them said so."""
 
 MANY: Final = 10.0
 """Chosen: fewer lost writes are those under way."""
@@ -66,29 +67,12 @@ UNSURE: Final = 0.4
 SURELY: Final = 0.6
 """Chosen: so likely a place or an outage must be to be told."""
 
-_BEGINS: Final[frozenset[Meaning]] = frozenset(
-    {"noticed", "agreed", "elected", "steps down", "crashed", "restarts", *OUTRIGHT}
-)
-"""What the servers of an ordinary day do not say."""
-
 _ANEW: Final[frozenset[Meaning]] = frozenset({"noticed", "agreed", "killed", "shuts down"})
 """What nobody says while things are being put right."""
 
-_ENDS: Final[tuple[Meaning, ...]] = ("elected", "promoted", "published", "starts", "found")
 _AWAY: Final[tuple[Meaning, ...]] = ("agreed", "elected", "promoted", "withdrawn", "steps down")
 _WRITES_NOTHING: Final = ("program hung", "host lost", "disk full", "slow storage")
-_FRONTS: Final = ("haproxy", "keepalived")
-_BACK: Final = ("-sdown", "+switch-master")
 _FOUND_AGAIN: Final = frozenset({"peer-active", "finds", "+convert-to-slave"})
-
-STAGES: Final[tuple[tuple[Meaning, Stage], ...]] = (
-    ("noticed", "detect"),
-    ("agreed", "agree"),
-    ("elected", "elect"),
-    ("promoted", "promote"),
-    ("published", "publish"),
-)
-"""Each moment of a failover, and the stage that it ends."""
 
 
 @dataclass(frozen=True)
@@ -260,15 +244,11 @@ def doubtful(logs: Logs) -> list[Span]:
     ]
 
 
-def _begins(event: Event) -> bool:
-    return event.line.means in _BEGINS and bool(program_of(event))
-
-
 def _windows(logs: Logs) -> list[_Window]:
     told = [span for spans in logs.interruptions.values() for span in spans]
     failed = joined([*told, *_waiting(logs)], JOINED_S)
     serving = {voice.host for voice in logs.voices if voice.program in MEMBERS}
-    signs = [one for one in logs.events if _begins(one) and one.host in serving]
+    signs = [one for one in logs.events if begins(one) and one.host in serving]
     spans = joined([*failed, *((one.at_s, one.at_s) for one in signs)], TOGETHER_S)
 
     def weight(span: Span) -> float:
@@ -328,20 +308,16 @@ def _explained(logs: Logs, window: _Window, design: Design | None, seed: int) ->
     best = best and best.refined(case)
     spans, unknown_begin = window.down, False
     if spans:
-        spans = _widened(case, _since_it_began(logs, spans, best) if best else spans)
-        if best and (stood.spec.galera or stood.spec.group_replication):
-            # Commits wait for a silent member, which ends without an error for anybody.
-            waits = (one for one in _without_clients(case, best) if one[1] < case.end_s)
-            spans = joined([*spans, *waits], 0.0)
+        spans = with_clients(case, spans, best)
     else:
         # Of several that all end service nobody knows which it was, and yet that it was away.
         played = likeliest([*fits, fit(case, NOTHING)], stood)
         surely = sum(sure for one, sure in played if one.played.masterless) > SURELY
         borne_out = any(one.means in _AWAY for one, _ in fits[0].matched(case))
         told_by = best or (fits[0].refined(case) if surely and borne_out else None)
-        spans = _without_clients(case, told_by) if told_by is not None else []
+        spans = without_clients(case, told_by) if told_by is not None else []
         unknown_begin = told_by is None or not spans or not told_by.tells_begin(case)
-        spans = _with_refusals(logs, spans or _by_lines(case))
+        spans = with_refusals(logs, spans or by_lines(case))
     if not spans:
         return None
     incident = _incident(logs, spans, window, stood, found, best)
@@ -374,116 +350,6 @@ def _best(found: Sequence[tuple[Fit, float]]) -> Fit | None:
     return best if best.played is not NOTHING and (sure >= UNSURE or there >= SURELY) else None
 
 
-def _since_it_began(logs: Logs, down: Sequence[Span], best: Fit) -> Sequence[Span]:
-    """The interruptions; clients that wait for an answer log only later that nobody gave one."""
-    (start_s, end_s), *others = down
-    begun_s = best.began_s + (best.played.down[0][0] if best.played.down else 0.0)
-    if WAITS_S[0] < start_s - begun_s < WAITS_S[1] and logs.failures.waited(start_s):
-        start_s = begun_s
-    # Who tries seldom fails for the last time well before there is a master again.
-    promoted = (one for one in logs.events if one.line.means == "promoted" and one.at_s > start_s)
-    ready_s = next((one.at_s for one in promoted), end_s)
-    if not others and end_s < ready_s < end_s + SOON_S and logs.failures.waited(down[0][0]):
-        end_s = ready_s
-    return [(start_s, end_s), *others]
-
-
-def _widened(case: Case, down: Sequence[Span]) -> Sequence[Span]:
-    """The interruptions; while there is no master nobody writes, also if nobody complains."""
-    spans = [*down]
-    for start_s, end_s in vacancies(case.logs, case.start_s, down[-1][1] + 2 * AFTER_S):
-        inside = [one for one in down if one[0] < end_s and start_s < one[1]]
-        if inside and end_s - start_s > sum(end - start for start, end in inside) + WAITS_S[0]:
-            spans.append((start_s, end_s))
-    return joined(spans, 0.0)
-
-
-def _by_lines(case: Case) -> list[Span]:
-    """Where no play fits: from the first sign of trouble until another server was master."""
-    events = [one for one in case.logs.events if case.first_s <= one.at_s <= case.end_s]
-    elected = next((one.at_s for one in events if one.line.means == "elected"), float("inf"))
-    ends = (one.at_s for one in events if one.line.means in _ENDS[1:3] and one.at_s >= elected)
-    end_s = next(ends, None)
-    if end_s is None:  # a manager that has given up the master says why it names no other
-        agreed = next((one.at_s for one in events if one.line.means == "agreed"), float("inf"))
-        if not any(one.line.means == "held back" and one.at_s >= agreed for one in events):
-            return []
-        elected, end_s = agreed, _served_again(case, agreed) or float("inf")
-    missed = (one.at_s for one in events if _begins(one) and one.at_s >= elected - 2 * AFTER_S)
-    return [(next(missed), end_s)]
-
-
-def _without_clients(case: Case, best: Fit) -> list[Span]:
-    """When nobody could write, by the servers: as it was played, held to the lines around it."""
-    matched = [*best.matched(case)]
-    anchors = {0.0: best.began_s} | {one.offset_s: at_s for one, at_s in matched}
-    endings = {one.offset_s: at_s for one, at_s in matched if one.means in _ENDS}
-    suspect, lasts_s = best.played.suspect, best.played.lasts_s
-    repaired_s = min((at_s for one, at_s in matched if one.offset_s >= lasts_s - 0.1), default=0.0)
-    spans = []
-    for start_s, end_s in best.played.masterless:
-        began_s = _held_to(anchors, start_s)
-        if matched and not best.tells_begin(case):
-            began_s = max(began_s, min(at_s for _, at_s in matched))
-        near = {one: at_s for one, at_s in endings.items() if abs(one - end_s) < SOON_S}
-        ended_s = _held_to(near or anchors, end_s)
-        waited = suspect.lasts and start_s < lasts_s - 1.0 <= end_s
-        brief = end_s - start_s < AGAIN_S and not waited and suspect.program not in _FRONTS
-        if _missing(best, end_s) or not (near or brief):
-            # It did not end as it was played, or no line says so.
-            since_s = max(began_s, repaired_s - 1.0) if waited and repaired_s else began_s
-            # Nobody knows for how long a fault lasted whose end is not there.
-            unknown = waited and not repaired_s and suspect.kind != "no connections"
-            unknown |= _missing(best, FOREVER_S)
-            again = (_served_again(case, at_s, suspect.program) for at_s in (since_s, began_s))
-            served_s = next(filter(None, again), None)
-            ended_s = served_s or (float("inf") if unknown else ended_s)
-        elif not near:
-            ended_s = began_s + end_s - start_s
-        spans.append((began_s, ended_s))
-    # It may have come again, which one fault does not explain.
-    for start_s, end_s in vacancies(case.logs, case.start_s, case.end_s):
-        if not any(start_s <= end and start <= end_s for start, end in spans):
-            spans.append((start_s, end_s))
-    return [one for one in joined(spans, 0.0) if one[1] - one[0] >= SHORTEST_S / 5]
-
-
-def _held_to(anchors: Mapping[float, float], offset_s: float) -> float:
-    """The true time of a moment of a play, by the nearest of which it is known."""
-    nearest_s = min(anchors, key=lambda one: abs(one - offset_s))
-    return anchors[nearest_s] + offset_s - nearest_s
-
-
-def _missing(best: Fit, until_s: float) -> bool:
-    """Whether the logs lack all that would have brought service back until a moment of the play."""
-    points = [
-        best.points.get(sign, 0.0)
-        for sign, one in best.expected.items()
-        if one.means in ("promoted", "published") and one.offset_s <= until_s + 1.0
-    ]
-    return min(points, default=0.0) < 0 and max(points) <= 0
-
-
-def _served_again(case: Case, since_s: float, struck: str = "") -> float | None:
-    """When the servers say that there is a master again, or a way to it if that was struck."""
-    for one in case.logs.events:
-        back = one.line.means in ("promoted", "found") or one.line.event in _BACK
-        if struck in _FRONTS:
-            starts = one.line.means == "starts" and one.program == struck
-            back = starts or one.line.event.startswith("Entering ")  # the address moves
-        if back and one.at_s > since_s + (0.0 if struck in _FRONTS else 1.0):
-            return one.at_s
-    return None
-
-
-def _with_refusals(logs: Logs, spans: Sequence[Span]) -> Sequence[Span]:
-    """The interruptions, and for how long an old master says that clients went on writing to it."""
-    if not spans:
-        return spans
-    stayed = (one for one in logs.refusals if spans[0][0] <= one[0] <= spans[-1][1] + SOON_S)
-    return joined([*spans, *stayed], 0.0)
-
-
 def _incident(
     logs: Logs,
     spans: Sequence[Span],
@@ -512,6 +378,9 @@ def _incident(
     said = Counter[str]()
     for failed, count in logs.failures.between(start_s, end_s).items():
         said[failed.words] += count
+    drivers = [words for words, _ in said.most_common()]
+    if best is None and drivers and (kind := kind_named(drivers[0])):
+        cause = Cause(kind)
     return Incident(
         interruptions=spans,
         inferred=not window.down,
@@ -526,58 +395,5 @@ def _incident(
         others=found[1:],
         goes_on=goes_on,
         unseen=unseen,
-        drivers=[words for words, _ in said.most_common()],
+        drivers=drivers,
     )
-
-
-def moments_of(events: Sequence[Event], began_s: float, first: Span) -> dict[str, float]:
-    """When each step of a failover was done that began at a time; what nobody did is left out."""
-    start_s, end_s = first
-    after = [one for one in events if began_s - 1.0 <= one.at_s <= end_s + AFTER_S]
-    elected = next((one for one in after if one.line.means == "elected"), None)
-    leaders = {one.host for one in events if one.line.means == "leads" and one.at_s < start_s}
-    found = {"reconnected": end_s}
-    # A master that takes its own role back was replaced by nobody; it had given up.
-    replaced = elected is not None and (elected.program != "patroni" or elected.host not in leaders)
-    for one in after:
-        if one.line.means == "noticed" and (
-            one.host not in leaders or one.line.event == "released-lock"
-        ):
-            if replaced or one.program != "patroni":
-                found.setdefault("noticed", one.at_s)
-        elif one.line.means == "steps down" and not replaced and one.program == "patroni":
-            found.setdefault("noticed", one.at_s)
-    last_s = found.get("noticed")
-    if last_s is None:  # no master was missed; an address may have moved
-        moved = [one.at_s for one in after if one.line.event == "Entering MASTER STATE"]
-        return {"published": moved[0]} | found if moved else found
-    # A proxy has sections for the replicas, too.
-    masters = {one.host for one in after if one.line.means == "promoted"}
-    if any(one.fields.get("server") in masters for one in after if one.line.event == "UP"):
-        after = [one for one in after if one.line.event != "UP" or one.fields["server"] in masters]
-    for meaning, _ in STAGES[1:]:
-        at_s = next(
-            (one.at_s for one in after if one.line.means == meaning and one.at_s >= last_s - 0.05),
-            None,
-        )
-        if at_s is not None and (meaning != "elected" or replaced):
-            found[meaning], last_s = at_s, at_s
-    return found
-
-
-def stages_of(moments: dict[str, float], first: Span) -> dict[Stage, float]:
-    """Where the seconds of an interruption went, as sengu's waterfall names it."""
-    start_s, end_s = first
-    stages: dict[Stage, float] = {}
-    at_s = start_s
-    for name, stage in STAGES:
-        if name in moments and moments[name] > at_s:
-            until_s = min(moments[name], end_s)
-            stages[stage] = until_s - at_s
-            at_s = until_s
-    rest: Stage = "reconnect" if {"promoted", "published"} & {*moments} else "repair"
-    if "elected" not in moments and "promoted" in moments:  # the same master came back
-        stages, rest, at_s = {}, "repair", start_s
-    if end_s > at_s:
-        stages[rest] = end_s - at_s
-    return {stage: seconds for stage, seconds in stages.items() if seconds >= 0.05}

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
 from sengu.experiments.explain.reading import Logs
-from sengu.experiments.explain.scanning import host_in
+from sengu.experiments.explain.scanning import Event, host_in
 from sengu.models.mysql.log_lines import OF_REPLICA
 
 STORES: Final = ("postgresql", "redis", "mysql")
@@ -15,6 +15,8 @@ STORES: Final = ("postgresql", "redis", "mysql")
 MANAGERS: Final = ("patroni",)
 """Those whose word about their own server counts as well."""
 
+
+_AT_ONCE_S: Final = 2.0
 
 _ROLES: Final = ("leads", "follows", "promoted", "elected", "crashed", "steps down")
 
@@ -79,7 +81,9 @@ def leader_of(logs: Logs, hosts: Iterable[str], at_s: float) -> str | None:
             if one.line.means != "leads" or one.at_s < at_s:
                 first.setdefault(one.host, led)
     likely = [one for one in hosts if first.get(one, True)]
-    return min(likely, key=lambda one: one not in first, default=None)
+    # Else the last to follow: a master that was cut off is told so only when it is back.
+    last = next((one for one in reversed(first) if one in hosts), None)
+    return min(likely, key=lambda one: one not in first, default=last if len(first) > 2 else None)
 
 
 def vacancies(logs: Logs, start_s: float, end_s: float) -> Iterator[tuple[float, float]]:
@@ -89,6 +93,15 @@ def vacancies(logs: Logs, start_s: float, end_s: float) -> Iterator[tuple[float,
         others = [other.start_s for other in found if other.end_s > one.end_s]
         if one.gave_up and others and min(others) > one.end_s:
             yield one.end_s, min(others)
+
+
+def _has_led(logs: Logs, event: Event) -> bool:
+    """Whether it is the first word of a Redis that has been master for long, and logs little."""
+    if event.program != "redis" or event.line.means != "leads":
+        return False
+    own = (one for one in logs.events if one.host == event.host and one.program == "redis")
+    before = (one for one in own if one is not event and one.at_s < event.at_s + _AT_ONCE_S)
+    return not any(one.line.means in ("follows", "promoted", "starts") for one in before)
 
 
 def reigns(logs: Logs, start_s: float, end_s: float) -> list[Reign]:
@@ -109,7 +122,7 @@ def reigns(logs: Logs, start_s: float, end_s: float) -> list[Reign]:
             break
         if one.program in (*STORES, *MANAGERS):
             if one.line.means in ("leads", "promoted"):
-                since.setdefault(one.host, one.at_s)
+                since.setdefault(one.host, 0.0 if _has_led(logs, one) else one.at_s)
             elif one.line.means in ("follows", "steps down", "crashed"):
                 ends(one.host, one.at_s, gave_up=one.line.means == "steps down")
         elif one.line.means in ("boots", "shuts down"):

@@ -49,6 +49,7 @@ _MEANS: Final[dict[Meaning, str]] = {
     "boots": "boots",
     "starts": "starts",
     "restarts": "is started again",
+    "reloads": "takes a new configuration",
     "found": "reaches again whom it had missed",
 }
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from sengu.experiments.explain.advice import Advice
-from sengu.experiments.explain.causes import Cause, program_of
+from sengu.experiments.explain.causes import KINDS, Cause, program_of
 from sengu.experiments.explain.failures import SHORTEST_S
 from sengu.experiments.explain.fitting import Fit
 from sengu.experiments.explain.incidents import SURELY, Incident
@@ -57,6 +57,7 @@ _CAUSES: Final = {
     "slow storage": "writes to disk took seconds on {where}",
     "disk full": "a disk of {where} was full",
     "no connections": "{program} on {where} had no connection left",
+    "memory full": "{program} on {where} had reached its maxmemory",
     "bad change": "{program} on {where} did not start with its new configuration",
     "planned work": "{program} on {where} was stopped or switched on purpose",
     "unknown": "these logs do not say why",
@@ -75,6 +76,8 @@ def cause_told(cause: Cause) -> str:
     where = listed([one or NAMELESS for one in cause.where]) or "several hosts"
     if cause.program == "kubernetes":  # no log of a pod says why
         return "the API server of Kubernetes did not answer"
+    if not cause.where and not cause.program and cause.kind != "unknown":  # its clients say so
+        return KINDS[cause.kind]
     if not cause.where and cause.kind != "unknown":  # only those who ask it have told of it
         return "the cluster in which Patroni keeps its leader did not answer"
     if not cause.program and cause.kind in ("program hung", "planned work"):
@@ -87,6 +90,8 @@ def cause_told(cause: Cause) -> str:
             return f"{where} was shut down on purpose"
         if cause.kind == "program hung":
             return f"{where} stood still"
+    if cause.program == "reload":
+        return f"HAProxy on {where} found no server with its new configuration"
     if cause.program == "switch":
         return f"{where} could not reach each other"
     if cause.program == "store":
@@ -115,7 +120,7 @@ def evidence_told(incident: Incident, clock: LocalTime) -> Iterator[str]:
     """What the logs do say where they do not say why, and which would."""
     if incident.unseen and incident.cause.sure < PROBABLE:
         yield f"Add the logs of {listed(incident.unseen)}: they would tell."
-    if incident.cause.kind == "unknown":
+    if incident.fit is None:
         # Of some words the table has only what is the same in small and in capital letters.
         words = [_CUT.sub(lambda cut: _WHOLE[cut[0]], one.strip()) for one in incident.drivers]
         quoted = [f'"{one}"' for one in words[:MOST_DRIVERS]]

@@ -11,7 +11,7 @@ from itertools import combinations
 from types import MappingProxyType
 from typing import Final, NamedTuple
 
-from sengu.experiments.explain.causes import Cause, Kind
+from sengu.experiments.explain.causes import REFUSING, Cause, Kind
 from sengu.experiments.logs.entries import Stories
 from sengu.models.changes import decides
 from sengu.models.design.design import DesignSpec
@@ -89,6 +89,11 @@ def suspects(design: DesignSpec) -> Iterator[Suspect]:
         away = tuple(f"restart kube-apiserver@{one} at {BEGINS} after {{lasts}}" for one in where)
         yield Suspect("program killed", where, "kubernetes", away)
     proxies = [one for one in programs if one.system.name == "haproxy"]
+    stores = sorted({one.host for one in programs if one.system.stores_data})
+    for one in proxies:  # it runs with a file by which it finds no server
+        cuts = tuple(f"cut {one.host}-{to} at {BEGINS} for {{lasts}}" for to in stores)
+        if one.host not in stores:
+            yield Suspect("bad change", (one.host,), "reload", cuts)
     if len(proxies) > 1:  # the same file goes to all of them
         processes = [f"{one.process}@{one.host}" for one in proxies]
         stops = tuple(f"down {one} at {BEGINS} for {{lasts}}" for one in processes)
@@ -135,9 +140,8 @@ def _of_program(one: PlacedProgram) -> Iterator[Suspect]:
         yield Suspect("disk full", where, name, hung, {process: "full"})
     if managed:
         yield Suspect("slow storage", where, name, hung, {process: "slow"})
-        yield Suspect(
-            "no connections", where, name, (f"logins {process} at {BEGINS} for {{lasts}}",)
-        )
+        for kind in REFUSING if name == "redis" else REFUSING[:1]:
+            yield Suspect(kind, where, name, (f"logins {process} at {BEGINS} for {{lasts}}",))
     away = (f"restart {process} at {BEGINS} after {{lasts}}",)
     yield Suspect("program killed", where, name, away, rare=0.2)
     down = (f"down {process} at {BEGINS} for {{lasts}}",)

@@ -60,6 +60,7 @@ NAMES_CAUSE: Final[Mapping[str, Meaning]] = {
     "could not extend file": "full disk",
     "could not write to file": "full disk",
     "MISCONF ": "full disk",
+    "OOM command not allowed": "full memory",
 }
 """With which words servers tell their clients what is wrong with them."""
 
@@ -104,7 +105,6 @@ COULD_NOT_WRITE: Final = (
     "NOREPLICAS Not enough good replicas",
     "MASTERDOWN Link with MASTER is down",
     "All sentinels down",
-    "OOM command not allowed",
     "Could not get a resource from the pool",
     "Connection closed by server",
     "Redis command timed out",

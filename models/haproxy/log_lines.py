@@ -44,6 +44,8 @@ HAPROXY_LOG: Final = ProgramLog(
             "refuses-file", "config : Fatal errors found in configuration", "refused",
             at="refuses-file", more=".",
         ),
+        LogLine("reloads", "Reloading HAProxy", "reloads"),
+        LogLine("reloads", "Reexecuting Master process", "reloads"),
         LogLine("stops", "Exiting Master process", "ordered", at="stopped", more="..."),
         LogLine("starts", "Loading success.", "starts"),
         LogLine("starts", "New worker ({pid}) forked", "starts", at="started"),

@@ -168,6 +168,7 @@ PATRONI_LOG: Final = ProgramLog(
             "held back",
             setting="nofailover",
         ),
+        LogLine("not-running", "PAUSE: {program} is not running", "killed"),
         LogLine("paused", "PAUSE: ", "held back", setting="pause"),
         LogLine(
             "starts-slowly",

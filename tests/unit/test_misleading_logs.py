@@ -15,8 +15,8 @@ import pytest
 import sengu
 from sengu.experiments.explain.answer import Explanation
 from sengu.experiments.explain.causes import program_of
-from sengu.experiments.explain.incidents import moments_of
 from sengu.experiments.explain.reading import read_logs
+from sengu.experiments.explain.stages import moments_of
 
 BEGAN = datetime(2026, 3, 1, 12, 0, tzinfo=UTC)
 
@@ -305,3 +305,34 @@ def test_the_proxy_is_updated_when_it_has_the_new_master(tmp_path: Path) -> None
     }
     events, began_s = read_logs(written(tmp_path, files)).events, BEGAN.timestamp()
     assert moments_of(events, began_s, (began_s, began_s + 7))["published"] == began_s + 6
+
+
+def test_clients_alone_may_name_the_cause(tmp_path: Path) -> None:
+    """Redis logs nothing when it refuses writes for its ``maxmemory``."""
+    said = "ERROR not saved: OOM command not allowed when used memory > 'maxmemory'."
+    found = explained(tmp_path, {"web1/shop.log": [f"{at(one)} {said}" for one in range(30)]})
+    assert found.rows[0]["kind"] == "memory full"
+    assert "the memory that it may use was full" in " ".join(str(found).split())
+
+
+def test_a_reload_after_which_no_server_is_left_is_the_cause(tmp_path: Path) -> None:
+    """The check asks a wrong port; the servers are well all the time."""
+    proxy = {
+        0: "[NOTICE]   (56) : Reloading HAProxy",
+        1: "[NOTICE]   (56) : New worker (76) forked",
+        2: "Server primary/db1 is DOWN, reason: Layer4 connection problem",
+        3: "proxy primary has no server available!",
+        40: "[NOTICE]   (56) : Reloading HAProxy",
+        41: "[NOTICE]   (56) : New worker (89) forked",
+    }
+    said = "ERROR not saved: server closed the connection unexpectedly"
+    files = {
+        "db1/patroni.log": leads(range(-100, 100, 10)),
+        "lb1/haproxy.log": [syslog(one, f"lb1 haproxy[56]: {text}") for one, text in proxy.items()],
+        "web1/shop.log": [f"{at(one)} {said}" for one in range(3, 42)],
+    }
+    (found,) = explained(tmp_path, files).incidents
+    assert found.incident.cause[:2] == ("bad change", ("lb1",))
+    del files["web1/shop.log"]
+    files["lb1/haproxy.log"] = files["lb1/haproxy.log"][:2]
+    assert not explained(tmp_path / "well", files).incidents
