@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from pathlib import Path
 from shlex import join, quote
 
 from sengu.experiments.api.answer import Answer, Ending
@@ -26,6 +27,7 @@ class Checked(Findings, Answer):
         deployment: the configuration files.
         designs: what each design or profile is, in words, and its weak points.
         strict: whether designs and notices decide the exit code, too.
+        typed: the folders that were given, which stand for their files in the next command.
     """
 
     def __init__(
@@ -36,10 +38,11 @@ class Checked(Findings, Answer):
         clients: Iterable[str] = (),
         *,
         strict: bool,
+        typed: Sequence[str] = (),
     ) -> None:
         super().__init__([*found, *(one for _, several in designs.values() for one in several)])
         self._found, self.deployment, self.designs = found, deployment, designs
-        self._clients, self.strict = tuple(clients), strict
+        self._clients, self.strict, self._typed = tuple(clients), strict, typed
 
     def parts(self) -> Iterator[str]:
         for said, weak in self.designs.values():
@@ -63,7 +66,7 @@ class Checked(Findings, Answer):
                 yield f"to see what they cost: sengu faults {quote(word)}{counts}"
         yield from (line for config in self.deployment.configs for line in config.unread)
         if self.deployment.configs:
-            yield _next_step(self.deployment, self._clients)
+            yield _next_step(self.deployment, self._clients, self._typed)
 
 
 def checked(
@@ -102,7 +105,8 @@ def checked(
     deployment = Deployment(read_by(configs, clients), sites, versions)
     where = sites or sites_of_folders(deployment)
     found_there = check_configs(deployment.configs, where, versions, ignore)
-    answer = Checked(found_there, deployment, designs, clients, strict=strict)
+    folders = files if all(Path(one).is_dir() for one in files) else ()
+    answer = Checked(found_there, deployment, designs, clients, strict=strict, typed=folders)
     unknown = [one for one in refused if isinstance(one, ForeignFileError)]
     if len(unknown) < len(refused) or len(unknown) == len(files):
         answer.ending = Ending(2)
@@ -133,7 +137,7 @@ def findings_told(findings: Findings, configs: Sequence[Config]) -> Iterator[str
     yield Verbatim(f"{counted(findings)} in {files}")
 
 
-def _next_step(deployment: Deployment, clients: Iterable[str]) -> str:
+def _next_step(deployment: Deployment, clients: Iterable[str], typed: Sequence[str]) -> str:
     """What to do with the files: simulate them, or add those without which nobody can."""
     try:
         with warnings.catch_warnings():
@@ -147,5 +151,5 @@ def _next_step(deployment: Deployment, clients: Iterable[str]) -> str:
     options = [f"--site={site}={','.join(hosts)}" for site, hosts in sites.items()]
     options += [f"--version={name}={version}" for name, version in deployment.versions.items()]
     options += [f"--client={one}" for one in clients]
-    names = dict.fromkeys(config.name for config in deployment.configs)
+    names = typed or dict.fromkeys(config.name for config in deployment.configs)
     return f"to see what each failure does: sengu {join([*names, *options])}"

@@ -83,7 +83,7 @@ def looked_at(
     for word, chosen in designs.items():
         if chosen is not None:
             # With the files themselves, the values come as a patch for them.
-            given = files if configs else [word]
+            given = [*words] if configs else [word]
             _simulate(word, chosen, profile_for(chosen, profile), workers, given, assumed)
     return Rest(() if notices is None else findings_told(notices, configs))
 

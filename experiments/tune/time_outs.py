@@ -50,7 +50,7 @@ class TimeOut(NamedTuple):
 def time_outs_of(design: DesignSpec) -> list[TimeOut]:
     """The time-outs of a design that are worth choosing."""
     found: dict[tuple[str, str], list[tuple[tuple[str, ...], str]]] = {}
-    ranges: dict[tuple[str, str], tuple[str, str]] = {}
+    tried: dict[tuple[str, str], tuple[str, ...]] = {}
     for path, block in blocks_in(design):
         own = type(block).worth_choosing.items()
         choices = [((*path, file_key(name)), getattr(block, name), ends) for name, ends in own]
@@ -59,14 +59,14 @@ def time_outs_of(design: DesignSpec) -> list[TimeOut]:
         for one, value, ends in choices:
             place = one[0], one[-1]
             found.setdefault(place, []).append((one, _text(value, ends)))
-            ranges[place] = ends
+            tried[place] = block.only_tried.get(one[-1]) or steps_between(*ends)
     return [
         TimeOut(
             system,
             key,
             tuple(path for path, _ in there),
             ", ".join(dict.fromkeys(value for _, value in there)),
-            steps_between(*ranges[system, key]),
+            tried[system, key],
         )
         for (system, key), there in found.items()
     ]

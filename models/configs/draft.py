@@ -149,8 +149,10 @@ class Draft:
         found = self.machines.find(called)
         return "" if is_placeholder(found) else found
 
-    def hosts_of_copies(self, program: ConfiguredProgram) -> Sourced:
-        """The hosts of which a program's files are copies; if nothing tells, the application's."""
+    def hosts_of_copies(
+        self, program: ConfiguredProgram, assumed: Iterable[str] = ASSUMED_HOSTS
+    ) -> Sourced:
+        """The hosts of which a program's files are copies; if nothing tells, ``assumed``."""
         files = self.deployment.of(program)
         found = {
             name: config.root
@@ -158,7 +160,7 @@ class Draft:
             if (name := self.machine(called((), self.deployment.host_in(config.name))))
         }
         if len(found) < len(files):
-            return Sourced([self.host(host) for host in ASSUMED_HOSTS], ASSUMED)
+            return Sourced([self.host(host) for host in assumed], ASSUMED)
         origins = {name: self.origin(*root.inside[:1]) for name, root in found.items()}
         hosts = [self.host(name, origin) for name, origin in origins.items()]
         return Sourced(hosts, "; ".join(origins.values()))

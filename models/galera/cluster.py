@@ -60,7 +60,7 @@ class Link(Entity):
             if self.carries:
                 self.cut_ns = now
             self.carries, self.stalls = False, True
-            self.step.set(self.cut_ns + timeout_ns, self._close)
+            self.step.set(max(now, self.cut_ns + timeout_ns), self._close)
         elif now - self.cut_ns < timeout_ns:
             self.step.set(resumes_at(now, self.cut_ns, None), self._go_on)
         else:

@@ -93,7 +93,7 @@ class Detector(Entity):
         new = [since_ns for one, since_ns in self.silent_since if one not in self.member.suspects]
         if new:
             due_ns = self.group.ticks.after(min(new) + SUSPECTED_AFTER_NS)
-            self.suspecting.set(due_ns, self._suspect)
+            self.suspecting.set(max(due_ns, self.kernel.now), self._suspect)
 
     def _suspect(self) -> None:
         now, member = self.kernel.now, self.member

@@ -146,8 +146,14 @@ class Group(Entity):
         )
 
     def takes_in(self, member: GroupMember) -> bool:
-        """Whether a server may become a member now: not while the group still lists it."""
-        return member.address not in self.agreed.members and self.speaker(member) is not None
+        """Whether a server may become a member now: not while the group still lists it.
+
+        Nor while the first member does not hear it: that one sends the views (``detector_task``).
+        """
+        listed = (self.members[one] for one in self.agreed.members)
+        first = next((one for one in listed if self.has_quorum(one)), None)
+        is_new = member.address not in self.agreed.members
+        return is_new and first is not None and self.in_touch(member, first)
 
     @computed
     def lives(self) -> bool:

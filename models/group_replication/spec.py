@@ -50,6 +50,9 @@ class GroupReplicationSpec(StrictModel):
     worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {
         "group_replication_member_expel_timeout": ("0s", "30s")
     }
+    only_tried: ClassVar[Mapping[str, tuple[str, ...]]] = {
+        "group-replication-member-expel-timeout": ("0s", "5s", "30s")
+    }
     units: ClassVar[Mapping[str, str]] = {
         "group-replication-member-expel-timeout": "s",
         "group-replication-unreachable-majority-timeout": "s",

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.changes import more_voters, started_again, voter_elsewhere
 from sengu.models.group_replication.log_lines import GROUP_LOG
+from sengu.models.mysql.versions import BEFORE_A_RELEASE
 from sengu.models.system import HALTED, ProposedChange, System, by_name
 
 if TYPE_CHECKING:
@@ -51,7 +52,10 @@ GROUP_REPLICATION: Final = System(
         "performance_schema.replication_group_members'   # all ONLINE, one PRIMARY"
     ),
     upgrade="stop",
-    upgrade_note="The primary is stopped last, and the group chooses another one by itself.",
+    upgrade_note=(
+        "The primary is stopped last, and the group chooses another one by itself. "
+        f"MySQL Router comes before the servers. {BEFORE_A_RELEASE}"
+    ),
     lanes={
         "group-replication": {
             "primary": "leading",

@@ -174,6 +174,18 @@ def is_on(found: Directive) -> bool:
     return len(found.words) == 1 or on(found)
 
 
+OTHER_WORD: Final = {"master": "source", "source": "master", "slave": "replica", "replica": "slave"}
+
+
+def lacks_plugin(server: Directive, side: str) -> bool:
+    """Whether it loads only the semi-sync plugin that has the other word for a side.
+
+    Since 8.0.26 each side has two plugins, and each of them knows only its own names.
+    """
+    loaded = " ".join(one.value for one in server.inside if one.words[0].startswith("plugin-load"))
+    return f"semisync_{OTHER_WORD[side]}." in loaded and f"semisync_{side}." not in loaded
+
+
 class NeededOption(NamedTuple):
     """What mysqlfailover needs of a server, and what MySQL 5.7 has by default."""
 

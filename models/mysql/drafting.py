@@ -14,12 +14,14 @@ from sengu.models.files.hosts import calls
 from sengu.models.files.programs import ConfiguredProgram
 from sengu.models.files.servers import Roster, Server
 from sengu.models.mysql.config import (
+    OTHER_WORD,
     SERVER,
     STORE,
     group_servers,
     is_galera,
     is_mariadb,
     is_on,
+    lacks_plugin,
     mysql_servers,
     server_files,
     servers_of,
@@ -64,7 +66,9 @@ def add_replication(draft: Draft, named: Sequence[Server]) -> dict[str, Any] | N
         for one in section.inside:
             if one.words[0].startswith("ndbcluster"):
                 raise one.mark.error("NDB Cluster is not simulated")
-        group |= _taken_over(draft, section.inside)
+        unknown = tuple(f"rpl-semi-sync-{one}-" for one in OTHER_WORD if lacks_plugin(section, one))
+        known = (one for one in section.inside if not one.words[0].startswith(unknown))
+        group |= _taken_over(draft, known)
     acknowledging = (line for one in sections for line in _semi_sync(one, "slave", "replica"))
     group |= _taken_over(draft, (*acknowledging, *lines_of(draft.deployment)))
     lines = [read_only_lines(one) for one in sections]
@@ -81,7 +85,8 @@ def add_replication(draft: Draft, named: Sequence[Server]) -> dict[str, Any] | N
 
 def _semi_sync(server: Directive, *sides: str) -> list[Directive]:
     """The lines that switch a side of it on."""
-    lines = (server.last(f"rpl-semi-sync-{side}-enabled") for side in sides)
+    loaded = (side for side in sides if not lacks_plugin(server, side))
+    lines = (server.last(f"rpl-semi-sync-{side}-enabled") for side in loaded)
     return [one for one in lines if one is not None and is_on(one)]
 
 

@@ -9,7 +9,14 @@ from sengu.models.files.directives import Directive
 from sengu.models.files.findings import Breach, rule
 from sengu.models.files.placeholders import is_filled_in
 from sengu.models.files.values import number
-from sengu.models.mysql.config import is_galera, is_mariadb, is_on, mysql_servers
+from sengu.models.mysql.config import (
+    OTHER_WORD,
+    is_galera,
+    is_mariadb,
+    is_on,
+    lacks_plugin,
+    mysql_servers,
+)
 
 if TYPE_CHECKING:
     from sengu.models.configs.deployment import Deployment
@@ -130,17 +137,12 @@ def same_server_id(deployment: Deployment) -> Iterator[Breach]:
     source="https://dev.mysql.com/doc/refman/8.0/en/replication-semisync-installation.html",
 )
 def plugin_has_other_words(deployment: Deployment) -> Iterator[Breach]:
-    """Since 8.0.26 each side has two plugins, and each of them knows only its own names."""
-    pairs = (("master", "source"), ("slave", "replica"))
+    """The remedy is in the new words, as the old plugins are deprecated."""
     for server in _replicated(deployment):
-        loads = [one.value for one in server.inside if one.words[0].startswith("plugin-load")]
-        for side, other in (*pairs, *(pair[::-1] for pair in pairs)):
-            found, loaded = server.last(f"rpl-semi-sync-{side}-enabled"), " ".join(loads)
-            if (
-                found
-                and is_filled_in(found)
-                and f"semisync_{other}." in loaded
-                and f"semisync_{side}." not in loaded
-            ):
+        for side, other in OTHER_WORD.items():
+            found = server.last(f"rpl-semi-sync-{side}-enabled")
+            if found and is_filled_in(found) and lacks_plugin(server, side):
                 values = f"rpl_semi_sync_{side}_enabled with semisync_{other}.so"
-                yield Breach(found.mark, values, f"semisync_{side}.so")
+                instead = f"rpl_semi_sync_{other}_enabled, and '{other}' in its other options"
+                is_new = side in ("source", "replica")
+                yield Breach(found.mark, values, f"semisync_{side}.so" if is_new else instead)

@@ -5,13 +5,47 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.changes import fewer_servers, round_trip_ns, servers, started_again
+from sengu.models.changes import (
+    at_site,
+    fewer_servers,
+    new_host,
+    round_trip_ns,
+    servers,
+    started_again,
+)
 from sengu.models.mysql.log_lines import MYSQL_LOG
-from sengu.models.mysql.versions import in_words_of
+from sengu.models.mysql.versions import BEFORE_A_RELEASE, in_words_of
 from sengu.models.system import HALTED, ProposedChange, System
 
 if TYPE_CHECKING:
     from sengu.models.design.design import DesignSpec
+
+
+GIVES_UP_SOON: Final = (
+    "slave-net-timeout=4s",
+    "master-connect-retry=1s",
+    "master-retry-count=86400",
+)
+"""What ``docs/configuration-failure-detection.md`` of Orchestrator wants of replicas."""
+
+
+def orchestrator(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """An Orchestrator, set up as its docs advise, where only people would promote a replica."""
+    monitored = (one.of for one in design.mysqlfailover.values())
+    watched = {*design.orchestrator, *design.endpoint, *monitored}
+    for name, group in design.mysql.items():
+        if group.slaves and name not in watched and group.version.startswith("8"):
+            site = design.hosts[group.slaves[0]].site
+            host, made = new_host(site)
+            own = f"{{hosts: [{host}], recover-non-writeable-master: yes, restart: 100ms}}"
+            needed = (
+                f"mysql.{name}.{one}" for one in ("gtid-mode=yes", "read-only=yes", *GIVES_UP_SOON)
+            )
+            yield ProposedChange(
+                f"Let Orchestrator, on a new host {at_site(design, site)}, fail {name} over",
+                (made, f"orchestrator.{name}={own}", *needed),
+                price="it needs GTIDs, and read_only in each my.cnf",
+            )
 
 
 def slaves(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -39,6 +73,16 @@ def semi_sync(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
         yield ProposedChange(text, settings, "writes_lost", (), slower_ns, price)
 
 
+def synced_logs(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Let a power loss take no commit."""
+    for name, group in design.mysql.items():
+        if (group.commits_per_sync, group.innodb_flush_log_at_trx_commit) != (1, 1):
+            keys = ("sync-binlog", "innodb-flush-log-at-trx-commit")
+            text = f"Set sync_binlog and innodb_flush_log_at_trx_commit to 1 in MySQL {name}"
+            settings = tuple(f"mysql.{name}.{key}=1" for key in keys)
+            yield ProposedChange(text, settings, "writes_lost", price="commits wait for the disk")
+
+
 MYSQL: Final = System(
     singular="MySQL",
     plural="MySQL",
@@ -59,7 +103,10 @@ MYSQL: Final = System(
     ),
     in_words=in_words_of,
     # "Upgrading or Downgrading a Replication Topology" in its manual.
-    upgrade_note="Slaves before the master, and one major release at a time: 5.7, 8.0, 8.4.",
+    upgrade_note=(
+        "Replicas before the source, and one major release at a time: 5.7, 8.0, 8.4. "
+        f"{BEFORE_A_RELEASE}"
+    ),
     upgrade="stop",
     lanes={
         "process": {
@@ -70,6 +117,6 @@ MYSQL: Final = System(
             **HALTED,
         }
     },
-    changes=(slaves, fewer_servers, semi_sync, started_again),
+    changes=(orchestrator, slaves, fewer_servers, semi_sync, synced_logs, started_again),
     log=MYSQL_LOG,
 )

@@ -26,3 +26,10 @@ def in_words_of(command: str, version: str) -> str:
     for old, new in words.items():
         command = command.replace(old, new)
     return command
+
+
+BEFORE_A_RELEASE: Final = (
+    "From a new major release only a backup leads back; before it, util.checkForServerUpgrade() of "
+    "MySQL Shell tells what is in the way."
+)
+"""MySQL's manual: "Downgrading MySQL", "Preparing Your Installation for Upgrade"."""

@@ -10,7 +10,7 @@ from sengu.models.files.directives import Directive
 from sengu.models.files.drafts import ASSUMED, Sourced
 from sengu.models.files.edits import Edit, entry_before, in_style, other_value
 from sengu.models.files.formats.hcl import read_hcl
-from sengu.models.files.hosts import called, host_in_path, host_of
+from sengu.models.files.hosts import called, host_of
 from sengu.models.files.options import Options
 from sengu.models.files.programs import ConfiguredProgram, names
 from sengu.models.files.servers import Server
@@ -103,7 +103,7 @@ def _add(draft: Draft) -> None:
     if not any(root.values(name) for name in ("datacenterpattern", "detectdatacenterquery")):
         found.pop("prevent-cross-data-center-master-failover", None)  # all are in the same one
     draft.blocks["orchestrator"] = {STORE: {**found, **draft.restart("orchestrator")}}
-    draft.employ(STORE, "orchestrator")
+    draft.employ(STORE, "orchestrator" if recovers(root) else "an Orchestrator that promotes")
 
 
 def _nodes(draft: Draft, files: Sequence[Config]) -> dict[str, Sourced]:
@@ -114,10 +114,9 @@ def _nodes(draft: Draft, files: Sequence[Config]) -> dict[str, Sourced]:
         words = (draft.machine(called([one.value])) for one in lines)
         hosts = [draft.host(word or f"orc{n}", origin) for n, word in enumerate(words, 1)]
         return {"hosts": Sourced([*dict.fromkeys(hosts)], origin)}
-    words = (draft.machine(called((), host_in_path(one.name))) for one in files)
-    hosts = [*dict.fromkeys(draft.host(word or "admin1") for word in words)]
-    shared = {"raft-enabled": Sourced("no", ASSUMED)} if len(hosts) > 1 else {}
-    return {"hosts": Sourced(hosts, ASSUMED), **shared}
+    copies = draft.hosts_of_copies(ORCHESTRATOR_FILES, assumed=("admin1",))
+    shared = {"raft-enabled": Sourced("no", ASSUMED)} if len(copies.value) > 1 else {}
+    return {"hosts": copies, **shared}
 
 
 def _raft_nodes(root: Directive) -> list[Directive]:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.changes import more_voters, started_again, voter_elsewhere
+from sengu.models.mysql.system import GIVES_UP_SOON
 from sengu.models.orchestrator.log_lines import ORCHESTRATOR_LOG
 from sengu.models.system import HALTED, ProposedChange, System, by_name
 from sengu.sim.clock import from_seconds
@@ -22,8 +23,7 @@ def settings(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
             text = f"Let Orchestrator fail {name} over by itself"
             yield ProposedChange(text, (f"{own}.recover-master-cluster-filters=yes",))
         if servers.net_timeout_ns > from_seconds(10):
-            values = ("slave-net-timeout=4s", "master-connect-retry=1s", "master-retry-count=86400")
-            quick = tuple(f"mysql.{name}.{one}" for one in values)
+            quick = tuple(f"mysql.{name}.{one}" for one in GIVES_UP_SOON)
             yield ProposedChange(
                 f"Let the replicas of {name} give a silent source up in 4 s", quick
             )

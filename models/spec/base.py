@@ -83,6 +83,8 @@ class StrictModel(BaseModel):
     """The time-outs among the fields whose best value depends on the system around them, each with
     the least and the greatest value that `sengu tune` tries. What must hold between them is what
     the validators accept without a warning."""
+    only_tried: ClassVar[Mapping[str, tuple[str, ...]]] = {}
+    """Of these, the values to try where all others do the same as one of them."""
 
 
 def _text_schema(title: str, pattern: str, *examples: str) -> WithJsonSchema:

@@ -201,3 +201,9 @@ def test_a_sheet_waits_for_what_proxysql_shows() -> None:
     """If this fails, people wait for a word of HAProxy."""
     sheet = sengu.plan(sengu.design(BEHIND_ONE_PROXYSQL), upgrade="mysql", trials=1).sheet()
     assert "is not among the writers" in sheet
+
+
+def test_a_link_is_cut_again_before_it_is_made_anew() -> None:
+    """If this fails, two faults in a row end in a traceback."""
+    trial = tried("isolate c at 5s for 10s; isolate c at 15.05s for 10s")
+    assert writers(trial) == "abc"

@@ -118,3 +118,19 @@ def test_engines_agree(script: str) -> None:
     """If this fails, a state that a guard reads is not declared."""
     fast, naive = (tried(script, 200, engine=engine) for engine in ("audit", "naive"))
     assert fast.world.trace.records == naive.world.trace.records
+
+
+def test_a_cut_between_two_members_expels_one_of_them_once() -> None:
+    """If this fails, a member joins through the third and is expelled again, every minute."""
+    trial = tried("cut a-b at 5s for 1h", 900)
+    assert sum(one.event == "expelled" for one in trial.world.trace.records) == 1
+
+
+def test_a_member_may_be_silent_for_long_before_it_is_suspected_anew() -> None:
+    """If this fails, several faults at a time end in a traceback."""
+    faults = (
+        *("cut b-c at 31.36s for 2s", "cut b-c at 7.25s for 8s", "cut a-c at 34.71s for 20s"),
+        *("shutdown b at 30.87s for 20s", "down mysql@a at 10.91s for 8s"),
+        *("hang mysql@c at 38.76s for 0.5s", "down a at 32.62s for 8s"),
+    )
+    assert tried("; ".join(faults), 400, people=AT_ONCE).class_seconds()["down"] > 0

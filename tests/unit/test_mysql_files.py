@@ -12,6 +12,7 @@ import sengu
 from sengu.experiments.api.configs import check_configs
 from sengu.experiments.cli import main
 from sengu.experiments.configs.drafts.every import drafted
+from sengu.experiments.faults.remedies import proposed_changes
 from sengu.experiments.trials.trial import TrialOrder, parse_script, run_trial
 from sengu.experiments.tune.patch import edited, edits_of
 from sengu.models.configs.deployment import Deployment
@@ -215,3 +216,20 @@ def test_a_copy_of_the_folder_of_mysql_includes_its_own_folders(tmp_path: Path) 
     (tmp_path / "my.cnf").write_text("!includedir /etc/mysql/conf.d/\n")
     (config,) = read_configs(str(tmp_path / "my.cnf"))
     assert config.root.last("galera")
+
+
+def test_options_of_the_other_plugin_do_nothing() -> None:
+    """Replication would be simulated as semi-synchronous, and is not."""
+    old = "loose_rpl_semi_sync_master_enabled = 1\nloose_rpl_semi_sync_slave_enabled = 1"
+    files = {"my.cnf": f"[mysqld]\nplugin_load_add = semisync_source.so\n{old}"}
+    assert design(files).mysql["mysql"].semi_sync == "off"
+    (found,) = (one for one in check_configs(read(files)) if one.rule.level == "error")
+    assert found.breach.instead.startswith("rpl_semi_sync_source_enabled")
+
+
+def test_who_promotes_by_hand_is_offered_orchestrator() -> None:
+    """`sengu improve` would not try what ends the wait for a person."""
+    made = sengu.parse_design(drafted(Deployment(read({"my.cnf": "[mysqld]\nsync_binlog = 0"}))))
+    changed = [sengu.Design.of(made, one.settings).spec for one in proposed_changes(made.spec)]
+    assert sum(bool(one.orchestrator) for one in changed) == 1
+    assert sum(one.mysql["mysql"].commits_per_sync for one in changed) == 1

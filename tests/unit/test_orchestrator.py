@@ -180,7 +180,11 @@ def test_proxysql_follows_the_primary_of_a_group() -> None:
 def test_tune_chooses_the_time_out_of_the_replicas() -> None:
     """If this fails, only the poll is tuned, which decides little."""
     found = {one.key: one.today for one in time_outs_of(sengu.design(SHORT).spec)}
-    assert found == {"instance-poll-seconds": "5s", "slave-net-timeout": "4s"}
+    assert found == {
+        "instance-poll-seconds": "5s",
+        "slave-net-timeout": "4s",
+        "monitor-read-only-interval": "1s",
+    }
 
 
 def draft_of(versions: dict[str, str] | None = None, **own: Any) -> str:

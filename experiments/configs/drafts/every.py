@@ -15,7 +15,10 @@ from sengu.models.configs.programs import OF_STORES, PROGRAMS
 from sengu.models.configs.reading import Config, ForeignFileError, left_out_of, read_configs
 from sengu.models.files.drafts import ASSUMED
 from sengu.models.files.errors import SpecError
+from sengu.models.galera.config import GALERA_FILES
+from sengu.models.group_replication.config import GROUP_FILES
 from sengu.models.haproxy.config import HAPROXY_FILES
+from sengu.models.mysql.listed import LISTED_FILES
 from sengu.models.names.config import add_names
 from sengu.models.spec.quantities import file_key
 from sengu.models.systems import SYSTEMS
@@ -118,7 +121,10 @@ def _drafted(deployment: Deployment, *, outline: bool = False) -> tuple[str, Dra
             what = "an application beside its database, in one file of Docker Compose,"
         message = f"{what} cannot be simulated; add a file of {wanted}"
         raise SpecError(deployment.configs[0].name, 0, 0, message)
-    return written(draft, ", ".join(programs)), draft
+    # Those whose options stand in the files of another one, and no printed list.
+    inside = [one.name for one in (GROUP_FILES, GALERA_FILES) if one.block in draft.blocks]
+    named = [one for one in (*programs, *inside) if one != LISTED_FILES.name]
+    return written(draft, ", ".join(named)), draft
 
 
 def templates() -> tuple[str, ...]:
