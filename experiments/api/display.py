@@ -239,31 +239,25 @@ def html_table(
     title: str = "",
     note: str = "",
     bold: Sequence[bool] = (),
-    right: Sequence[bool] = (),
 ) -> str:
     """A table of plain texts as HTML.
 
-    ``note`` stands below it; ``bold`` says of each row, and ``right`` of each column, whether it
-    is in bold letters or ends at the right; by default none is.
+    ``note`` stands below it; ``bold`` says of each row whether it is in bold letters.
     """
-    sides = ["right" if at < len(right) and right[at] else "left" for at in range(len(heads))]
     parts = [f"<p><b>{_lines(title)}</b></p>"] if title else []
     parts.append("<table>")
     if any(heads):
-        parts.append(f"<thead>{_row(heads, 'th', sides)}</thead>")
+        parts.append(f"<thead>{_row(heads, 'th')}</thead>")
     marked = dict(enumerate(bold))
-    body = (_row(row, "th" if marked.get(at) else "td", sides) for at, row in enumerate(rows))
+    body = (_row(row, "th" if marked.get(at) else "td") for at, row in enumerate(rows))
     parts += ["<tbody>", *body, "</tbody></table>"]
     if note:
         parts.append(f"<p><small>{_lines(note)}</small></p>")
     return "\n".join(parts)
 
 
-def _row(cells: Sequence[str], kind: str, sides: Sequence[str]) -> str:
-    written = (
-        f'<{kind} style="text-align: {side}">{_lines(cell)}</{kind}>'
-        for cell, side in zip(cells, sides, strict=True)
-    )
+def _row(cells: Sequence[str], kind: str) -> str:
+    written = (f'<{kind} style="text-align: left">{_lines(cell)}</{kind}>' for cell in cells)
     return f"<tr>{''.join(written)}</tr>"
 
 
