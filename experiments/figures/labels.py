@@ -336,6 +336,7 @@ def room_for_labels(
 
 @lru_cache(maxsize=1024)
 def _width_ems(text: str, weight: str) -> float:
+    import numpy as np
     from matplotlib.font_manager import FontProperties
     from matplotlib.textpath import TextPath
 
@@ -343,4 +344,6 @@ def _width_ems(text: str, weight: str) -> float:
         return 0.0
     with house_style():
         path = TextPath((0, 0), text, size=100, prop=FontProperties(family=FONT, weight=weight))
-    return float(path.get_extents().width) / 100
+    # Fonts have a point at each end of a letter; to ask the curves takes ten times as long.
+    across = np.asarray(path.vertices)[np.asarray(path.codes) != path.CLOSEPOLY, 0]
+    return float(np.ptp(across)) / 100 if len(across) else 0.0

@@ -80,7 +80,8 @@ def _filled(
                     block[key] = deepcopy(value)
                     yield Assumption((*path, key), value, rule.reason)
         for key in known_keys((model,)):
-            yield from inside(block.get(key), step((model,), key), (*path, key))
+            if isinstance(block.get(key), dict):
+                yield from inside(block[key], step((model,), key), (*path, key))
 
     def inside(value: Any, shape: Shape, path: Path) -> Iterator[Assumption]:
         if not isinstance(value, dict):

@@ -10,6 +10,7 @@ from __future__ import annotations
 import enum
 import types
 from collections.abc import Mapping
+from functools import cache
 from typing import Annotated, Any, Literal, TypeAlias, TypeVar, Union, get_args, get_origin
 
 from typing_extensions import TypeAliasType
@@ -163,8 +164,14 @@ def _step_one(one: Any, key: str | int) -> Shape:
         return shape_of(arguments[0])
     if _is_mapping(one):
         return shape_of(arguments[1])
-    for model in models_of((one,)):
-        for name, field in model.model_fields.items():
-            if key in (field.alias, name):
-                return shape_of(field.annotation)
-    return ()
+    return next((_fields(model).get(key, ()) for model in models_of((one,))), ())
+
+
+@cache
+def _fields(model: type[StrictModel]) -> Mapping[str, Shape]:
+    """The shape of each key of a model, as files and as Python spell it."""
+    return {
+        key: shape_of(field.annotation)
+        for name, field in model.model_fields.items()
+        for key in (field.alias or name, name)
+    }

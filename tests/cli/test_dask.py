@@ -17,7 +17,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.review import writing
 from sengu.experiments.sensitivity.question import sensitivity
-from sengu.experiments.study import execution, mapping
+from sengu.experiments.study import execution, worker_map
 from sengu.experiments.study.workers import InThisProcess
 from tests.parameters import slow_unless
 
@@ -56,7 +56,7 @@ def test_all_that_takes_long_can_leave_the_machine(
         asked.append(address)
         yield InThisProcess(), 1
 
-    for module in (execution, mapping):
+    for module in (execution, worker_map):
         monkeypatch.setattr(module, "dask_executor", elsewhere)
     # To draw it takes longer than to simulate what is on it.
     monkeypatch.setattr(writing, "review_page", lambda material: "a page")

@@ -11,7 +11,7 @@ import pytest
 from sengu.experiments.api.designs import design as design_of
 from sengu.experiments.cli import main
 from sengu.experiments.inject.question import inject
-from sengu.experiments.study import mapping
+from sengu.experiments.study import worker_map
 
 KILL = ("inject", "sentinel-3-hosts", "--fault", "kill redis@a at 60s", "--until", "80s")
 
@@ -191,7 +191,7 @@ def test_repeated_trials_do_not_depend_on_the_number_of_processes(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """A table would change from one machine to another."""
-    monkeypatch.setattr(mapping, "_worth_help", lambda spent_s, done, left: done == 9)
+    monkeypatch.setattr(worker_map, "_worth_help", lambda spent_s, done, left: done == 9)
     words = ["inject", "sentinel-3-hosts", "--fault", "kill redis@a at 60s", "--repeat", "20"]
     for workers in "12":
         table = tmp_path / f"{workers}.csv"

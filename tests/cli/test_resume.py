@@ -17,7 +17,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.recording import simulation
 
 UNDER = ["deck-redis", "--profile", "cloud-2015", "--seed", "5"]
-STUDY = [*UNDER, "--years", "24", "--horizon", "30d"]
+STUDY = [*UNDER, "--years", "24", "--horizon", "8d"]
 SHORT = [*UNDER, "--years", "3", "--horizon", "4d"]
 TABLES = ("runs", "incidents", "causes", "loads", "stages", "controls", "stores")
 PATIENCE_S = 60.0

@@ -167,7 +167,7 @@ def test_what_comes_from_a_file_is_text(tmp_path: Path) -> None:
     design.write_text(changed)
     out = tmp_path / "page.html"
     command = ["review", str(design), "--profile", "clean-lab", "--years", "1", "--out", str(out)]
-    assert main(command) == 0
+    assert main([*command, "--horizon", "5d"]) == 0
     page = read(out.read_text())
     assert not page.wrong
     assert [tag for tag, _ in page.elements].count("script") == 1

@@ -21,10 +21,12 @@ from tests.validation.consistency.engines import (
 
 # The whole system is made of the systems of the others, and its variants differ in one thing each.
 WHOLE = ("deck-full", "deck-full-manual", "deck-full-quiet-admin", "deck-full-third-site")
+# And these are other designs with their hosts at other sites, or with one less.
+MOVED = ("deck-redis-never-moved", "sentinel-2-hosts", "patroni-3-sites")
 STORMS = [
     pytest.param(
         *(design, replication),
-        marks=[pytest.mark.slow] if replication or design in WHOLE else [],
+        marks=[pytest.mark.slow] if replication or design in (*WHOLE, *MOVED) else [],
     )
     for design in shipped("design")
     for replication in range(1 if design in WHOLE[1:] else 3)

@@ -13,7 +13,7 @@ from unittest.mock import patch
 import pytest
 
 from docs.writers.readme import fill
-from sengu.experiments.plan.course import Course, _Meter, _writes, course_of
+from sengu.experiments.plan.course import Course, Gap, _Shares, _writes, course_of
 from sengu.experiments.spec.catalogue import load_design
 from sengu.experiments.trials.trial import TrialOrder, trial_at_rest
 from sengu.experiments.world.planned_rounds import CARELESS, Manner, Work
@@ -118,11 +118,17 @@ def simulated(cluster: str, work: str) -> tuple[Course, ...]:
 def after(design: DesignSpec, act: Act, number: int) -> Course:
     """What clients notice of something that is done at one moment."""
     trial = trial_at_rest(TrialOrder(design, (), from_seconds(200.0), 0, number))
-    writes, begin_ns = _Meter(trial.world, "writes", _writes), trial.start_ns + from_seconds(60.0)
+    writes, begin_ns = _Shares(trial.world, "writes", _writes), trial.start_ns + from_seconds(60.0)
     trial.world.kernel.run_until(begin_ns)
     act(trial.world)
     trial.world.kernel.run_until(begin_ns + from_seconds(60.0))
-    return Course((), (), 0.0, False, True, writes.gaps(begin_ns), (), 0.0, 0.0, 0.0)
+    gaps = tuple(
+        Gap(name, share, (start_ns - begin_ns) / 1e9, (end_ns - begin_ns) / 1e9)
+        for name, held in writes.unserved().items()
+        for share, start_ns, end_ns in held
+        if share
+    )
+    return Course((), (), 0.0, False, True, gaps, (), 0.0, 0.0, 0.0)
 
 
 def down_s(course: Course, path: str) -> float:

@@ -36,7 +36,7 @@ PRINTED: Final = re.compile(
 @pytest.fixture(scope="module")
 def study() -> sengu.Results:
     """Some years of two designs."""
-    return sengu.run(["deck-redis", "deck-redis-never-moved"], "cloud-2015", years=8)
+    return sengu.run(["deck-redis", "deck-redis-never-moved"], "cloud-2015", years=8, workers=1)
 
 
 @pytest.fixture(scope="module")

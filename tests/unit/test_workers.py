@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.recording.garbage import collect_after_run, collect_between_runs
-from sengu.experiments.study import mapping
+from sengu.experiments.study import worker_map
 from sengu.experiments.study.container import Limits, limits
 from sengu.experiments.study.workers import WorkStopped, process_pool, processors, submit
 
@@ -115,15 +115,15 @@ def test_many_short_works_are_shared_with_a_new_process(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """This process waits for the new one instead of working, or one of them does a work again."""
-    monkeypatch.setattr(mapping, "_worth_help", lambda spent_s, done, left: done == 0)
-    with mapping.mapping(2, short=True) as map_over:
+    monkeypatch.setattr(worker_map, "_worth_help", lambda spent_s, done, left: done == 0)
+    with worker_map.worker_map(2, short=True) as map_over:
         done = list(map_over(partial(in_company, tmp_path), range(20)))
     assert sorted(done) == list(range(20))
 
 
 def test_little_work_is_done_here() -> None:
     """Two processes would start for what is over before they are there."""
-    with mapping.mapping(2, short=True) as map_over:
+    with worker_map.worker_map(2, short=True) as map_over:
         assert list(map_over(lambda item: os.getpid(), range(20))) == [os.getpid()] * 20
 
 
