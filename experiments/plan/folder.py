@@ -60,8 +60,13 @@ def _own(folder: Path) -> Iterator[Path]:
 
 
 def is_red_hat(given: Sequence[Path]) -> bool:
-    """Whether the hosts have RPMs, as their ``os-release`` says (os-release(5))."""
+    """Whether the hosts have RPMs, as their ``os-release`` says (os-release(5)).
+
+    Without one, ``/etc/my.cnf`` tells it: Debian's packages have theirs in ``/etc/mysql``.
+    """
     files = [one for folder in given for one in folder.rglob("*-release") if one.is_file()]
+    if not files:
+        return any(True for folder in given for _ in folder.rglob("etc/my.cnf"))
     like = re.compile(r"^ID(?:_LIKE)?=.*(?:rhel|fedora|centos)", re.MULTILINE)
     return any(one.name == "redhat-release" or like.search(_text(one)) for one in files)
 

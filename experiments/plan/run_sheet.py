@@ -107,7 +107,7 @@ def healthy_again(
     }
     hosts: dict[tuple[str, str], list[str]] = {}
     for one in design.programs():
-        if one.text and one.host not in invented:
+        if one.text and one.system.shows_health and one.host not in invented:
             store = one.watches or one.group
             asked = clusters.get(store, (one.system.name, store))
             hosts.setdefault(asked, []).append(one.host)

@@ -7,6 +7,7 @@ taken as that of Windows; names and numbers are ASCII in both.
 from __future__ import annotations
 
 import contextlib
+import os
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -441,4 +442,7 @@ def _place(word: str, folder: Path) -> Path:
     of_copy = [root for root in here.parents if here.relative_to(root).parts[:1] == top]
     if not of_copy and (folder / asked.name).is_dir():  # copied without the folders above
         return folder / asked.name
-    return (of_copy[0] if of_copy else Path(asked.anchor)) / asked.relative_to(asked.anchor)
+    if not of_copy:
+        return asked
+    place = of_copy[0] / asked.relative_to(asked.anchor)
+    return place if folder.is_absolute() else Path(os.path.relpath(place))

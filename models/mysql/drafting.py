@@ -73,7 +73,9 @@ def add_replication(draft: Draft, named: Sequence[Server]) -> dict[str, Any] | N
     group |= _taken_over(draft, (*acknowledging, *lines_of(draft.deployment)))
     lines = [read_only_lines(one) for one in sections]
     if any(lines):
-        writable = any(_is_own(one) and not said for one, said in zip(sections, lines, strict=True))
+        writable = any(
+            is_of_one(one) and not said for one, said in zip(sections, lines, strict=True)
+        )
         origin = draft.origin(*(line for said in lines for line in said))
         group["read-only"] = Sourced("replicas" if writable else "yes", origin)
     group |= draft.restart("mysqld")
@@ -143,7 +145,8 @@ def equal_members(draft: Draft, found: Sequence[tuple[str, Server]]) -> Sourced:
     return Sourced(hosts, "; ".join(origins))
 
 
-def _is_own(server: Directive) -> bool:
+def is_of_one(server: Directive) -> bool:
+    """Whether these are the options of one server, and not of all."""
     return any(map(server.last, _OWN))
 
 
@@ -151,7 +154,7 @@ def _own(draft: Draft) -> Iterator[Server]:
     """The server of each file that is of one server."""
     for config in server_files(draft.deployment):
         for server, who in zip(servers_of(config.root), calls(config), strict=True):
-            if _is_own(server):
+            if is_of_one(server):
                 host, port = server.last("report-host"), server.last("port")
                 yield Server(
                     who,
@@ -175,14 +178,14 @@ def net_timeout_line(server: Directive) -> Directive | None:
     return server.last("replica-net-timeout") or server.last("slave-net-timeout")
 
 
-def _net_timeout_name(deployment: Deployment | None) -> str:
+def net_timeout_name(deployment: Deployment | None) -> str:
     """The old name is known to all versions, the new one from 8.0.26 on."""
     is_new = deployment is not None and deployment.older("mysql", "8.0.26") is False
     return "replica_net_timeout" if is_new else "slave_net_timeout"
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    name, written = _net_timeout_name(deployment), in_style(value, "", "s")
+    name, written = net_timeout_name(deployment), in_style(value, "", "s")
     for server in mysql_servers(deployment):
         if server.inside:
             yield time_out_edit(net_timeout_line(server), server.inside[0], name, written)
@@ -195,7 +198,7 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
             held_s = int(in_style(value, "", "s"))
             yield "# on each replica; without a shorter heartbeat it would leave an idle source"
             typed = (
-                f'mysql -e "SET GLOBAL {_net_timeout_name(deployment)} = {held_s}; STOP SLAVE; '
+                f'mysql -e "SET GLOBAL {net_timeout_name(deployment)} = {held_s}; STOP SLAVE; '
                 f'CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = {held_s / 2:g}; START SLAVE"'
             )
             is_old = deployment is not None and deployment.older("mysql", "8.0.26")

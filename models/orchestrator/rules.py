@@ -10,7 +10,7 @@ from sengu.models.files.findings import Breach, rule
 from sengu.models.files.placeholders import is_filled_in
 from sengu.models.files.values import number, on
 from sengu.models.mysql.config import WITH_GTIDS, in_group, is_galera, is_mariadb, mysql_servers
-from sengu.models.mysql.drafting import net_timeout_line, read_only_lines
+from sengu.models.mysql.drafting import net_timeout_line, net_timeout_name, read_only_lines
 from sengu.models.orchestrator.config import FILTERS, ORCHESTRATOR_FILES, recovers, runs_scripts
 
 if TYPE_CHECKING:
@@ -113,7 +113,8 @@ def replicas_notice_late(deployment: Deployment) -> Iterator[Breach]:
         line = net_timeout_line(server)
         if (line is None or is_filled_in(line)) and number(line, 60) >= 60:
             values = f"replica_net_timeout {line.value if line else '60 (default)'}"
-            instead = "slave_net_timeout = 4, and SOURCE_HEARTBEAT_PERIOD = 2 on each replica"
+            name = net_timeout_name(deployment)
+            instead = f"{name} = 4, and SOURCE_HEARTBEAT_PERIOD = 2 on each replica"
             yield Breach((line or server).mark, values, instead)
 
 

@@ -677,6 +677,7 @@ NOT_SIMULATED = {
         "pods-on-one-node",
         "no-eviction-allowed",
     },
+    "all replicas of a design have one my.cnf": {"replica-is-a-writer"},
     "poolers are left out": {"single-pooler"},
     "a design begins with no instance fenced": {"instance-fenced"},
     "a group is bootstrapped by people": {"begins-a-second-group"},

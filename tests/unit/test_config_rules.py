@@ -42,6 +42,9 @@ FENCED = CLUSTER.replace("{}}}}}", "}}}}").replace(
 )
 
 
+BY_READ_ONLY = "mysql_replication_hostgroups=({writer_hostgroup=1, reader_hostgroup=2})"
+
+
 def files(**texts: str) -> Mapping[str, str]:
     return texts
 
@@ -417,6 +420,11 @@ CASES = {
         files(server=GROUP, router="[routing]\ndestinations=a,b\nrouting_strategy=first-available"),
         "destinations = a,b",
         files(server=GROUP, router="[routing:a]\ndestinations=a,b\nrouting_strategy=round-robin"),
+    ),
+    "replica-is-a-writer": Case(
+        files(a="[mysqld]\nserver_id=1", b="[mysqld]\nserver_id=2", proxy=BY_READ_ONLY),
+        "no read_only, as in a",
+        files(a="[mysqld]\nserver_id=1", b="[mysqld]\nserver_id=2\nread_only", proxy=BY_READ_ONLY),
     ),
     "never-comes-back": Case(
         files(server=f"{GROUP}group_replication_autorejoin_tries = 0"),

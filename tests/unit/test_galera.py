@@ -197,6 +197,12 @@ def test_a_single_proxysql_is_proposed_beside_each_application() -> None:
     assert not [*beside_applications(better, PROXYSQL)]
 
 
+def test_a_sheet_sends_no_query_to_an_arbitrator() -> None:
+    """If this fails, people wait for an answer of a host that has no MySQL."""
+    design = {**BEHIND_ONE_PROXYSQL, "galera": {"db": {"members": ["a", "b"], "garbd": ["c"]}}}
+    assert "for h in a b; do" in sengu.plan(sengu.design(design), trials=1).sheet()
+
+
 def test_a_sheet_waits_for_what_proxysql_shows() -> None:
     """If this fails, people wait for a word of HAProxy."""
     sheet = sengu.plan(sengu.design(BEHIND_ONE_PROXYSQL), upgrade="mysql", trials=1).sheet()

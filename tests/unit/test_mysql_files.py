@@ -200,10 +200,13 @@ def test_faults_takes_sites_and_prints_commands_that_run(
 @pytest.mark.parametrize(
     ("folders", "sites"), [(("fra", "fra", "ams"), 2), (("primary", "replicas", "replicas"), 1)]
 )
-def test_folders_above_those_of_hosts_are_sites(folders: tuple[str, ...], sites: int) -> None:
+@pytest.mark.parametrize("file", ["etc/my.cnf", "my.cnf"])
+def test_folders_above_those_of_hosts_are_sites(
+    folders: tuple[str, ...], sites: int, file: str
+) -> None:
     """The loss of a data centre would not be tried, or that of one which is only a role."""
     files = {
-        f"{folder}/{host}/etc/my.cnf": f"{GALERA['my.cnf']}wsrep_node_address = {host}\n"
+        f"{folder}/{host}/{file}": f"{GALERA['my.cnf']}wsrep_node_address = {host}\n"
         for folder, host in zip(folders, HOSTS, strict=True)
     }
     assert len(design(files).sites) == sites

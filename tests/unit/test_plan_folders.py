@@ -181,3 +181,11 @@ def test_a_script_of_keepalived_is_read(script: str, asks: str, tmp_path: Path) 
     files["db1/etc/keepalived/keepalived.conf"] = conf.replace("10{n}", "200")
     (address,) = Given.of([folder(tmp_path, files)]).design.spec.keepalived.values()
     assert address.track_script["look"].asks == asks
+
+
+@pytest.mark.parametrize(("file", "rpms"), [("etc/my.cnf", True), ("etc/mysql/my.cnf", False)])
+def test_the_place_of_my_cnf_tells_the_packages(tmp_path: Path, file: str, rpms: bool) -> None:
+    """Without a copy of os-release, a sheet for Rocky Linux would have apt-get."""
+    (tmp_path / "db1" / file).parent.mkdir(parents=True)
+    (tmp_path / "db1" / file).touch()
+    assert is_red_hat([tmp_path]) == rpms

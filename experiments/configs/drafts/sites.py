@@ -9,12 +9,14 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from fnmatch import filter as filter_names
+from itertools import pairwise
 from pathlib import Path
 from typing import Final
 
 from sengu.experiments.spec.phrases import listed
 from sengu.models.configs.deployment import Deployment
 from sengu.models.configs.draft import Draft
+from sengu.models.configs.reading import Config
 from sengu.models.files.drafts import ASSUMED, ASSUMED_HOSTS, as_name
 from sengu.models.files.errors import SpecError
 from sengu.models.files.hosts import calls, host_in_path, names_site
@@ -148,21 +150,26 @@ def _with_those_near(
 def _sites_of_files(deployment: Deployment, files: Iterable[str]) -> dict[str, str]:
     """The site of each file whose folders tell one.
 
-    Of ``fra/db1/etc/my.cnf`` that is the folder above the host's, whatever it is called, if the
+    Of ``fra/db1/my.cnf`` that is the folder above the host's, whatever it is called, if the
     servers of one data store are in several of these, and not by their roles.
     """
-    above: dict[str, set[str]] = {}
+    above = {one.name: _above_host(one) for one in deployment.configs}
+    of_store: dict[str, set[str]] = {}
     for config in deployment.configs:
-        if config.program.store and config.program.addresses:
-            above.setdefault(config.program.name, set()).add(_above_host(config.name))
-    spread = any(len(one) > 1 and "" not in one for one in above.values())
-    found = {file: _site_in(file) or _above_host(file) * spread for file in files}
+        if config.program.store and any(one.addresses for one in calls(config)):
+            of_store.setdefault(config.program.name, set()).add(above[config.name])
+    spread = any(len(one) > 1 and "" not in one for one in of_store.values())
+    found = {file: _site_in(file) or above.get(file, "") * spread for file in files}
     return {file: site for file, site in found.items() if site}
 
 
-def _above_host(file: str) -> str:
-    found = re.search(r"([^/\\]+)[/\\][^/\\]+[/\\]etc[/\\]", file)
-    return as_name(found[1]) if found and not ROLE.search(found[1]) else ""
+def _above_host(config: Config) -> str:
+    """The folder above that which has an ``etc``, or is called as the file calls its host."""
+    words = (word for one in calls(config) for word in (*one.addresses, *one.names))
+    own = {*host_in_path(config.name), *(word.partition(".")[0] for word in words)}
+    folders = Path(config.name).parts[:-1]
+    found = next((above for above, one in pairwise(folders) if one in own), "")
+    return as_name(found) if found.strip("./") and not ROLE.search(found) else ""
 
 
 def _site_in(file: str) -> str:

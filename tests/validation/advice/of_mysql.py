@@ -21,6 +21,8 @@ GROUP: Final = (
 
 FIXED_ROUTE: Final = "[routing]\ndestinations = db1,db2,db3\nrouting_strategy = first-available\n"
 
+BY_READ_ONLY: Final = "mysql_replication_hostgroups=({writer_hostgroup=1, reader_hostgroup=2})"
+
 GALERA: Final = (
     "[mysqld]\nwsrep_on = ON\nwsrep_cluster_address = gcomm://192.0.2.11,192.0.2.12,192.0.2.13\n"
 )
@@ -213,6 +215,11 @@ TRIALS: Final[Mapping[str, Trial]] = {
     "router-knows-no-primary": Trial(
         {"my.cnf": GROUP, "mysqlrouter.conf": FIXED_ROUTE},
         (Change("mysqlrouter.conf", "db1,db2,db3", "metadata-cache://c/?role=PRIMARY", True),),
+        tried=NO_PROGRAM,
+    ),
+    "replica-is-a-writer": Trial(
+        {"one.cnf": _MYSQL, "two.cnf": _MYSQL.replace("1", "2"), "proxysql.cnf": BY_READ_ONLY},
+        (Change("two.cnf", "log_bin", "read_only = ON\nlog_bin"),),
         tried=NO_PROGRAM,
     ),
     "same-server-id": Trial(
