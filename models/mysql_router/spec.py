@@ -13,7 +13,7 @@ from pydantic import Field
 
 from sengu.models.mysql_router.system import MYSQL_ROUTER
 from sengu.models.spec.base import AtPath, Name, PositiveDuration, StrictModel, SupervisorDelay
-from sengu.models.spec.blocks import Place, had_before, listed
+from sengu.models.spec.blocks import Place, listed, require_alone
 from sengu.models.system import PlacedProgram
 from sengu.sim.clock import from_seconds
 
@@ -45,12 +45,8 @@ class MySqlRouterSpec(StrictModel):
 
     def check_beside(self, design: DesignSpec, place: Place) -> None:
         """Raise AtPath unless it leads to a group, and is alone on its hosts."""
-        name, routers = str(place[-1]), design.mysql_router
+        name = str(place[-1])
         if name not in design.group_replication:
             known = listed(design.group_replication)
             raise AtPath(place, f"no group-replication is called '{name}'; there is {known}")
-        for number, host in enumerate(self.hosts):
-            groups = {key: one.hosts for key, one in routers.items()}
-            if other := had_before(host, number, name, groups):
-                told = f"'{host}' has the MySQL Router of '{other}' already"
-                raise AtPath((*place, "hosts", number), told)
+        require_alone("MySQL Router of", design.mysql_router, place)

@@ -21,7 +21,7 @@ from sengu.models.spec.base import (
     SupervisorDelay,
     YesNo,
 )
-from sengu.models.spec.blocks import Place, had_before, listed, require_server
+from sengu.models.spec.blocks import Place, listed, require_alone, require_server
 from sengu.models.system import PlacedProgram
 from sengu.sim.clock import from_seconds
 from sengu.sim.laws import Fixed
@@ -124,10 +124,6 @@ class OrchestratorSpec(StrictModel):
             raise AtPath(place, f"mysqlfailover watches '{name}' already; leave one of them out")
         if not design.mysql[name].gtid_mode:
             raise AtPath(place, f"Orchestrator needs gtid-mode: yes in mysql '{name}'")
-        others = {key: one.hosts for key, one in design.orchestrator.items()}
-        for number, host in enumerate(self.hosts):
-            if other := had_before(host, number, name, others):
-                told = f"'{host}' has the Orchestrator of '{other}' already"
-                raise AtPath((*place, "hosts", number), told)
+        require_alone("Orchestrator of", design.orchestrator, place)
         for host in self.promotion_rules:
             require_server(host, design.mysql[name].hosts, (*place, "promotion_rules", host))

@@ -124,7 +124,7 @@ class ProxySql(LeadingProxy):
         most = self.monitor.max_timeout_count
         for address, node in self.store.servers.items():
             found = self._find(node)
-            silent = waits.pop(address, 0) + 1 if found == "silent" else waits.pop(address, 0) * 0
+            silent = waits.pop(address, 0) + 1
             if found == "fit":
                 offline.discard(address)
             elif found == "unfit" or silent >= most:

@@ -12,7 +12,7 @@ from pydantic import Field
 
 from sengu.models.proxysql.system import INTERVALS, PROXYSQL
 from sengu.models.spec.base import AtPath, Name, PositiveDuration, StrictModel, SupervisorDelay
-from sengu.models.spec.blocks import Place, had_before, listed, require_server
+from sengu.models.spec.blocks import Place, listed, require_alone, require_server
 from sengu.models.system import PlacedProgram
 from sengu.sim.clock import from_seconds
 
@@ -100,10 +100,6 @@ class ProxySqlSpec(StrictModel):
         servers = [
             one.host for one in design.programs() if one.group == name and one.system.stores_data
         ]
-        proxies = {key: one.hosts for key, one in design.proxysql.items()}
-        for number, host in enumerate(self.hosts):
-            if other := had_before(host, number, name, proxies):
-                told = f"'{host}' has the ProxySQL of '{other}' already"
-                raise AtPath((*place, "hosts", number), told)
+        require_alone("ProxySQL of", design.proxysql, place)
         for host in self.weights:
             require_server(host, servers, (*place, "weights", host))

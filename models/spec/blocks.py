@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
 
 from sengu.models.spec.base import AtPath, StrictModel
 from sengu.models.spec.quantities import file_key
@@ -61,6 +62,14 @@ def require_once(hosts: Sequence[str], place: Place) -> None:
     """Raise AtPath if the servers of a data store share a host."""
     if len(set(hosts)) < len(hosts):
         raise AtPath(place, "a host is named twice")
+
+
+def require_alone(called: str, blocks: Mapping[str, Any], place: Place) -> None:
+    """Raise AtPath if a host of the block at ``place`` has such a program already."""
+    name, hosts = str(place[-1]), {key: one.hosts for key, one in blocks.items()}
+    for number, host in enumerate(hosts[name]):
+        if other := had_before(host, number, name, hosts):
+            raise AtPath((*place, "hosts", number), f"'{host}' has the {called} '{other}' already")
 
 
 def had_before(host: str, number: int, name: str, blocks: Mapping[str, Sequence[str]]) -> str:
