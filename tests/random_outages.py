@@ -287,7 +287,7 @@ def _is_there(where: tuple[str, ...], found: Outage) -> bool:
     """Whether it is the place; a master without a log may go by its address, or by its role."""
     unnamed = len(where) == 1 and (where[0] == "the master" or where[0].startswith("10.0.0."))
     # The only container of a host is all that the logs know of it.
-    hosts = tuple(one.removeprefix("mysql-") for one in where)
+    hosts = tuple(one.removeprefix("mysql-").removeprefix("galera-") for one in where)
     return hosts == found.where or (unnamed and found.where == tuple(found.shape.left_out))
 
 

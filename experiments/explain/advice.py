@@ -91,7 +91,11 @@ def advice_for(incident: Incident, seed: int = 0) -> list[Advice]:
         saved /= len(seeds)
         # A write that was acknowledged and is lost is as bad as a second without service.
         worth = saved_s + saved
-        if worth < max(LEAST_S, LEAST_GAIN * min(incident.down_s, before[0].down_s)):
+        surely = min(
+            a.down_s - b.down_s + a.writes_lost - b.writes_lost
+            for a, b in zip(before, after, strict=True)
+        )
+        if surely < max(LEAST_S, LEAST_GAIN * min(incident.down_s, before[0].down_s)):
             continue
         if one.better in _FOR_WRITES.get(one.setting, ()) and saved < LEAST_S:
             continue  # another standby was promoted, or at another moment, by chance

@@ -249,8 +249,8 @@ def rounded(value: float) -> str:
 def settle(ax: Axes) -> None:
     """Give the axes their final size, so that what follows can be placed by pixels."""
     figure = ax.get_figure(root=True)
-    if figure is not None:
-        figure.draw_without_rendering()
+    if figure is not None and (layout := figure.get_layout_engine()) is not None:
+        layout.execute(figure)
 
 
 LEAST_EMS = 17.0

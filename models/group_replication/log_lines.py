@@ -27,7 +27,7 @@ def _notices(member: GroupMember) -> Iterator[Notice]:
     if member.view is not None and member.group is not None:
         yield Notice(f"view view={member.view.number} members={len(member.view.members)}")
         if member.member_state == "ONLINE":
-            yield Notice("is-primary" if member.leads else "is-secondary")
+            yield Notice("is-primary" if member.leads else f"is-secondary of={member.view.primary}")
         for one in member.view.members:
             if member.group.members[one].process.refuses:
                 yield Notice(f"closed member={one}")
