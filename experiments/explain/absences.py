@@ -21,10 +21,7 @@ APART_S: Final = 2.0
 _AHEAD_S: Final = 40.0
 """So long before a suspect the earlier faults are played: others have noticed them by then."""
 
-_ENDED: Final[dict[Meaning, Kind]] = {
-    "killed": "program killed",
-    "ordered": "planned work",
-}
+_ENDED: Final[dict[Meaning, Kind]] = {"killed": "program killed", "ordered": "planned work"}
 
 
 class _Absence(NamedTuple):

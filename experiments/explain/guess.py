@@ -229,8 +229,6 @@ class Guess:
         if managers := self._on("orchestrator"):
             master, *replicas = self._servers(self._on("mysql"), 3)
             mysql = {"source": master, "replicas": replicas} | self._net_timeout()
-            if self._next("semi-sync-off"):
-                mysql |= {f"rpl-semi-sync-{one}-enabled": "yes" for one in ("source", "replica")}
             return {"mysql": {"mysql": mysql}, "orchestrator": {"mysql": managers}}
         monitors = self._on("mysqlfailover")
         if not (self._on("mysql") or monitors):

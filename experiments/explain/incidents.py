@@ -275,8 +275,6 @@ def _waiting(logs: Logs) -> Iterator[Span]:
         elif one.line.event == "synchronous" and since_s is not None:
             yield since_s, one.at_s
             since_s = None
-        elif one.line.event == "semi-sync-off":  # after its time-out, by default
-            yield one.at_s - 10.0, one.at_s
 
 
 def watched(logs: Logs, at_s: float) -> bool:

@@ -8,11 +8,7 @@ from typing import Final
 from sengu.experiments.explain.case import OUTRIGHT, Case
 from sengu.experiments.explain.causes import REFUSING, program_of
 from sengu.experiments.explain.failures import SHORTEST_S, Span, joined
-from sengu.experiments.explain.fitting import (
-    FOREVER_S,
-    SOON_S,
-    Fit,
-)
+from sengu.experiments.explain.fitting import FOREVER_S, SOON_S, Fit
 from sengu.experiments.explain.masters import vacancies
 from sengu.experiments.explain.reading import Logs
 from sengu.experiments.explain.scanning import Event
