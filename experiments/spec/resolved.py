@@ -137,6 +137,10 @@ def law_mapping(law: Law) -> Any:
             raise TypeError(f"unknown law {law!r}")
 
 
+_OUTDATED = {"deprecated": True}
+"""Of a key that another says better. Scripts still read it in what is shown whole."""
+
+
 def _duration(seconds: float) -> str:
     return format_duration(from_seconds(seconds))
 
@@ -147,8 +151,8 @@ def _written(value: Any, dumped: Any, *, brief: bool) -> Any:
         keys = {
             name: file_key(name)
             for name, field in type(value).model_fields.items()
-            if field.json_schema_extra != {"deprecated": True}
-            and (not brief or getattr(value, name) != field.default)
+            if not brief
+            or (getattr(value, name) != field.default and field.json_schema_extra != _OUTDATED)
         }
         return CommentedMap(
             {

@@ -14,10 +14,10 @@ from tests.unit.test_config_consequences import ADVICE, design
 OF_FILES_ALONE = (
     *("member-named-twice", "no-socket-timeout", "timeout-in-milliseconds", "takes-any"),
     *("nopreempt-without-effect", "no-answer-timeout", "no-connect-timeout"),
-    *("begins-a-new-cluster", "login-tells-nothing"),
+    *("begins-a-new-cluster", "login-tells-nothing", "router-knows-no-primary"),
 )
-"""What a design cannot say: it names each host once, has the time-outs that it means, and begins in
-the steady state."""
+"""What a design cannot say: it names each host once, has the time-outs that it means, begins in
+the steady state, and its Router always asks the group."""
 
 
 @pytest.mark.parametrize("name", [name for name in ADVICE if not name.startswith(OF_FILES_ALONE)])
