@@ -324,7 +324,8 @@ def _explained(logs: Logs, window: _Window, design: Design | None, seed: int) ->
     # Whose application wrote on has had no outage; it may have lost what was written before.
     brief = incident.inferred and incident.down_s < SHORTEST_S and not incident.goes_on
     unfelt = window.down == [] or brief
-    replaced = incident.unnoticed or (window.down is None and "elected" in incident.moments)
+    masters = {one.host for one in incident.events if one.line.means == "promoted"} - {stood.leader}
+    replaced = incident.unnoticed or (window.down is None and bool(stood.leader and masters))
     return None if unfelt and not replaced and not incident.lost else incident
 
 

@@ -85,7 +85,11 @@ def _longest(incident: Incident) -> Iterator[str]:
     """Where most of the time went."""
     if len(incident.stages) > 1:
         stage, held_s = max(incident.stages.items(), key=lambda one: one[1])
-        yield f"Most of that, {lasting(held_s)}, went into {STAGES[stage]}."
+        if 2 * held_s > incident.down_s:
+            yield f"Most of that, {lasting(held_s)}, went into {STAGES[stage]}."
+        else:
+            part = " of the first part" * (len(incident.interruptions) > 1)
+            yield f"The longest step{part} was {STAGES[stage]}, with {lasting(held_s)}."
 
 
 def _happened(incident: Incident, clock: LocalTime) -> str:

@@ -13,19 +13,22 @@ if TYPE_CHECKING:
 
 
 def _of_plugin(event: str, says: str, means: Meaning = "", **more: Any) -> LogLine:
-    return LogLine(event, f"Plugin group_replication reported: '{says}", means, **more)
+    line = LogLine(event, f"Plugin group_replication reported: '{says}", means, **more)
+    return line._replace(more=f"{line.more}'")
 
 
 def _values(words: Mapping[str, str], scene: Scene) -> Mapping[str, str]:
     member = f"{scene.address_of(words.get('member', scene.leader))}:3306"
-    return {**MYSQL_LOG.values(words, scene), "member": member, "socket": "43"}
+    every = ", ".join(f"{scene.address_of(one)}:3306" for one in words.get("hosts", "").split(","))
+    return {**MYSQL_LOG.values(words, scene), "member": member, "members": every, "socket": "43"}
 
 
 def _notices(member: GroupMember) -> Iterator[Notice]:
     if not member.super_read_only:
         yield Notice("takes-writes")
     if member.view is not None and member.group is not None:
-        yield Notice(f"view view={member.view.number} members={len(member.view.members)}")
+        hosts = ",".join(one.rpartition("@")[2] for one in member.view.members)
+        yield Notice(f"view view={member.view.number} hosts={hosts}")
         if member.member_state == "ONLINE":
             yield Notice("is-primary" if member.leads else f"is-secondary of={member.view.primary}")
         for one in member.view.members:

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 import sengu
+from sengu.experiments.logs.folder import write_logs
 from tests.random_outages import outage, told
 
 LOGS = Path(__file__).parent / "mysql-logs"
@@ -41,3 +42,14 @@ def test_a_source_that_was_killed_is_missed_before_orchestrator_acts(tmp_path: P
     found = replace(night, orders=orders, kind="program killed", where=(source,), shape=shape)
     right = told(found, tmp_path, design=False)
     assert (right.cause, right.length) == ("right", True), right.said
+
+
+def test_a_primary_that_is_replaced_at_once_is_told(tmp_path: Path) -> None:
+    """Who asks why the primary has moved would read only that there was no outage."""
+    night = next(one for one in map(outage, range(100)) if one.system == "group")
+    primary = night.design["group-replication"]["db"][0]
+    shape = replace(night.shape, form="syslog", left_out=("web1", "lb1"), ahead_s={}, stories={})
+    write_logs(*replace(night, orders=(f"reboot {primary} at 60s for 70s",)).run(), tmp_path, shape)
+    (row,) = sengu.explain(tmp_path, trials=1).rows
+    assert (row["kind"], row["where"]) == ("planned work", [primary])
+    assert row["down_s"] < 3
