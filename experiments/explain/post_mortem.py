@@ -96,7 +96,7 @@ def _happened(incident: Incident, clock: LocalTime) -> str:
     """The events that matter most, in their order."""
     first: dict[tuple[str, str, str], Event] = {}
     for one in incident.events:
-        if one.line.means in _MEANS:
+        if one.line.means in _MEANS and program_of(one):
             first.setdefault((one.host, program_of(one), one.line.means), one)
     weightiest = sorted(first.values(), key=lambda one: -weight_of(one.line))[:MOST_EVENTS]
     rows = [(one.at_s, _who(one), _MEANS[one.line.means]) for one in weightiest]

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.explain.causes import program_of
 from sengu.experiments.explain.incidents import Incident
 from sengu.experiments.explain.masters import MANAGERS, STORES
 from sengu.experiments.timeline.lanes import CLASS_LANE
@@ -69,9 +70,11 @@ def _servers(incident: Incident, start_s: float, end_s: float) -> Iterator[_Bar]
         changes = {start_s: replica}
         for reign in (one for one in incident.reigns if one.host == host):
             changes |= {max(reign.start_s, start_s): master, reign.end_s: replica}
-        if incident.cause.program == "host" and host in incident.cause.where:
-            struck_s = incident.cause.at_s or incident.start_s
-            back_s = struck_s + (incident.cause.lasted_s or end_s)
+        for cause in (incident.cause, *incident.then):
+            if cause.program != "host" or host not in cause.where:
+                continue
+            struck_s = cause.at_s or incident.start_s
+            back_s = struck_s + (cause.lasted_s or end_s)
             changes = {at_s: one for at_s, one in changes.items() if not struck_s < at_s < back_s}
             # Between its last line and the fault it was what it had been.
             ended = {one.at_s for one in incident.events if one.host == host and _ends(one.line)}
@@ -107,11 +110,10 @@ def _marks(incident: Incident, start_s: float, end_s: float) -> pd.DataFrame:
         event = one.line.event
         if not start_s <= one.at_s <= end_s or not (one.line.means in _TOLD or event in _MARKED):
             continue
+        if not (program := program_of(one)):
+            continue  # a unit that is no part of it, such as cron
         if one.at_s - seen.get((one.host, event), 0.0) > 1.0:
-            about = (
-                next(iter(one.fields.values()), "") if one.program in ("haproxy", "host") else ""
-            )
-            detail = one.fields.get("server") or about
+            detail = one.fields.get("server") or ("" if program == one.program else program)
             rows.append((one.host, one.at_s, f"{detail} {event}".strip()))
         seen[one.host, event] = one.at_s
     return pd.DataFrame(rows, columns=["lane", "time_s", "label"])

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 import sengu
+from sengu.experiments.explain.timeline import timeline_of
 from sengu.experiments.logs.folder import write_logs
 from sengu.experiments.logs.forms import FORMS, Form
 from tests.random_outages import outage, told
@@ -65,6 +66,8 @@ def test_a_second_fault_is_told_after_the_first(tmp_path: Path) -> None:
     (row,) = found.rows
     assert [one["where"] for one in (row, *row["then"])] == [[first], [second]]
     assert f", {second} was shut down on purpose." in str(found)
+    bars = timeline_of(found.incidents[0].incident).intervals
+    assert {*bars[bars["state"] == "down"]["lane"]} >= {first, second}
 
 
 def test_a_length_that_rests_on_assumed_time_outs_says_so(tmp_path: Path) -> None:
