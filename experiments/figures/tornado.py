@@ -154,7 +154,7 @@ def _effect(one: Mapping[Hashable, object]) -> tuple[float, float]:
     """How much either end changes at least, and at most; 0 at least if all may be chance."""
     least, most = 0.0, 0.0
     for end in ("low", "high"):
-        bounds = [float(str(one[f"{end}_less_base_{side}"])) for side in ("low", "high")]
+        bounds = np.array([one[f"{end}_less_base_{side}"] for side in ("low", "high")], dtype=float)
         if not np.isfinite(bounds).all():
             # No difference in any year has no bounds.
             continue

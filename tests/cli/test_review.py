@@ -212,11 +212,10 @@ applications: {shop: {instances: [app1, app2], stores: [sessions]}}
     assert "(db1) dies, users wait" in capsys.readouterr().err
 
 
-@pytest.mark.slow
 def test_varied_values_are_shown(tmp_path: Path) -> None:
     """Without this a reviewer cannot see what would change the decision."""
     out = tmp_path / "page.html"
-    command = ["review", "deck-redis", "--profile", "clean-lab", "--years", "2"]
+    command = ["review", "deck-redis", "--profile", "clean-lab", "--years", "2", "--horizon", "5d"]
     varied = ["--sensitivity", "sentinel.foo.down-after-milliseconds=1s,60s"]
     assert main([*command, *varied, "--out", str(out), "--incidents", "0"]) == 0
     text = out.read_text()
