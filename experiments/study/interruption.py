@@ -57,8 +57,10 @@ def terminations_raised() -> Iterator[None]:
         signal.signal(number, end)
     try:
         yield
-    except Exception:
-        if heard:  # in the middle of an import it may become an error of any kind
+    except Exception as error:
+        # During an import the signal may become an error of any kind. An error with the signal's
+        # exit code is the command's own message, which says how to resume.
+        if heard and getattr(error, "exit_code", None) != 128 + heard[0]:
             raise Terminated(heard[0]) from None
         raise
     finally:

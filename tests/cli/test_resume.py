@@ -95,6 +95,7 @@ def test_a_killed_study_goes_on_to_the_same_bytes(
     ("number", "code", "word", "workers", "everyone"),
     [
         (signal.SIGINT, 130, "interrupted", "1", True),
+        (signal.SIGTERM, 143, "terminated", "1", True),
         pytest.param(signal.SIGINT, 130, "interrupted", "2", True, marks=pytest.mark.slow),
         pytest.param(signal.SIGTERM, 143, "terminated", "2", True, marks=pytest.mark.slow),
         pytest.param(signal.SIGTERM, 143, "terminated", "2", False, marks=pytest.mark.slow),
