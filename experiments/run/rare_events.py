@@ -52,6 +52,7 @@ class _RareMeans(Rows, Generic[S]):
         notes: what of the designs and the profile may not be meant.
     """
 
+    _in_words: ClassVar[str]
     way: ClassVar[str]
 
     def __init__(self, studies: Sequence[S], notes: Sequence[str] = ()) -> None:
@@ -69,7 +70,7 @@ class _RareMeans(Rows, Generic[S]):
 
     def __repr__(self) -> str:
         designs = ", ".join(study.order.design_name for study in self.studies)
-        return f"<{self.studies[0].order.metric.word} of {designs}, by {self.way}>"
+        return f"<{self.studies[0].order.metric.word} of {designs}, {self._in_words}>"
 
 
 class IncidentMeans(_RareMeans[IncidentStudy]):
@@ -81,6 +82,7 @@ class IncidentMeans(_RareMeans[IncidentStudy]):
     """
 
     way = "incident"
+    _in_words = "one incident at a time"
 
     @property
     def rows(self) -> list[dict[str, Any]]:
@@ -100,6 +102,7 @@ class SplitMeans(_RareMeans[SplittingStudy]):
     """
 
     way = "splitting"
+    _in_words = "years that are split"
 
     @property
     def rows(self) -> list[dict[str, Any]]:

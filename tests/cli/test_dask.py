@@ -141,17 +141,16 @@ def begun_there(cluster: Cluster, out: Path) -> subprocess.Popen[str]:
 
 
 @pytest.mark.slow
-def test_a_decision_stays_the_same_when_a_worker_dies(
-    cluster: Cluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_decision_stays_the_same_when_a_worker_dies(cluster: Cluster, tmp_path: Path) -> None:
     """The answer would depend on the luck of the machines that have found it."""
     there, here = tmp_path / "there", tmp_path / "here"
     process = begun_there(cluster, there)
     cluster.workers[0].kill()
     told, errors = process.communicate(timeout=600)
     assert (process.returncode, errors) == (0, "")
-    assert main([*deciding(here), "--workers", "1"]) == 0
-    assert told == capsys.readouterr().out
+    # Not in this process, in which each fault is tried only once.
+    alone = [sys.executable, "-m", "sengu", *deciding(here), "--workers", "1"]
+    assert told == subprocess.run(alone, capture_output=True, text=True, check=True).stdout
     for name in (*(f"{name}.parquet" for name in TABLES), "complete.json"):
         assert (there / name).read_bytes() == (here / name).read_bytes()
 
