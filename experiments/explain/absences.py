@@ -1,4 +1,4 @@
-"""Who was away already: a fault that does no harm alone leaves nothing to spare for the next."""
+"""Hosts and programs that were down already when an incident began."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.explain.case import Case
 from sengu.experiments.explain.causes import Cause, Kind, program_of
+from sengu.experiments.explain.playing import BEGAN_S
 from sengu.experiments.explain.reading import BOOT_S
 from sengu.experiments.explain.scanning import Voice
 from sengu.experiments.explain.suspects import Earlier, Suspect
@@ -53,7 +54,7 @@ def on_top(case: Case, suspects: Sequence[Suspect]) -> Iterator[Suspect]:
 def _order(one: _Absence, at_s: float) -> str:
     lasts_s = one.end_s - at_s + _AHEAD_S
     lasts = f" for {lasts_s:.0f}s" if lasts_s < float("inf") else ""
-    return f"down {one.target} at {60 - _AHEAD_S:.0f}s{lasts}"
+    return f"down {one.target} at {BEGAN_S - _AHEAD_S:.0f}s{lasts}"
 
 
 def _absences(case: Case) -> Iterator[_Absence]:

@@ -34,11 +34,8 @@ LEAST_WAIT_S: Final = 2.0
 _KNOWN: Final = ("patroni", "sentinel", "haproxy", "keepalived")
 """Their settings are named one by one here; of the others, the time-outs that `tune` chooses."""
 
-_FOR_WRITES: Final = {
-    "synchronous_mode": ("true",),
-    "appendonly": ("yes",),
-    "min-replicas-to-write": ("1",),
-}
+_FOR_WRITES: Final = {"synchronous_mode": "true", "appendonly": "yes", "min-replicas-to-write": "1"}
+"""Settings that are there to save writes, and not time."""
 
 OF_WORK: Final = "the order of work"
 
@@ -97,7 +94,7 @@ def advice_for(incident: Incident, seed: int = 0) -> list[Advice]:
         )
         if surely < max(LEAST_S, LEAST_GAIN * min(incident.down_s, before[0].down_s)):
             continue
-        if one.better in _FOR_WRITES.get(one.setting, ()) and saved < LEAST_S:
+        if one.better == _FOR_WRITES.get(one.setting) and saved < LEAST_S:
             continue  # another standby was promoted, or at another moment, by chance
         # Of a play that is longer than the outage was, the same share is saved.
         before_s = max(sum(one.down_s for one in before) / len(seeds), incident.down_s, LEAST_S)
@@ -213,13 +210,13 @@ def _of_patroni(path: str, patroni: Any) -> Iterator[Advice]:
     if patroni.pause:
         yield Advice(
             "pause", file, "true", "false",
-            "Patroni was in maintenance mode, and left all as it was (patronictl resume)",
+            "Patroni does not fail over in maintenance mode; patronictl resume ends that",
             (f"{path}.pause=no",),
         )  # fmt: skip
     if patroni.synchronous_mode_strict:
         yield Advice(
             "synchronous_mode_strict", file, "true", "false",
-            "commits waited for a standby; without it the primary goes on alone, at a risk",
+            "commits waited for a standby; with false, a failover can lose them",
             (f"{path}.synchronous-mode-strict=no",),
         )  # fmt: skip
     if not patroni.synchronous_mode:

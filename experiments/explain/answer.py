@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from datetime import UTC, datetime
 from functools import cached_property
 from io import StringIO
+from math import remainder
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
@@ -20,11 +21,12 @@ from sengu.experiments.api.planning import DesignLike
 from sengu.experiments.api.progress import remark
 from sengu.experiments.explain.advice import Advice, advice_for
 from sengu.experiments.explain.causes import Cause
+from sengu.experiments.explain.clocks import TELLING_S
 from sengu.experiments.explain.files import is_log
 from sengu.experiments.explain.fitting import SOON_S
 from sengu.experiments.explain.incidents import Incident, doubtful, incidents_of, watched
 from sengu.experiments.explain.local_time import HERE, LocalTime, local_time
-from sengu.experiments.explain.reading import Logs, read_logs
+from sengu.experiments.explain.reading import HALF_AN_HOUR_S, Logs, read_logs
 from sengu.experiments.explain.sentences import (
     advice_told,
     evidence_told,
@@ -400,7 +402,7 @@ def _notes(logs: Logs, clock: LocalTime) -> Iterator[str]:
         )
     for host, ahead_s in logs.ahead_s.items():
         side = "ahead" if ahead_s > 0 else "behind"
-        if abs(ahead_s) > 900 and abs(ahead_s - 1800 * round(ahead_s / 1800)) < 2.0:
+        if abs(remainder(ahead_s, HALF_AN_HOUR_S)) < TELLING_S < abs(ahead_s):
             yield f"{host} logs in a time zone that is {lasting(abs(ahead_s))} {side}"
             continue
         yield f"the clock of {host} was {lasting(abs(ahead_s))} {side}; its times are put right"

@@ -185,7 +185,7 @@ class Case:
             reloads = (one for one in self._said("reloads") if one.host == event.host)
             if any(0 <= event.at_s - one.at_s < STILL_S for one in reloads):
                 return None
-        if event.line.event == "not-running":  # of its server, as systemd would say it
+        if event.line.event == "not-running":  # Patroni says it of PostgreSQL
             event = event._replace(program="host")
         if event.program == "host" and {"unit", "program"} & {*event.fields}:
             about = program_of(event)
@@ -247,9 +247,8 @@ class Case:
 
     def struck(self, suspect: Suspect) -> list[Voice]:
         """Those of whom there are logs, and who would fall silent by a suspect."""
-        if suspect.program == "reload":
-            return []
-        if suspect.stories or suspect.kind in ("network cut", "disk full", *REFUSING):
+        runs_on = suspect.kind in ("network cut", "disk full", *REFUSING)
+        if suspect.stories or runs_on or suspect.program == "reload":
             return []
         program = _LOG_OF.get(suspect.program)
         return [
@@ -271,7 +270,7 @@ class Case:
             return True
         if suspect.kind in self.told:  # only clients say it, and they write to the master
             return self.stood.leader == self.stood.name(suspect.where[0])
-        if suspect.program == "switch":  # nobody misses only one
+        if suspect.program == "switch":  # then each member misses more than one other
             missed = {(one.host, one.fields["member"]) for one in self._said(*_MISSES)}
             return 1 not in Counter(host for host, _ in missed).values()
         if suspect.kind in _SAID and suspect.kind != "program killed":

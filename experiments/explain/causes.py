@@ -38,7 +38,7 @@ KINDS: Final[dict[Kind, str]] = {
 """What an outage began with."""
 
 REFUSING: Final[tuple[Kind, ...]] = ("no connections", "memory full")
-"""A server runs and turns clients down, and no manager minds."""
+"""The server runs and refuses clients; that causes no failover."""
 
 
 class Cause(NamedTuple):

@@ -61,7 +61,7 @@ BOOTS_S: Final = 10.0
 """Chosen: a host that is back sooner has hardly booted."""
 
 _AFTERWARDS: Final = ("hung", "slow disk")
-"""That one has waited is said when it is over."""
+"""A program logs these only when the wait is over."""
 
 _REPAIRS: Final[frozenset[Meaning]] = frozenset(
     {"ordered", "killed", "shuts down", "refused", "overloaded"}
@@ -114,7 +114,7 @@ class Fit(NamedTuple):
             soon = (
                 one.offset_s < SOON_S and -SOON_S < at_s - one.offset_s - self.began_s < 2 * SOON_S
             )
-            if soon and one.writers:  # what is only sometimes there has no time of its own
+            if soon and one.writers:  # optional lines are no reliable clock
                 return self._replace(began_s=at_s - one.offset_s)
         return self
 
@@ -149,7 +149,7 @@ def fitted(case: Case, seed: int) -> list[Fit]:
     some = [one for one in suspects(case.stood.spec) if case.may_be(one)]
     some += on_top(case, some[:])
     every = _ordered(fit(case, player.played(one, _first_length(case, one))) for one in some)
-    for first in every[:]:  # whom it silences may have spoken only as it was played for too long
+    for first in every[:]:  # if its host logged in the meantime, try a shorter fault
         if _hope(first) > max(first.score, every[0].score - HOPELESS / 2):
             back_s = _back_s(case, first.played.suspect, first.began_s)
             if back_s is not None and 0 < back_s - first.began_s < first.played.lasts_s - 1.0:
@@ -168,7 +168,7 @@ def fitted(case: Case, seed: int) -> list[Fit]:
 
 
 def _hope(one: Fit) -> float:
-    """Its score if those whom it silences had not spoken."""
+    """Its score without the penalty for hosts that logged while they should be silent."""
     spoke = (worth for point, worth in one.points.items() if _is(point, "silent") and worth < 0)
     return one.score - sum(spoke)
 
@@ -240,7 +240,7 @@ def _lengths(case: Case, first: Fit) -> Iterator[float]:
     missed = [one.times[0] for one in case.seen.values() if one.means == "noticed"]
     if case.down and min(missed, default=case.first_s) < case.first_s - SOON_S:
         found.append(case.first_s - min(missed))  # users notice only its end
-    if not ending:  # it was played until those that wait for it had given up
+    if not ending:  # it may have ended before the others gave up
         answers = (one.times[0] for one in case.seen.values() if one.means == "found")
         found += [at_s - first.began_s for at_s in sorted(answers)[:1]]
     if played.suspect.kind not in REFUSING:
@@ -263,7 +263,7 @@ def fit(case: Case, played: Played) -> Fit:
         points |= _of_silences(case, silent, began_s)
         named = any(points.get(one, 0.0) > 0 for one in case.outright(played.suspect))
         points |= _of_users(case, played, began_s, named)
-        # Who has done it on purpose does not ask.
+        # Planned work is less likely if no line says so.
         unsaid = CERTAIN * (played.suspect.kind == "planned work" and not named)
         return Fit(sum(points.values()) - rare - unsaid, played, began_s, points, expected)
 
@@ -290,7 +290,7 @@ def _silent(case: Case, played: Played) -> dict[Voice, tuple[float, float]]:
     """The longest silence of each of whom there is a log."""
     found: dict[Voice, tuple[float, float]] = {}
     if played.suspect.kind == "disk full":
-        return found  # who cannot start for it tries again and again
+        return found  # a server that cannot start logs each attempt
     for who, span in sorted(played.silent, key=lambda one: one[1][1] - one[1][0]):
         for voice in case.logs.voices.of_host(who.host):
             if who.program in ("", voice.program):
@@ -405,8 +405,8 @@ def _of_users(
         return
     if played.suspect.kind in case.told:
         yield "told", 2 * USERS
-    if not played.down and played.suspect.kind in case.told:
-        return  # pools keep their connections, but not for ever
+        if not played.down:
+            return  # simulated pools keep their connections; real ones are renewed
     if not played.down:
         # What comes in the same second is no chance, even if this design would have borne it.
         yield "users", 0.0 if named and abs(case.first_s - began_s) < SOON_S / 3 else -3 * USERS

@@ -11,7 +11,7 @@ from typing import Any, Final
 from sengu.experiments.explain.causes import program_of
 from sengu.experiments.explain.masters import leader_before, leader_of, missed_after
 from sengu.experiments.explain.reading import Logs
-from sengu.experiments.explain.scanning import Event, host_in
+from sengu.experiments.explain.scanning import Event, host_of_address
 from sengu.models.cloudnative_pg.log_lines import OF_OPERATOR
 from sengu.models.galera.log_lines import PEER_TIMEOUT_S
 from sengu.models.orchestrator.log_lines import GIVES_UP_S
@@ -221,7 +221,9 @@ class Guess:
         if galera := self._on("galera"):
             nodes, missed = self._with_unseen(galera, 3, self._on("mysql")), self._next("nonlive")
             if missed is not None and nodes[-1] in self._unseen:
-                self.called[nodes[-1]] = host_in(missed.fields["address"].removeprefix("tcp://"))
+                self.called[nodes[-1]] = host_of_address(
+                    missed.fields["address"].removeprefix("tcp://")
+                )
             return {"galera": {"galera": {"members": nodes} | self._suspect_timeout()}}
         if any(one.line.event in _OF_GROUP for one in self._logs.events):
             group = {"members": self._servers(self._on("mysql"), 3)} | self._expel_timeout()

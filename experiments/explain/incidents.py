@@ -68,7 +68,7 @@ SURELY: Final = 0.6
 """Chosen: so likely a place or an outage must be to be told."""
 
 _ANEW: Final[frozenset[Meaning]] = frozenset({"noticed", "agreed", "killed", "shuts down"})
-"""What nobody says while things are being put right."""
+"""Lines that mean a new fault, as no repair causes them."""
 
 _AWAY: Final[tuple[Meaning, ...]] = ("agreed", "elected", "promoted", "withdrawn", "steps down")
 _WRITES_NOTHING: Final = ("program hung", "host lost", "disk full", "slow storage")
@@ -93,7 +93,7 @@ class Incident:
         others: what else it may have been, with its probability, the likeliest first.
         goes_on: the logs end before it was over.
         drivers: what the applications' drivers said, the most frequent first.
-        began_earlier: it may have: no line tells since when the master was away.
+        began_earlier: no line tells when it began, so it may have lasted longer.
         by_defaults: its begin is known only by time-outs that no file or line tells.
         unseen: the hosts that were struck, and of which there is no log.
         then: other faults that came on top of it, in order.
@@ -295,7 +295,7 @@ def _explained(logs: Logs, window: _Window, design: Design | None, seed: int) ->
         return _incident(logs, window.down, window, None, [], None) if window.down else None
     several = window.down is not None and len(window.down) > 1
     end_s = window.down[0][1] if window.down and several else _back(logs, window)
-    # Who has stood still says so only afterwards.
+    # A program logs that it hung only when it runs again.
     woke = (one.at_s for one in logs.events if one.line.means == "hung" and one.at_s > first_s)
     end_s = max(end_s, min(next(woke, end_s), window.end_s))
     within = window.start_s - (BEFORE_S if window.down else AFTER_S), end_s + AFTER_S

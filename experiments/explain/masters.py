@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
 from sengu.experiments.explain.reading import Logs
-from sengu.experiments.explain.scanning import Event, host_in
+from sengu.experiments.explain.scanning import Event, host_of_address
 from sengu.models.mysql.log_lines import OF_REPLICA
 
 STORES: Final = ("postgresql", "redis", "mysql")
@@ -17,6 +17,7 @@ MANAGERS: Final = ("patroni",)
 
 
 _AT_ONCE_S: Final = 2.0
+"""Chosen: lines within this time belong to one start or promotion."""
 
 _ROLES: Final = ("leads", "follows", "promoted", "elected", "crashed", "steps down")
 
@@ -58,7 +59,7 @@ def missed_after(logs: Logs, at_s: float) -> str | None:
     for one in logs.events:
         named = one.fields.get("address" if one.line.event == "+sdown" else "source")
         if named and one.at_s >= at_s - 1.0 and one.line.means != "follows":
-            return host_in(named)
+            return host_of_address(named)
     return None
 
 

@@ -50,7 +50,7 @@ _MEANS: Final[dict[Meaning, str]] = {
     "starts": "starts",
     "restarts": "is started again",
     "reloads": "takes a new configuration",
-    "found": "reaches again whom it had missed",
+    "found": "reaches another server again",
 }
 
 _TO_DO = """## What went well, what did not

@@ -21,7 +21,7 @@ from sengu.experiments.explain.scanning import (
     Scanned,
     Silence,
     Voice,
-    host_in,
+    host_of_address,
     scanned,
 )
 from sengu.experiments.explain.voices import Voices
@@ -263,7 +263,11 @@ def _promotions(events: Sequence[Event]) -> Iterator[Event]:
     for one in events:
         if one.line.means == "promoted" and one.program in ("orchestrator", "mysqlfailover"):
             near = [other for other in events if abs(other.at_s - one.at_s) < BOOT_S]
-            named = {host_in(other.fields["leader"]) for other in near if other.line.event in _NAME}
+            named = {
+                host_of_address(other.fields["leader"])
+                for other in near
+                if other.line.event in _NAME
+            }
             # Of those that have missed their source, all others follow the new one.
             left = {other.host for other in near if other.line.event in OF_REPLICA}
             left -= {other.host for other in near if other.line.means == "follows"}

@@ -52,7 +52,7 @@ _NAMES_STORE: Final = re.compile(
 )
 
 _ONE_SENTINEL: Final = ":26379"
-"""Who does not reach one asks the next, and says in other words if none answers."""
+"""A client that does not reach one Sentinel asks the next: that is no failed write."""
 
 _HARMLESS: Final = re.compile(r"\b(?:INFO|DEBUG|TRACE|NOTICE)\b")
 
@@ -546,6 +546,6 @@ def short(host: str) -> str:
     return host if host.replace(".", "").isdecimal() else host.partition(".")[0]
 
 
-def host_in(address: str) -> str:
+def host_of_address(address: str) -> str:
     """The host of ``user@host:port``, without its domain."""
     return short(address.rpartition("@")[2].partition(":")[0])

@@ -119,7 +119,7 @@ def _other_told(incident: Incident, place: int) -> str:
 def evidence_told(incident: Incident, clock: LocalTime) -> Iterator[str]:
     """What the logs do say where they do not say why, and which would."""
     if incident.unseen and incident.cause.sure < PROBABLE:
-        yield f"Add the logs of {listed(incident.unseen)}: they would tell."
+        yield f"To know more, add the logs of {listed(incident.unseen)}."
     if incident.fit is None:
         # Of some words the table has only what is the same in small and in capital letters.
         words = [_CUT.sub(lambda cut: _WHOLE[cut[0]], one.strip()) for one in incident.drivers]

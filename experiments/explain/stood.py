@@ -142,7 +142,7 @@ def _called(design: DesignSpec, programs: Mapping[str, set[str]], logs: Logs) ->
     runs: dict[str, set[str]] = defaultdict(set)
     for one in design.programs():
         runs[one.host].add(one.system.name)
-    # Nobody misses itself.
+    # An address that a Sentinel reports as down is not its own.
     missed = {
         (one.host, one.fields["address"]) for one in logs.events if one.line.event == "misses"
     }

@@ -15,7 +15,7 @@ from sengu.models.log_lines import Notice
 from sengu.sim.metering import StateMeter
 
 
-class Failed(NamedTuple):
+class FailingWrites(NamedTuple):
     """How an application's writes fail: the kind of its store, how, and at which host."""
 
     store: str
@@ -35,7 +35,7 @@ class Heard(NamedTuple):
 class Listener:
     """What has lasted for a while, in the order in which it ended.
 
-    ``failing`` has each `Failed` of the applications, ``aware`` all `Notice` of other programs.
+    ``failing`` has the `FailingWrites` of applications, ``aware`` each `Notice` of other programs.
     """
 
     def __init__(self) -> None:
@@ -75,13 +75,13 @@ def _aware(notices: Callable[[Any], Iterable[Notice]], program: object) -> tuple
     return tuple(notices(program))
 
 
-def _failing(instance: Application, kinds: dict[str, str]) -> Failed | None:
+def _failing(instance: Application, kinds: dict[str, str]) -> FailingWrites | None:
     for pool in instance.pools if instance.process.running else ():
         if not pool.serves and (how := _how(pool)) and pool.store in kinds:
             way = pool.resolution
             servers = (pool.server,) if pool.server is not None else way.servers
             asked = [*(one.process for one in way.relays), *(one.process for one in servers)]
-            return Failed(kinds[pool.store], how, asked[0].host.name if asked else "")
+            return FailingWrites(kinds[pool.store], how, asked[0].host.name if asked else "")
     return None
 
 

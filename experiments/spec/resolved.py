@@ -138,7 +138,7 @@ def law_mapping(law: Law) -> Any:
 
 
 _OUTDATED = {"deprecated": True}
-"""Of a key that another says better. Scripts still read it in what is shown whole."""
+"""Marks a deprecated key. Drafts leave it out; `sengu show` keeps it for scripts."""
 
 
 def _duration(seconds: float) -> str:

@@ -84,7 +84,7 @@ GALERA_LOG: Final = ProgramLog(
         ),
         _of_galera(
             "suspects", "{self...} suspecting node: {member}", "agreed", same="suspects {member}",
-            at="suspecting", sometimes=True,  # who is told by another is spared it
+            at="suspecting", sometimes=True,  # not every node logs it
         ),
         _of_galera(
             "view",

@@ -6,7 +6,6 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.log_lines import LogLine, Notice, ProgramLog, Scene
-from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
     from sengu.models.mysql.server import MySqlServer
@@ -27,7 +26,7 @@ def _values(words: Mapping[str, str], scene: Scene) -> Mapping[str, str]:
 
 
 def _notices(server: MySqlServer) -> Iterator[Notice]:
-    """A replica says how an attempt to connect has ended, which takes as long as it waits."""
+    """A replica logs how an attempt to connect ends: a refusal at once, else (chosen) after 1 s."""
     from sengu.models.network.connection import call_now  # every command loads this table
 
     master, host = server.master, server.process.host.name
@@ -36,7 +35,7 @@ def _notices(server: MySqlServer) -> Iterator[Notice]:
         found = call_now(
             server.network, host, master.process, arrives=arrives, listening=master.listening
         )
-        after_s = 0.0 if found == "refused" else min(to_seconds(server.spec.net_timeout_ns), 1.0)
+        after_s = 0.0 if found == "refused" else 1.0
         yield Notice(f"connects found={found} master={master.address}", after_s)
 
 
@@ -96,7 +95,7 @@ MYSQL_LOG: Final = ProgramLog(
         LogLine(
             "follows", "Slave I/O thread{channel...}: connected to master '{source}'", "follows"
         ),
-        # The error of the system tells a process that is gone from a host that is, since 8.0.
+        # Error 111: the host is up and the process is gone. 110 and 113: the host does not answer.
         LogLine(
             "master-refuses", "{attempt...}: Can't connect to MySQL server on '{source}' (111",
             "cut off", at="connects found=refused", level="ERROR", more=")",
