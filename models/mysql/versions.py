@@ -29,7 +29,7 @@ def in_words_of(command: str, version: str) -> str:
 
 
 BEFORE_A_RELEASE: Final = (
-    "From a new major release only a backup leads back; before it, util.checkForServerUpgrade() of "
-    "MySQL Shell tells what is in the way."
+    "To undo an upgrade to a new major release, you must restore a backup. Before the upgrade, "
+    "run util.checkForServerUpgrade() in MySQL Shell: it lists what you must change first."
 )
 """MySQL's manual: "Downgrading MySQL", "Preparing Your Installation for Upgrade"."""
