@@ -8,6 +8,7 @@ errors.py         a place in a file, and the error there
 syntax_errors.py  helpful messages for YAML syntax errors
 directives.py     the syntax tree of every configuration file
 formats/          a parser for each file format
+shell/            static evaluation of shell scripts
 placeholders.py   placeholders, and the tags of templates
 programs.py       the interface that each system's reader implements
 options.py        tables from a file's options to a design's, made from the specs

@@ -1,0 +1,11 @@
+"""Static evaluation of shell scripts: which files they write, and which commands they start.
+
+Deployments write much of their configuration in entrypoints and set-up scripts. Nothing is
+executed here, and nothing is written to disk.
+
+files.py         the files of a container or host, each line with its origin
+expansion.py     quoting, parameters, arithmetic and brace expansion
+conditions.py    the ``test`` builtin
+utilities.py     the commands that write files: cat, echo, sed, cp and others
+interpreter.py   control flow, on the syntax tree of tree-sitter-bash
+"""

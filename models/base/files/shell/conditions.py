@@ -1,0 +1,67 @@
+"""The ``test`` builtin in three-valued logic: None is a result that is known only at run time.
+
+Source: the Bash Reference Manual, "Bash Conditional Expressions".
+"""
+
+from __future__ import annotations
+
+import operator
+import re
+from collections.abc import Callable, Sequence
+from fnmatch import fnmatchcase
+from typing import Final
+
+from sengu.models.base.files.shell.expansion import is_known
+
+_NUMERIC: Final = ("-eq", "-ne", "-lt", "-le", "-gt", "-ge")
+
+
+def negated(result: bool | None) -> bool | None:
+    """Logical not."""
+    return None if result is None else not result
+
+
+def either(left: bool | None, right: bool | None) -> bool | None:
+    """Logical or."""
+    return True if left or right else None if None in (left, right) else False
+
+
+def both(left: bool | None, right: bool | None) -> bool | None:
+    """Logical and."""
+    return negated(either(negated(left), negated(right)))
+
+
+def evaluate(
+    words: Sequence[str], exists: Callable[[str], bool], variables: dict[str, list[str]]
+) -> bool | None:
+    """Evaluate the expanded operands of ``test``; ``=~`` sets ``BASH_REMATCH``."""
+    for joints, join in ((("||", "-o"), either), (("&&", "-a"), both)):
+        for place in (place for place, word in enumerate(words) if place and word in joints):
+            halves = words[:place], words[place + 1 :]
+            return join(*(evaluate(half, exists, variables) for half in halves))
+    match words:
+        case ["!", *rest]:
+            return negated(evaluate(rest, exists, variables))
+        case ["-f" | "-e" | "-s" | "-r", path]:
+            return exists(path) or None  # the image or a volume may have it
+        case _ if not all(map(is_known, words)):
+            return None
+        case ["-z" | "-n" as flag, *value]:
+            return any(value) == (flag == "-n")
+        case [left, "=" | "==" | "!=" as sign, right]:
+            return fnmatchcase(left, right) == (sign != "!=")
+        case [left, "=~", pattern]:
+            return _matches(left, pattern, variables)
+        case [left, sign, right] if sign in _NUMERIC and re.fullmatch(r"\d{1,18}", left):
+            is_number = re.fullmatch(r"\d{1,18}", right)
+            return is_number and bool(getattr(operator, sign[1:])(int(left), int(right)))
+    return any(words) if len(words) < 2 else None
+
+
+def _matches(text: str, pattern: str, variables: dict[str, list[str]]) -> bool | None:
+    try:
+        found = re.search(pattern, text)
+    except re.error:
+        return None
+    variables["BASH_REMATCH"] = [found[0], *found.groups("")] if found else []
+    return found is not None

@@ -1,0 +1,91 @@
+"""The in-memory file system of a container or host, on top of files from the repository."""
+
+from __future__ import annotations
+
+import os
+import posixpath
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from sengu.models.base.files.errors import Mark
+
+
+class Span(NamedTuple):
+    """A line or a word, and the place in the user's files that it comes from."""
+
+    text: str
+    mark: Mark
+
+
+Text = tuple[Span, ...]
+"""The lines of a file or stream."""
+
+
+def lines_at(text: str, mark: Mark, *, numbered: bool = False) -> Text:
+    """Split a text into lines, all at one place, or ``numbered`` on from it."""
+    lines = enumerate(text.removesuffix("\n").split("\n"), mark.line)
+    return tuple(Span(line, Mark(mark.source, n, 1) if numbered else mark) for n, line in lines)
+
+
+def joined(lines: Text) -> str:
+    """Join lines to a text."""
+    return "\n".join(line.text for line in lines)
+
+
+@dataclass
+class Files:
+    """Files by their absolute paths. Only what is mounted is read from disk.
+
+    Attributes:
+        read: returns the text of a real file; empty if it is unreadable.
+        mounts: the real file or folder at each path.
+        written: files that a script wrote, or that a manifest holds.
+    """
+
+    read: Callable[[str], str] = lambda file: ""
+    mounts: list[tuple[str, str]] = field(default_factory=list)
+    written: dict[str, Text] = field(default_factory=dict)
+    _listed: dict[int, list[str]] = field(default_factory=dict)
+
+    def real(self, path: str) -> Iterator[str]:
+        """Yield the real files or folders at a path, the last mount first."""
+        for target, source in reversed(self.mounts):
+            if f"{path}/".startswith(f"{target.rstrip('/')}/"):
+                found = os.path.normpath(f"{source}/{path[len(target) :]}")
+                yield from [found] * os.path.exists(found)
+
+    def get(self, path: str) -> Text | None:
+        """Return the lines of a file; None if there is none."""
+        if path in self.written:
+            return self.written[path]
+        for file in filter(os.path.isfile, self.real(path)):
+            return lines_at(self.read(file), Mark(file, 1, 1), numbered=True)
+        return None
+
+    def within(self, folder: str) -> list[str]:
+        """List the paths directly in a folder."""
+        real = filter(os.path.isdir, self.real(folder))
+        names = (name for found in real if os.access(found, os.R_OK) for name in os.listdir(found))
+        listed = (posixpath.join(folder, name) for name in names)
+        own = (*self.written, *(target for target, _ in self.mounts))
+        return sorted({*listed, *(path for path in own if posixpath.dirname(path) == folder)})
+
+    def paths(self) -> list[str]:
+        """List the written and the mounted files, and those directly in mounted folders."""
+        if (count := len(self.mounts)) not in self._listed:  # mounts are only ever added
+            below = {path: None for at, _ in self.mounts for path in (at, *self.within(at))}
+            self._listed[count] = [p for p in below if any(map(os.path.isfile, self.real(p)))]
+        return [*dict.fromkeys((*self._listed[count], *self.written))]
+
+    def find(self, path: str) -> str:
+        """Return the path, or else the only one with its base name; empty if there is none.
+
+        An image has links, a ``PATH`` and a working directory that the repository does not show.
+        """
+        if path in self.written or any(map(os.path.isfile, self.real(path))):
+            return path
+        alike = [other for other in self.paths() if other.endswith(path[path.rfind("/") :])]
+        if len({next(self.real(other), other) for other in alike}) == 1:
+            return alike[0]
+        return ""

@@ -1,0 +1,242 @@
+"""The utilities with which scripts write configuration files, and the commands that wrap others.
+
+Sources: POSIX.1-2017, "Utilities" (cat, cp, cut, echo, expr, printf, sed, tee); GNU coreutils (seq)
+and gettext (envsubst); the references of ``docker exec``, ``kubectl exec`` and ssh(1).
+"""
+
+from __future__ import annotations
+
+import posixpath
+import re
+import warnings
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import pairwise
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.shell.expansion import MOST_WORDS, unescape
+from sengu.models.base.files.shell.files import Span, Text, joined, lines_at
+
+if TYPE_CHECKING:
+    from sengu.models.base.files.shell.interpreter import Shell
+
+
+@dataclass(frozen=True)
+class Command:
+    """A command that a script starts, with its words expanded.
+
+    Attributes:
+        spans: its words with their places.
+        stdin: what is piped or redirected into it.
+        host: the container, pod or host of ``docker exec``, ``kubectl exec`` or ``ssh``.
+        folder: its working directory.
+        variables: those of the shell at that time.
+    """
+
+    spans: tuple[Span, ...]
+    stdin: Text = ()
+    host: str = ""
+    folder: str = "/"
+    variables: Mapping[str, str] = field(default_factory=dict)
+
+    @property
+    def name(self) -> str:
+        """The base name of the executable."""
+        return posixpath.basename(self.spans[0].text)
+
+    @property
+    def mark(self) -> Mark:
+        """Its place."""
+        return self.spans[0].mark
+
+    @property
+    def arguments(self) -> list[str]:
+        """The words after the executable."""
+        return [span.text for span in self.spans[1:]]
+
+    @property
+    def operands(self) -> list[str]:
+        """The arguments that are no options."""
+        return [word for word in self.arguments if not word.startswith("-")]
+
+    def option(self, *names: str) -> str:
+        """Return the value of ``-h HOST``, ``-hHOST``, ``--host HOST`` or ``--host=HOST``."""
+        words = self.arguments
+        for word, after in zip(words, [*words[1:], ""], strict=False):
+            for name in names:
+                if word == name:
+                    return after
+                if word.startswith(prefix := name if len(name) == 2 else f"{name}="):
+                    return word.removeprefix(prefix)
+        return ""
+
+
+_OPTIONS: Final = (
+    r"(?:(?:-[{}]|--(?:user|env|workdir|namespace|container|index|file))\0[^\0]*\0|-[^\0]*\0)*"
+)
+_WRAPPER: Final = re.compile(
+    r"(?:[^\0]*/)?(?:"
+    rf"(?:exec|nohup|env|sudo|time|command|tini|dumb-init|setsid|winpty)\0{_OPTIONS.format('u')}"
+    rf"|(?:gosu|su-exec|timeout|chroot)\0{_OPTIONS.format('s')}[^\0]*\0"
+    rf"|(?:(?:docker|podman)(?:[\0-]compose)?|kubectl|oc)\0{_OPTIONS.format('fnp')}exec\0"
+    rf"{_OPTIONS.format('uewnc')}(?P<inside>[^\0]+)\0{_OPTIONS.format('nc')}"
+    rf"|ssh\0{_OPTIONS.format('iopl')}(?:[^\0@]*@)?(?P<remote>[^\0]+)\0"
+    r")|\w+=[^\0]*\0"
+)
+
+
+def unwrap(spans: Sequence[Span]) -> tuple[Sequence[Span], str]:
+    """Strip ``sudo``, ``exec``, ``docker exec`` and the like; also return the host, if any."""
+    host = ""
+    while found := _WRAPPER.match("".join(f"{span.text}\0" for span in spans)):
+        spans, host = spans[found[0].count("\0") :], found["inside"] or found["remote"] or host
+        if found["remote"] and spans and " " in spans[0].text:
+            spans = [Span("sh", spans[0].mark), Span("-c", spans[0].mark), *spans]
+    return spans, host
+
+
+def _input(shell: Shell, command: Command, files: Sequence[str]) -> Text | None:
+    """The lines of these files, or else standard input; None if all files are missing."""
+    texts = [shell.files.get(shell.files.find(shell.path(file))) for file in files]
+    if files and all(text is None for text in texts):
+        return None
+    return tuple(line for text in texts or [command.stdin] for line in text or ())
+
+
+def _echo(shell: Shell, command: Command) -> Text:
+    words = command.arguments
+    has_flag = bool(words) and re.fullmatch(r"-[neE]+", words[0]) is not None
+    return lines_at(unescape(" ".join(words[has_flag:])), command.mark)
+
+
+def _printf(shell: Shell, command: Command) -> Text:
+    pattern, *values = command.arguments or [""]
+    parts, text = re.split(r"%[sdb]", unescape(pattern)), ""
+    for start in range(0, max(len(values), 1), max(len(parts) - 1, 1)):
+        filled = [*values[start:], *[""] * len(parts)]
+        text += "".join(map(str.__add__, parts[:-1], filled)) + parts[-1]
+    return lines_at(text, command.mark)
+
+
+def _tee(shell: Shell, command: Command) -> Text:
+    for file in command.operands:
+        shell.write(file, command.stdin, append=bool({"-a", "--append"} & {*command.arguments}))
+    return command.stdin
+
+
+def _copy(shell: Shell, command: Command) -> Text:
+    *sources, target = map(shell.path, command.operands or [""])
+    into_folder = len(sources) > 1 or "." not in posixpath.basename(target)
+    for source in sources:
+        if (text := shell.files.get(shell.files.find(source))) is not None:
+            name = posixpath.basename(source)
+            shell.write(posixpath.join(target, name) if into_folder else target, text)
+        else:
+            shell.files.mounts += [(target, real) for real in shell.files.real(source.rstrip("*"))]
+    return ()
+
+
+def _envsubst(shell: Shell, command: Command) -> Text:
+    def value(found: re.Match[str]) -> str:
+        return command.variables.get(found[1] or found[2], found[0])
+
+    return tuple(
+        line
+        for text, mark in command.stdin
+        for line in lines_at(re.sub(r"\$(?:\{(\w+)\}|(\w+))", value, text), mark)
+    )
+
+
+def _seq(shell: Shell, command: Command) -> Text | None:
+    if not command.operands or not all(re.fullmatch(r"\d{1,9}", n) for n in command.operands):
+        return None
+    *before, last = map(int, command.operands)
+    first, step = [*before, 1, 1][:2]
+    numbers = range(first, last + 1, step or 1)[:MOST_WORDS]
+    return tuple(Span(str(number), command.mark) for number in numbers)
+
+
+def _cut(shell: Shell, command: Command) -> Text | None:
+    if not re.fullmatch(r"[1-9]", place := command.option("-f")) or not command.stdin:
+        return None
+    fields = joined(command.stdin).split(command.option("-d") or "\t")
+    return lines_at("".join(fields[int(place) - 1 :][:1]), command.mark)
+
+
+def _expr(shell: Shell, command: Command) -> Text | None:
+    number = shell.expander.arithmetic(" ".join(command.arguments))
+    return None if number is None else lines_at(str(number), command.mark)
+
+
+_SUBSTITUTE: Final = re.compile(
+    r"(?:^|;)\s*(?:/((?:\\.|[^/\\])*)/\s*)?"
+    r"(?:s([^\w\s\\])((?:\\.|(?!\2)[^\\])*)\2((?:\\.|(?!\2)[^\\])*)\2\w*|(d)|([aci])\\?\s*(.+))",
+    re.MULTILINE,
+)
+
+
+def _sed(shell: Shell, command: Command) -> Text | None:
+    words, operands = command.arguments, [word for word in command.operands if word]
+    scripts = [after for word, after in pairwise(words) if word == "-e"]
+    scripts = scripts or operands[:1]
+    files = [word for word in operands if word not in scripts]
+    flags = "".join(word for word in words if re.match(r"-\w|--in-place", word))
+    for targets in [[file] for file in files] if "i" in flags else [files]:
+        text = _input(shell, command, targets)
+        for edit in _SUBSTITUTE.finditer("\n".join(scripts)):
+            text = (*_edited(text, edit, command.mark, extended=bool({*"rE"} & {*flags})),)
+        if "i" not in flags:
+            return text
+        shell.write(targets[0], text or ())
+    return ()
+
+
+def _edited(text: Text | None, edit: re.Match[str], at: Mark, *, extended: bool) -> Iterator[Span]:
+    """Apply one command of sed. To a file of the image or a package, it adds its replacement."""
+    address, _, old, new, deletes, places, added = edit.groups("")
+    new = re.sub(r"\\(\W)|(&)", lambda sign: sign[1] or r"\g<0>", new)
+    if not text or all(line.mark.source == at.source and not line.text for line in text[:1]):
+        is_literal = "\\" not in unescape(new)
+        yield from (*(text or lines_at("", at)), *lines_at(unescape(added or new * is_literal), at))
+        return
+    try:
+        where, pattern = _regex(address, extended), _regex(old, extended)
+        for line in text:
+            if not where.search(line.text):
+                yield line
+            elif places:
+                yield from (*[line] * (places == "a"), Span(added, at), *[line] * (places == "i"))
+            elif not deletes:
+                yield from lines_at(pattern.sub(new, line.text, 0 if old != ".*" else 1), line.mark)
+    except (re.error, IndexError):
+        yield from text
+
+
+def _regex(pattern: str, extended: bool) -> re.Pattern[str]:
+    """Translate a POSIX regular expression; in a basic one, a backslash makes a sign special."""
+    pattern = pattern.replace("[[:space:]]", r"\s").replace("${", r"\${")
+    if not extended:
+        pattern = re.sub(r"\\?[(){}+?|]", lambda sign: sign[0][1:] or f"\\{sign[0]}", pattern)
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        return re.compile(re.sub(r"(?<!\\)\$(?=\w)", r"\\$", pattern))
+
+
+UTILITIES: Final[Mapping[str, Callable[[Shell, Command], Text | None]]] = {
+    "cat": lambda shell, command: _input(shell, command, command.operands),
+    "echo": _echo,
+    "printf": _printf,
+    "tee": _tee,
+    **dict.fromkeys(("cp", "mv", "ln"), _copy),
+    "envsubst": _envsubst,
+    "sed": _sed,
+    "seq": _seq,
+    "cut": _cut,
+    "expr": _expr,
+    "pwd": lambda shell, command: lines_at(shell.folder, command.mark),
+    "dirname": lambda shell, command: lines_at(
+        posixpath.dirname("".join(command.operands[:1])) or ".", command.mark
+    ),
+}
+"""Each returns its output; None if that is unknown."""
