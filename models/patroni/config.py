@@ -402,7 +402,7 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
 _WHOLE: Final = ("PATRONI_CONFIGURATION", "SPILO_CONFIGURATION")
 """Variables that hold a whole patroni.yml."""
 
-_OTHER: Final = re.compile(r"(?:.*/)?(haproxy|etcd|confd|consul|pgbouncer|psql|patronictl)\b")
+_OTHER: Final = "haproxy|etcd|confd|consul|pgbouncer|psql|patronictl"
 """What runs beside Patroni in containers that often have its variables, too."""
 
 _LIST: Final = re.compile(r"[\s'\"\[\]]+")
@@ -417,8 +417,8 @@ def _contained(container: Container) -> Iterator[Directive]:
             more = "\nkubernetes: {}\n" if "DCS_ENABLE_KUBERNETES_API" in variables else ""
             found = variables[name]
             yield Directive((name, found.value + more), found.mark)
-    runs = about.last("command") or about.last("image")
-    if _WHOLE[0] in variables or (runs is not None and _OTHER.match(runs.value)):
+    runs_other = any(container.started(_OTHER)) or re.match(_OTHER, container.image.split("/")[-1])
+    if _WHOLE[0] in variables or (runs_other and not any(container.started(r"patroni(?:\.py)?"))):
         return
     if root := _of_variables(variables, about.mark):
         yield root
@@ -449,6 +449,7 @@ PATRONI_FILES: Final = ConfiguredProgram(
         "|maximum_lag_on_failover|synchronous_mode"
     ),
     in_yaml=True,
+    images="patroni|spilo",
     started_as=("patroni",),
     log=r"(?i:patroni(?:\[|\.)|INFO: (?:no action\. |Lock owner: ))",
     known_options=KnownOptions("patroni"),

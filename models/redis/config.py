@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.addresses import Address, address_of
-from sengu.models.base.files.containers import Container
+from sengu.models.base.files.containers import ENTRYPOINT, Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.groups import Group
@@ -18,6 +18,7 @@ from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers, lines
 from sengu.models.base.files.servers import Roster, Server, server_configs
+from sengu.models.base.files.shell.files import Span
 from sengu.models.base.files.sourced import Sourced
 from sengu.models.base.files.values import number, on
 
@@ -35,41 +36,28 @@ _PORT: Final = ("replica-announce-port", "slave-announce-port", "port")
 ADDRESSES: Final = (("replica-announce-ip",), ("slave-announce-ip",), ("bind",))
 """The lines that say where a server is."""
 
-_OTHERWISE: Final = {
-    "cluster-enabled": "Redis Cluster",
-    "active-replica": "KeyDB with several masters",
-    "multi-master": "KeyDB with several masters",
-}
+_SEVERAL_MASTERS: Final = ("cluster-enabled", "active-replica", "multi-master")
 
 
-def replicated(
-    inventory: Inventory, configs: Sequence[Config], *, others: bool
-) -> Iterator[Config]:
-    """The files of servers with one master; those of a cluster are refused, or left out."""
-    clusters = [(config, found) for config in configs for found in _several_masters(config)]
-    known = any(config.program.block == "redis-cluster" for config in inventory.deployment.configs)
-    if clusters and not (others or known) and len(clusters) == len(configs):
-        line = clusters[0][1]
-        if line.words[0] == "cluster-enabled":
-            told = (
-                "these files do not say who is whose replica; name one more that does: "
-                "redis-cli CLUSTER NODES > nodes.txt"
-            )
-            raise line.mark.error(told)
-        raise line.mark.error(f"{_OTHERWISE[line.words[0]]} is not simulated")
-    for config, line in clusters:
-        if known and line.words[0] == "cluster-enabled":
-            continue  # its nodes are known
-        inventory.origin(*config.root.everywhere())
-        what = _OTHERWISE[line.words[0]]
-        told = f"{inventory.place(line)} is of {what}, which is not simulated: the file is left out"
-        inventory.doubts.append(told)
-    left_out = {id(config) for config, _ in clusters}
-    yield from (config for config in configs if id(config) not in left_out)
+def replicated(inventory: Inventory, configs: Sequence[Config], *, others: bool) -> list[Config]:
+    """Return the files of servers with one master; ``others``: Sentinels watch a further one."""
+    several = {id(config): line for config in configs for line in _several_masters(config)}
+    for config in configs:
+        if (line := several.get(id(config))) and line.words[0] != "cluster-enabled":
+            if len(several) == len(configs) and not others:
+                raise line.mark.error("KeyDB with several masters is not simulated")
+            leave_out(inventory, config, line, "KeyDB with several masters, which is not simulated")
+    return [config for config in configs if id(config) not in several]
+
+
+def leave_out(inventory: Inventory, config: Config, line: Directive, what: str) -> None:
+    """Report a file that is not simulated because of this line."""
+    inventory.origin(*config.root.everywhere())
+    inventory.doubts.append(f"{inventory.place(line)} is of {what}: the file is left out")
 
 
 def _several_masters(config: Config) -> Iterator[Directive]:
-    found = (config.root.last(name) for name in _OTHERWISE)
+    found = (config.root.last(name) for name in _SEVERAL_MASTERS)
     yield from [one for one in found if one is not None and on(one)][:1]
 
 
@@ -117,7 +105,8 @@ def locate_servers(inventory: Inventory, name: str, servers: Roster) -> Group:
     members = [*servers.members("redis")] or inventory.members(["redis1"])
     roots = (config.root for config in inventory.deployment.of(REDIS_FILES))
     line = next(filter(None, map(min_replicas_line, roots)), None)
-    replicas = 0 if members[0].host in inventory.pods else max(1, number(line, 1))
+    is_declared = servers.closed or members[0].host in inventory.pods
+    replicas = 0 if is_declared else max(1, number(line, 1))
     return inventory.add(Group("redis", inventory.pad(members, "redis", 1 + replicas), name))
 
 
@@ -183,10 +172,7 @@ def _save(draft: Draft, lines: Sequence[Directive]) -> dict[str, Sourced]:
 
 def all_take_writes(deployment: Deployment) -> bool:
     """Whether each Redis does: KeyDB has such options, and a cluster has several masters."""
-    options = ("active-replica", "multi-master", "cluster-enabled")
-    return any(
-        on(config.root.last(one)) for config in deployment.of(REDIS_FILES) for one in options
-    )
+    return any(line for config in deployment.of(REDIS_FILES) for line in _several_masters(config))
 
 
 def _listens(deployment: Deployment) -> Iterator[Address]:
@@ -216,40 +202,47 @@ def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
     yield of.unit("redis-server", spec, path)
 
 
-_SERVER: Final = re.compile(r"(?:.*/)?(?:redis|valkey)-(?:server|sentinel)")
-
-
 def servers_in(container: Container, *, sentinel: bool = False) -> Iterator[Directive]:
-    """Yield the options of the first Redis that a container starts, or an empty Sentinel.
+    """Yield the options of the last Redis or Sentinel that a container starts.
 
-    Source: redis ``src/server.c``, ``main``.
+    Source: redis ``src/server.c``, ``main``: each ``--name`` begins a line.
     """
-    for start, (executable, mark) in enumerate(container.command):
-        if not _SERVER.fullmatch(executable):
-            continue
-        words = [word for word, _ in container.arguments(start)]
-        if sentinel == (executable.endswith("sentinel") or "--sentinel" in words):
-            lines: list[Directive] = []
-            for word in () if sentinel else words:
-                if word.startswith("--"):
-                    lines.append(Directive((word[2:].lower(),), mark))
-                elif lines:
-                    lines[-1] = replace(lines[-1], words=(*lines[-1].words, word))
-            yield Directive((), mark, tuple(lines))
+    commands = [*container.started(r"(?:redis|valkey|keydb)-(?:server|sentinel)")]
+    if re.search("redis|valkey", container.image):
+        commands = commands or [*container.started(rf"{ENTRYPOINT}|run\.sh")]
+    for command in reversed(commands):
+        if sentinel == (command.name.endswith("sentinel") or "--sentinel" in command.arguments):
+            yield Directive((), command.mark, _as_lines(command.spans[1:]))
             return
 
 
-def _in_container(container: Container) -> Iterator[Directive]:
-    """Replication as Bitnami's image sets it up (its ``redis-env.sh`` and README).
+def _as_lines(spans: Iterable[Span]) -> tuple[Directive, ...]:
+    lines: list[Directive] = []
+    for word, mark in spans:
+        if word.startswith("--"):
+            lines.append(Directive((word[2:].lower(),), mark))
+        elif lines:
+            lines[-1] = replace(lines[-1], words=(*lines[-1].words, *(word.split() or [""])))
+    return tuple(line for line in lines if line.words != ("sentinel",))
 
-    ``REDIS_EXTRA_FLAGS``, ``REDIS_RDB_POLICY`` and ``REDIS_DISABLE_COMMANDS`` are not read.
+
+def _in_container(container: Container) -> Iterator[Directive]:
+    """The settings of Bitnami's ``redis`` and ``redis-cluster`` (READMEs, ``redis-env.sh``).
+
+    ``REDIS_RDB_POLICY`` and ``REDIS_DISABLE_COMMANDS`` are not read.
     """
-    if mode := container.variables.get("REDIS_REPLICATION_MODE"):
-        lines = container.setting("REDIS_AOF_ENABLED", "appendonly", default="yes")
-        for master in container.setting("REDIS_MASTER_HOST") if mode.value != "master" else ():
-            port = container.setting("REDIS_MASTER_PORT_NUMBER", default="6379")[0].words
-            lines.append(Directive(("replicaof", *master.words, *port), master.mark))
-        yield Directive((), container.mark, tuple(lines))
+    mode, nodes = map(container.variables.get, ("REDIS_REPLICATION_MODE", "REDIS_NODES"))
+    lines = container.setting("REDIS_AOF_ENABLED", "appendonly", default="yes")
+    if nodes and "redis-cluster" in container.image:
+        lines.append(Directive(("cluster-enabled", "yes"), nodes.mark))
+    elif not mode:
+        return
+    for master in container.setting("REDIS_MASTER_HOST") if mode and mode.value != "master" else ():
+        port = container.setting("REDIS_MASTER_PORT_NUMBER", default="6379")[0].words
+        lines.append(Directive(("replicaof", *master.words, *port), master.mark))
+    for flags in container.setting("REDIS_EXTRA_FLAGS"):
+        lines += _as_lines(Span(word, flags.mark) for word in flags.words[0].split())
+    yield Directive((), container.mark, tuple(lines))
 
 
 REDIS_FILES: Final = ConfiguredProgram(

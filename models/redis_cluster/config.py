@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.directives import Directive
@@ -15,8 +15,8 @@ from sengu.models.base.files.hosts import names_nobody
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import Sourced, Values
-from sengu.models.base.files.values import on
-from sengu.models.redis.config import REDIS_FILES, server_options
+from sengu.models.redis.config import REDIS_FILES, leave_out, server_options
+from sengu.models.redis_cluster.creation import created, creation_by_image, creation_in, node_files
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -78,15 +78,27 @@ def _first_slot(master: Directive) -> int:
 
 
 def _answers(deployment: Deployment) -> Iterator[Config]:
-    """One file of each cluster: every node has a ``nodes.conf``, which tells of them all."""
+    """One file of each cluster: every node has a ``nodes.conf``, which lists them all.
+
+    The output of a running cluster counts before what a chart or a script would create.
+    """
     known: set[str] = set()
-    files = deployment.of(CLUSTER_NODES)
-    # The output of a running cluster counts before what a chart or Compose would create.
-    for config in [config for config in files if not (config.pod_set or config.instance)] or files:
+    files = [file for file in deployment.of(CLUSTER_NODES) if not file.root.last("create")]
+    for config in [file for file in files if not file.pod_set] or files or _created(deployment):
         nodes = {line.words[0] for line in config.root.inside if "@" in "".join(line.words[1:2])}
         if not nodes & known:
             yield config
         known |= nodes
+
+
+def _created(deployment: Deployment) -> list[Config]:
+    """The cluster of the command that names most nodes, or else of all nodes in the files."""
+    lines = [line for file in deployment.of(CLUSTER_NODES) for line in file.root.each("create")]
+    root = created(deployment, max(lines, key=lambda line: len(line.words), default=None))
+    files = (*deployment.of(CLUSTER_NODES), *node_files(deployment))
+    return (
+        [replace(files[0], program=CLUSTER_NODES, name=root.mark.source, root=root)] if root else []
+    )
 
 
 def clusters(deployment: Deployment) -> Iterator[tuple[ShardLines, ...]]:
@@ -103,12 +115,23 @@ def _locate(inventory: Inventory) -> None:
         shards = shards_of(config)
         if not shards:
             raise config.root.mark.error("no master here has slots, so there is no cluster as yet")
+        if not inventory.deployment.of(CLUSTER_NODES):
+            counts = f"{len(shards)} masters and {len(config.root.inside) - len(shards)} replicas"
+            inventory.guesses.append(f"that Redis Cluster has {counts} (no file creates it)")
         nodes = {node: inventory.origin(node) for shard in shards for node in shard.nodes}
         members = [Member(inventory.host(host_at(node), at), at) for node, at in nodes.items()]
         masters = [inventory.host(shard.hosts[0]) for shard in shards]
         line = None if any(names_nobody(host_at(node)) for node in nodes) else shards[0].master
         name, title = "cache" if number == 1 else f"cache{number}", "masters of Redis Cluster"
         inventory.add(Group("redis-cluster", members, name, line, masters, title))
+    for file in () if inventory.groups_of("redis-cluster") else node_files(inventory.deployment):
+        line = file.root.section("cluster-enabled")
+        if not inventory.groups_of("redis"):
+            raise line.mark.error(
+                "a node of Redis Cluster, but no file lists the other nodes; add the script that "
+                "creates the cluster, or: redis-cli CLUSTER NODES > nodes.txt"
+            )
+        leave_out(inventory, file, line, "Redis Cluster, whose other nodes no file lists")
 
 
 def _add(draft: Draft) -> None:
@@ -128,13 +151,9 @@ def _add(draft: Draft) -> None:
 
 
 def _options(draft: Draft) -> dict[str, Sourced]:
-    enabled = {
-        config: line
-        for config in draft.deployment.of(REDIS_FILES)
-        if (line := config.root.last("cluster-enabled")) is not None and on(line)
-    }
-    draft.origin(*enabled.values())
-    return server_options(draft, [*enabled], SERVER)
+    files = node_files(draft.deployment)
+    draft.origin(*(file.root.section("cluster-enabled") for file in files))
+    return server_options(draft, files, SERVER)
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
@@ -184,6 +203,8 @@ CLUSTER_NODES: Final = ConfiguredProgram(
     re.compile(r"^[ \t]*([0-9a-f]{40})[ \t]+\S*:\d+@\d+", re.MULTILINE),
     versions=("redis", "valkey"),
     block="redis-cluster",
+    from_command=creation_by_image,
+    in_script=creation_in,
     locate=_locate,
     add=_add,
     tuned=("cluster-node-timeout",),

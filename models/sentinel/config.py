@@ -23,6 +23,7 @@ from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers
 from sengu.models.base.files.servers import Server
+from sengu.models.base.files.shell.utilities import Command
 from sengu.models.base.files.sourced import ASSUMED, MOST_HOSTS, Sourced, Values, as_name
 from sengu.models.redis.config import (
     ADDRESSES,
@@ -412,29 +413,53 @@ def written_by(script: Directive) -> list[Directive]:
     return [Directive(tuple(line.split()), script.mark) for line in _WRITTEN.findall(script.value)]
 
 
+_VARIABLES: Final = {
+    "name": ("MASTER_(?:SET|NAME)", "mymaster"),
+    "host": ("MASTER(?:_HOST(?:NAME)?|_IP|_ADDR)?", "redis"),
+    "port": ("MASTER_PORT(?:_NUMBER)?", "6379"),
+    "quorum": ("QUORUM", "2"),
+    "resolve-hostnames": ("RESOLVE_HOSTNAMES", "yes"),
+    "down-after-milliseconds": ("DOWN_AFTER(?:_MILLISECONDS|_MS)?", "60000"),
+    "failover-timeout": ("FAILOVER(?:_TIMEOUT)?", "180000"),
+}
+"""The end of the variable for each setting, and its default in Bitnami's image."""
+
+
 def _in_container(container: Container) -> Iterator[Directive]:
-    """The file that its command writes, or Bitnami's image (its ``redis-sentinel-env.sh``)."""
-    if not re.fullmatch(r"bitnami\w*/redis-sentinel", container.image):
-        scripts = (*container.service.each("entrypoint"), *container.service.each("command"))
-        written = tuple(line for script in scripts for line in written_by(script))
-        if written or "sentinel" in f"{container.service.words[0]} {container.image}":
-            yield Directive((), container.mark, written)
+    """The file that an image writes from variables, as Bitnami's ``redis-sentinel-env.sh`` does.
+
+    Other images use similar names; their defaults are unknown.
+    """
+    if "sentinel" not in f"{container.service.words[0]} {container.image}":
         return
-    defaults = {"SET": "mymaster", "HOST": "redis", "PORT_NUMBER": "6379"}
-    name, *address = (
-        container.setting(f"REDIS_MASTER_{key}", default=default)[0].words[0]
-        for key, default in defaults.items()
-    )
-    lines = container.setting(
-        "REDIS_SENTINEL_QUORUM", "sentinel", "monitor", name, *address, default="2"
-    )
-    lines += container.setting(
-        "REDIS_SENTINEL_RESOLVE_HOSTNAMES", "sentinel", "resolve-hostnames", default="yes"
-    )
-    for key, default in {"down-after-milliseconds": "60000", "failover-timeout": "180000"}.items():
-        variable = f"REDIS_SENTINEL_{key.upper().replace('-', '_')}"
-        lines += container.setting(variable, "sentinel", key, name, default=default)
+    is_bitnami = re.fullmatch(r"bitnami\w*/(?:redis|valkey)-sentinel", container.image)
+    found: dict[str, Directive] = {}
+    for key, (ending, default) in _VARIABLES.items():
+        names = (name for name in container.variables if re.fullmatch(rf"(?:\w+_)?{ending}", name))
+        is_needed = is_bitnami or key in ("name", "port")
+        for line in container.setting(next(names, ""), key, default=default if is_needed else ""):
+            found[key] = line
+    name, port, host, quorum = (found.pop(key, None) for key in ("name", "port", "host", "quorum"))
+    lines = []
+    if name and port and host:
+        words = (name.value, host.value, port.value, quorum.value if quorum else "${QUORUM}")
+        lines.append(Directive(("sentinel", "monitor", *words), (quorum or host).mark))
+        for key, line in found.items():
+            of = () if key == "resolve-hostnames" else (name.value,)
+            lines.append(Directive(("sentinel", key, *of, line.value), line.mark))
     yield Directive((), container.mark, tuple(lines))
+
+
+def _in_script(command: Command) -> Iterator[Directive]:
+    """``redis-cli SENTINEL MONITOR`` and ``SENTINEL SET``, as the lines that they write."""
+    words = command.arguments if command.name.endswith("-cli") else []
+    start = next((place for place, word in enumerate(words) if word.lower() == "sentinel"), None)
+    match words[start + 1 :] if start is not None else []:
+        case [action, *rest] if action.lower() == "monitor" and len(rest) == 4:
+            yield Directive(("sentinel", "monitor", *rest), command.mark)
+        case [action, name, *pairs] if action.lower() == "set":
+            for key, value in zip(pairs[::2], pairs[1::2], strict=False):
+                yield Directive(("sentinel", key.lower(), name, value), command.mark)
 
 
 SENTINEL_FILES: Final = ConfiguredProgram(
@@ -444,6 +469,7 @@ SENTINEL_FILES: Final = ConfiguredProgram(
     ("include",),
     images="sentinel|redis|valkey",
     in_container=_in_container,
+    in_script=_in_script,
     started_as=("redis-sentinel", "valkey-sentinel"),
     log=r"\d+:X \d|sentinel\[| [+-](?:sdown|odown|switch-master) ",
     known_options=KnownOptions("sentinel"),

@@ -121,7 +121,13 @@ def read_files(words: Iterable[str | Path]) -> FileSet:
         if (file := os.path.normpath(word)) not in used:
             _add(found, word, overlays.patches.get(file, ()), in_folder=in_folder)
     instances = filter(None, (config.instance for config in found.configs))
+    holders = {file for file in listed if not file.endswith(".sh")}
     inputs = {file for instance in instances for file in instance.inputs}
+    found.configs = [  # what a container's script writes is part of that container
+        config
+        for config in found.configs
+        if config.instance or not config.program.images or config.name not in inputs - holders
+    ]
     found.skipped = [error for error in found.skipped if os.path.normpath(error.file) not in inputs]
     return found
 

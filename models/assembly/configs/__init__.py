@@ -7,10 +7,13 @@ programs.py       the registry of programs, and file type detection by content
 non_config.py     files that are no configuration: logs, tables, binaries
 repository.py     false matches and missed programs in a whole repository
 text.py           decoding of files
-reading.py        from a path to configurations, with their includes
+reading.py        from a path to configurations
+parsing.py        the own file of a program, or its template; includes.py: its includes
 config.py         one configuration, and the instance that reads it
 embedded.py       files and settings inside manifests and containers
-compose.py        Docker Compose: the program, files and options of each service
+processes.py      the programs that a container runs, and their settings
+compose.py        Docker Compose: the container of each service; dockerfile.py: its image
+scripts.py        set-up scripts: the files that they write and the containers that they run
 ansible.py        Ansible inventories, playbooks and variables; jinja.py: rendering their templates
 helm.py           Helm templates, filled from values.yaml; kustomize.py: overlays and patches
 manifests.py      the documents of a Kubernetes file; workloads.py: StatefulSets and ConfigMaps

@@ -11,17 +11,20 @@ from __future__ import annotations
 
 import base64
 import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
 from sengu.models.application.config import APPLICATION_FILES
 from sengu.models.application.connections.lines import connections_in, serves_nobody
+from sengu.models.assembly.configs.config import Config
+from sengu.models.assembly.configs.parsing import Parser, parse_lines, parse_plain
 from sengu.models.assembly.configs.programs import IN_ORDER
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.base.files.shell.files import Text, lines_at
 from sengu.models.sentinel.config import SENTINEL_FILES, written_by
 
 
@@ -44,6 +47,20 @@ class EmbeddedConfig:
     program: ConfiguredProgram | None = None
     root: Directive | None = None
     hosts: tuple[str, ...] = ()
+
+    def parse(self, lines: Sequence[str], parse: Parser = parse_plain) -> list[Config]:
+        """Return its configurations; ``lines`` are those of the file around it."""
+        if self.program and self.root:
+            return [Config(self.program, self.mark.source, self.root, (), self.hosts)]
+        found = parse_lines(block_at(self.text, self.mark, lines), self.name, parse)
+        return [replace(config, hosts=self.hosts or config.hosts) for config in found]
+
+
+def block_at(text: str, mark: Mark, lines: Sequence[str]) -> Text:
+    """Return the lines of a YAML scalar; those of a literal block have their own numbers."""
+    first = text.split("\n", 1)[0].strip()
+    in_place = mark.line < len(lines) and lines[mark.line].strip() == first
+    return lines_at(text, replace(mark, line=mark.line + in_place), numbered=in_place)
 
 
 _DEFAULT: Final = re.compile(r"\$\{\w+:?-([^${}]*)\}")
@@ -74,7 +91,7 @@ def find_embedded(document: Directive) -> Iterator[EmbeddedConfig]:
             )
     for one in document.everywhere():
         if one.words == ("containers",):
-            yield from settings_of(one, ())
+            yield from settings_of(Container(one, "", dict(environment_of(one))), ())
             yield from connections_of(one)
         if one.words[:1] in (("command",), ("args",)):
             yield from _scripted(one)
@@ -93,10 +110,9 @@ def _plain(encoded: str) -> str:
         return ""
 
 
-def settings_of(about: Directive, hosts: tuple[str, ...]) -> Iterator[EmbeddedConfig]:
+def settings_of(container: Container, hosts: tuple[str, ...]) -> Iterator[EmbeddedConfig]:
     """Yield the settings of each program that the container has some of."""
     name = hosts[0] if hosts else "container"
-    container = Container(about, "", dict(environment_of(about)))
     for program in IN_ORDER:
         for found in program.from_command(container):
             if found.words:  # a variable that holds a whole file
@@ -130,9 +146,9 @@ def _placed(one: Directive, near: Collection[str]) -> Directive:
     return replace(one, inside=(*one.inside, Directive(("near",), one.mark))) if is_near else one
 
 
-def environment_of(about: Directive) -> Iterator[tuple[str, Directive]]:
+def environment_of(about: Directive, key: str = "environment") -> Iterator[tuple[str, Directive]]:
     """Each variable with its value: a mapping, ``NAME=value``, or ``name:`` and ``value:``."""
-    for child in about.each("environment"):
+    for child in about.each(key):
         pairs = [(line.words[0], line.value, line.mark) for line in child.inside]
         if child.value:
             name, _, value = child.value.partition("=")

@@ -10,7 +10,11 @@ from pathlib import PurePath
 from typing import Final
 
 from sengu.models.assembly.configs.config import Config, with_notes
+from sengu.models.assembly.configs.processes import overlaid
 from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.hosts import calls
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.redis.config import master_line
 
 _USUAL: Final = ("compose", "docker-compose")
 
@@ -27,7 +31,17 @@ def place_files(configs: Sequence[Config]) -> list[Config]:
         if config.instance or not (key[0] in held or key in seen):
             kept.append(config)
         seen.add(key)
-    return _without_spare_files(_adopt_files(_first_deployment(kept)))
+    return _without_cache(_without_spare_files(_adopt_files(_first_deployment(kept))))
+
+
+def _without_cache(configs: list[Config]) -> list[Config]:
+    """Drop a single Redis container beside the cluster of another data store, and report it."""
+    own = [config for config in configs if config.program.store == "redis"]
+    is_single = len(own) == 1 and own[0].instance and not master_line(own[0].root)
+    if not is_single or sum(bool(config.program.store) for config in configs) < 3:
+        return configs
+    note = f"left out: {', '.join(own[0].hosts[:1]) or own[0].name} (a single Redis)"
+    return with_notes([config for config in configs if config is not own[0]], [note])
 
 
 def _files_of(config: Config) -> tuple[str, ...]:
@@ -68,7 +82,11 @@ def _without(configs: list[Config], others: Mapping[str, str]) -> list[Config]:
 
 def _first_deployment(configs: list[Config]) -> list[Config]:
     """Of files that each declare the same data store, keep Ansible's or the main Compose file."""
-    counts = Counter((_source_of(one), one.program) for one in configs if one.program.store)
+    counts = Counter(
+        (_source_of(one), one.program)
+        for one in configs
+        if one.program.store and (one.hosts or not one.instance)
+    )
     chosen: dict[object, str] = {}
     others: dict[str, str] = {}
     of_ansible = {_source_of(config) for config in configs if _is_host(config)}
@@ -78,7 +96,11 @@ def _first_deployment(configs: list[Config]) -> list[Config]:
             chosen.setdefault(program, file)
         if file and chosen.get(program, file) != file:
             others[file] = chosen[program]
-    others = {file: main for file, main in others.items() if file not in chosen.values()}
+    others = {
+        file: main
+        for file, main in others.items()
+        if file not in chosen.values() or PurePath(file).parent != PurePath(main).parent
+    }
     return _without(configs, others)
 
 
@@ -100,9 +122,9 @@ def _without_spare_files(configs: list[Config]) -> list[Config]:
     return with_notes([config for config in configs if id(config) not in spare], spare.values())
 
 
-def _rank(file: str) -> tuple[int, bool, str]:
+def _rank(file: str) -> tuple[bool, int, bool, str]:
     path = PurePath(file)
-    return len(path.parts), path.stem not in _USUAL, file
+    return path.suffix == ".sh", len(path.parts), path.stem not in _USUAL, file
 
 
 def _adopt_files(configs: list[Config]) -> list[Config]:
@@ -116,7 +138,9 @@ def _adopt_files(configs: list[Config]) -> list[Config]:
         bare = [one for one in own if one.instance and one.hosts and not _files_of(one)]
         if program.in_parts and loose and all(map(_is_template, loose)):  # alternatives
             loose = [max(loose, key=lambda config: len([*config.root.everywhere()]))]
-        if program.images and bare and len(loose) == 1 and not loose[0].hosts:
+        names = [name for file in loose for own in calls(file) for name in own.names]
+        is_shared = len(bare) == 1 or all(map(is_placeholder, names))
+        if program.images and bare and len(loose) == 1 and not loose[0].hosts and is_shared:
             adopted = {id(config): _with_file(config, loose[0]) for config in bare}
             configs = [adopted.get(id(one), one) for one in configs if one is not loose[0]]
     return [one for one in configs if one.root.inside or one.program.store or not one.instance]
@@ -130,10 +154,9 @@ def _is_template(config: Config) -> bool:
 
 def _with_file(config: Config, file: Config) -> Config:
     assert config.instance is not None
-    own = config.root.inside if config.program.store else ()
     return replace(
         file,
-        root=replace(file.root, inside=(*file.root.inside, *own)),
+        root=overlaid(file.root, config.root) if config.program.store else file.root,
         unread=(*config.unread, *file.unread),
         hosts=config.hosts,
         perhaps=None,

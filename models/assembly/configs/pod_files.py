@@ -5,9 +5,9 @@ A setting keeps its line in the manifest; a default gets the line of the pod set
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
@@ -19,9 +19,8 @@ from sengu.models.kubernetes.pods import PodSet
 from sengu.models.patroni.config import PATRONI_FILES
 from sengu.models.redis.config import REDIS_FILES
 from sengu.models.redis_cluster.config import CLUSTER_NODES
+from sengu.models.redis_cluster.creation import cluster_nodes
 from sengu.models.sentinel.config import SENTINEL_FILES
-
-_SLOTS: Final = 16384
 
 
 class PodFile(NamedTuple):
@@ -103,17 +102,6 @@ def sentinels(
         )
         lines = [directive(mark, "sentinel", "myid", own), *common, *others]
         yield PodFile(SENTINEL_FILES, directive(mark, inside=lines), pods, pod)
-
-
-def cluster_nodes(hosts: Sequence[str], masters: int, mark: Mark) -> Directive:
-    """Return the ``CLUSTER NODES`` output of a new cluster: the first hosts are the masters."""
-    lines = []
-    for place, host in enumerate(hosts):
-        role = "master -" if place < masters else f"slave {place % masters + 1:040x}"
-        slots = f"{place * _SLOTS // masters}-{(place + 1) * _SLOTS // masters - 1}"
-        own = f"{place + 1:040x} {host}:6379@16379 {role} 0 0 1 connected"
-        lines.append(directive(mark, *own.split(), *[slots][: place < masters]))
-    return directive(mark, inside=lines)
 
 
 def redis_cluster(pods: PodSet, masters: int) -> PodFile:

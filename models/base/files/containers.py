@@ -1,17 +1,25 @@
-"""A container's image, command and environment, from which a program derives its settings."""
+"""A container's image, commands and environment, from which a program derives its settings."""
 
 from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
-from itertools import takewhile
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from typing import Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.shell.files import Files, Span
+from sengu.models.base.files.shell.interpreter import Shell
+from sengu.models.base.files.shell.utilities import Command
 
-_SHELL_OPERATORS = ("&&", "||", ";", "|", "&")
+ENTRYPOINT: Final = "entrypoint"
+"""Stands for the image's own program, which gets a command that begins with a dash."""
+
+_LAUNCHER: Final = re.compile(r".*(?:\.sh|entrypoint|wait.*|python[\d.]*|service|systemctl|ize)")
+"""Commands that start the program that their arguments name."""
 
 
 @dataclass(frozen=True)
@@ -22,48 +30,60 @@ class Container:
         service: its entry in the file.
         image: the name of its image, without registry and tag, such as ``bitnami/redis``.
         variables: its environment, each variable with its value and place.
+        files: what it mounts and its image holds; its commands write here, too.
+        folder: its working directory.
+        start: its entrypoint and command, if ``service`` does not have them whole.
     """
 
     service: Directive
     image: str
     variables: Mapping[str, Directive]
+    files: Files = field(default_factory=Files)
+    folder: str = "/"
+    start: Sequence[Span] = ()
 
     @property
     def mark(self) -> Mark:
         """The place of the service."""
         return self.service.mark
 
-    @property
-    def command(self) -> list[tuple[str, Mark]]:
-        """The words of entrypoint and command, and of a script for ``sh -c``, with their places."""
-        lines = (
-            line for key in ("entrypoint", "command", "args") for line in self.service.each(key)
-        )
-        return [(word, line.mark) for line in lines for word in _split(line.value)]
+    @cached_property
+    def commands(self) -> list[Command]:
+        """What it starts, with its scripts evaluated."""
+        words = [*self.start] or start_of(self.service, "entrypoint", "command", "args")
+        if words and words[0].text.startswith("-"):
+            words.insert(0, Span(ENTRYPOINT, words[0].mark))
+        values = {name: line.value for name, line in self.variables.items()}
+        shell = Shell(values, self.files, self.folder)
+        shell.call(words)
+        own = len(shell.commands)
+        # docker-entrypoint.sh of docker-library/mysql runs these at the first start.
+        for path in self.files.within("/docker-entrypoint-initdb.d"):
+            if path.endswith(".sh"):
+                shell.call([Span("sh", self.mark), Span(path, self.mark)])
+            elif path.endswith(".sql") and (text := self.files.get(path)):
+                shell.commands.append(Command((Span("mysql", text[0].mark),), text))
+        name = "".join(self.service.words[:1])
+        initial = (replace(command, host=name) for command in shell.commands[own:])
+        return [*shell.commands[:own], *initial]
 
-    def arguments(self, start: int) -> list[tuple[str, Mark]]:
-        """Return the words after this place of the command, up to a shell operator."""
-        return [*takewhile(lambda pair: pair[0] not in _SHELL_OPERATORS, self.command[start + 1 :])]
+    def started(self, executable: str) -> Iterator[Command]:
+        """Yield the commands of an executable, whose name is a pattern."""
+        for command in (command for command in self.commands if not command.host):
+            spans = command.spans if _LAUNCHER.fullmatch(command.name) else command.spans[:1]
+            for place, span in enumerate(spans):
+                if re.fullmatch(rf"(?:.*/)?(?:{executable})", span.text):
+                    yield replace(command, spans=command.spans[place:])
+                    break
 
     def flags(self, executable: str) -> Iterator[Directive]:
-        """Yield each ``--name=value`` that this executable gets; ``executable`` is a pattern.
-
-        An image passes a command that begins with a dash to its own program.
-        """
-        words = self.command
-        starts = [
-            place
-            for place, (word, _) in enumerate(words)
-            if re.fullmatch(rf"(?:.*/)?(?:{executable}|(?:docker-)?entrypoint(?:\.sh)?)", word)
-        ]
-        if not starts and not (words and words[0][0].startswith("--")):
-            return
-        own = self.arguments(starts[-1] if starts else -1)
-        for (word, mark), (after, _) in zip(own, [*own[1:], ("-", self.mark)], strict=False):
-            if word.startswith("--"):
-                name, equals, value = word[2:].partition("=")
-                value = value if equals or after.startswith("-") else after
-                value = value.strip("\"'")
+        """Yield each ``--name=value`` that an executable gets, or else the image's own program."""
+        commands = [*self.started(executable)] or [*self.started(r".*entrypoint(?:\.sh)?")]
+        spans = max((command.spans[1:] for command in reversed(commands)), key=len, default=())
+        for (word, mark), (after, _) in zip(spans, [*spans[1:], ("-", self.mark)], strict=False):
+            if re.match(r"--\w|-\w\w+-", word):
+                name, equals, value = word.lstrip("-").partition("=")
+                value = (value if equals or after.startswith("-") else after).strip("\"'")
                 yield Directive((name, value) if value else (name,), mark)
 
     def setting(self, variable: str, *words: str, default: str = "") -> list[Directive]:
@@ -73,15 +93,21 @@ class Container:
         return [Directive((*words, value), found.mark if found else self.mark)] if value else []
 
 
-def _split(text: str) -> Iterator[str]:
-    """The words of a command line; an option with spaces in its value stays one word."""
-    if not text or (re.match(r"--[\w.-]+=", text) and " --" not in text):
-        yield text
-        return
+def start_of(entry: Directive, *keys: str) -> list[Span]:
+    """Return the words under these keys; a single string is split, unless it is a script."""
+    words: list[Span] = []
+    for key in keys:
+        lines = [*entry.each(key)]
+        is_script = bool(words) and re.fullmatch(r"-\w*c", words[-1].text)
+        for line in lines:
+            is_whole = len(lines) > 1 and not re.match(r"--[\w-]+ ", line.value)
+            own = [line.value] if is_script or is_whole else _split(line.value)
+            words += (Span(word, line.mark) for word in own)
+    return words
+
+
+def _split(text: str) -> list[str]:
     try:
-        words = shlex.split(text.replace("\\\n", " "))
+        return shlex.split(text.replace("\\\n", " "))
     except ValueError:
-        words = text.split()
-    for word in words:
-        is_script = " " in word and word != text and not word.startswith("--")
-        yield from _split(word) if is_script else (word,)
+        return text.split()

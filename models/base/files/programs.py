@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from sengu.models.base.files.edits import Edit
     from sengu.models.base.files.groups import Group
     from sengu.models.base.files.hosts import HostAliases
+    from sengu.models.base.files.shell.utilities import Command
     from sengu.models.base.files.sourced import Values
 
 Paths = tuple[tuple[str, ...], ...]
@@ -56,6 +57,7 @@ class ConfiguredProgram:
         from_command: the settings that a container's command or variables give it, in any image.
         images: a pattern of the names of its container images and Ansible groups.
         in_container: the settings that such an image derives from command and environment.
+        in_script: the settings that a command of a script makes, such as ``redis-cli``.
         manages: the kind of data store whose failover it handles, as a block of a design.
         known_options: its harmless options; all others that a draft does not use are reported.
         new_words: option names that imply a minimum version.
@@ -88,6 +90,7 @@ class ConfiguredProgram:
     from_command: Callable[[Container], Iterator[Directive]] = lambda container: iter(())
     images: str = ""
     in_container: Callable[[Container], Iterator[Directive]] = lambda container: iter(())
+    in_script: Callable[[Command], Iterator[Directive]] = lambda command: iter(())
     manages: str = ""
     known_options: KnownOptions | None = None
     new_words: VersionMarkers | None = None

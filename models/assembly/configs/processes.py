@@ -1,0 +1,205 @@
+"""Which programs a container runs, and the settings of each.
+
+A program's settings are its files, then what the image derives from variables, then its command.
+"""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import cached_property, partial
+from typing import Final
+
+from sengu.models.assembly.configs.config import Config, Instance, Release
+from sengu.models.assembly.configs.embedded import settings_of
+from sengu.models.assembly.configs.parsing import parse_as, parse_lines, parse_plain
+from sengu.models.assembly.configs.programs import PROGRAMS
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import SpecError
+from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.base.files.shell.utilities import Command
+from sengu.models.redis.config import REDIS_FILES
+from sengu.models.sentinel.config import SENTINEL_FILES
+
+TOOLS: Final = re.compile(r"exporter|insight|commander|admin|shell|backup|client|_ui\b|-ui\b")
+"""Images that are named after a program and do not run it."""
+
+CONFIG_NAME: Final = re.compile(r"\.(?:cnf|conf|cfg|ya?ml|hcl|json|ini)(?:\.\w+)?$")
+
+_RUNNABLE: Final = tuple(program for program in PROGRAMS if program.images)
+_CLIENTS: Final = r"(?:redis|valkey)-(?:cli|trib.rb|benchmark)|mysql(?:sh)?|mariadb|psql|\w+ctl"
+_OWN_START: Final = r".*entrypoint.*|run\.sh|launch\.sh|.*\.conf"
+_VERSIONED: Final = {
+    "mariadb": re.compile(r"mariadb(?:-galera)?"),
+    "mysql": re.compile(r"mysql(?:-server)?|community-server|percona(?:-server|-xtradb-cluster)?"),
+    "redis": re.compile(r"redis(?:-sentinel|-cluster)?"),
+}
+"""Images whose tag is the version of a program, by its name in ``--version``."""
+
+
+def split_image(reference: str) -> tuple[str, str]:
+    """Split ``docker.io/bitnami/redis:7.2`` into ``bitnami/redis`` and ``7.2``."""
+    above, _, last = reference.partition("@")[0].rpartition("/")
+    name, _, tag = last.partition(":")
+    return f"{above.rpartition('/')[2]}/{name}".lstrip("/").lower(), tag
+
+
+def release_of(reference: str, line: Directive) -> Release | None:
+    """Return the version that the tag of an image states."""
+    image, tag = split_image(reference)
+    version = re.split(r"[^\d.]", tag)[0].strip(".")
+    for program, pattern in _VERSIONED.items():
+        if pattern.fullmatch(image.rpartition("/")[2]) and (version or program == "mariadb"):
+            return Release(program, version, line, floating=version.count(".") < 2)
+    return None
+
+
+def scripted(commands: Sequence[Command]) -> Iterator[Config]:
+    """Yield what commands such as ``redis-cli --cluster create`` set up, on no certain host."""
+    for program in PROGRAMS:
+        if lines := tuple(line for command in commands for line in program.in_script(command)):
+            mark = lines[0].mark
+            yield Config(program, mark.source, Directive((), mark, lines), instance=Instance(mark))
+
+
+class Processes:
+    """The programs in one container.
+
+    Attributes:
+        container: the container.
+        names: what others call it.
+        own: the settings in its command and variables, which need no known image.
+    """
+
+    def __init__(self, container: Container, names: tuple[str, ...], lines: Sequence[str]) -> None:
+        self.container, self.names = container, names
+        self.own = [
+            config for held in settings_of(container, names) for config in held.parse(lines)
+        ]
+        self._parsed: dict[str, list[Config]] = {}
+
+    @cached_property
+    def programs(self) -> list[ConfiguredProgram]:
+        """Those that its command starts, and that of its image or else of its files."""
+        found = [config.program for config in self.own]
+        # redis-server may be a Sentinel, which the settings of its command tell.
+        found += (p for p in _RUNNABLE if p is not REDIS_FILES and any(self._commands(p)))
+        container = self.container
+        if TOOLS.search(container.image):
+            return [config.program for config in self.own]
+        is_default = not any(container.started(".*")) or any(container.started(_OWN_START))
+        if not is_default and (found or any(container.started(_CLIENTS))):
+            return [*dict.fromkeys(found)]
+        likely = self._by_image()
+        evident = [p for p in likely if self._files(p) or any(p.in_container(container))]
+        if not {*found} & {*likely}:
+            found += evident[:1] or likely[-1:] * is_default
+        mounted = {source for _, source in container.files.mounts}
+        found += (
+            program
+            for program in _RUNNABLE
+            if not (program.store and (found or likely))
+            and any(file.name in mounted for file in self._files(program))
+        )
+        return [*dict.fromkeys(found)]
+
+    def _by_image(self) -> list[ConfiguredProgram]:
+        """An image that is built from a plain Linux has the name of its proxy at best."""
+        base, label = self.container.image.rpartition("/")[2], self.container.service.text("image")
+        if not base or re.search(r"[$<]", base):
+            base = self.names[0]
+        own = f"{label} {self.names[0]}"
+        by_name = [p for p in _RUNNABLE if not p.store and re.search(p.images, own)]
+        return [program for program in _RUNNABLE if re.search(program.images, base)] or by_name
+
+    def _commands(self, program: ConfiguredProgram) -> Iterator[Command]:
+        return self.container.started("|".join(program.started_as) + r"(?:\.py)?")
+
+    def _in(self, path: str, program: ConfiguredProgram | None = None) -> list[Config]:
+        """Parse a file, by its content or as one of this program."""
+        if path not in self._parsed or (program and not self._parsed[path]):
+            parse = partial(parse_as, program) if program else parse_plain
+            try:
+                self._parsed[path] = parse_lines(self.container.files.get(path) or (), path, parse)
+            except SpecError:
+                self._parsed[path] = []  # reported if the file itself is among those given
+        return self._parsed[path]
+
+    def _files(self, program: ConfiguredProgram) -> list[Config]:
+        """The files that a program reads: those that a command names, or else all of its kind."""
+        files = self.container.files
+
+        def of(paths: Iterable[str], forced: ConfiguredProgram | None = None) -> list[Config]:
+            found = (
+                config for path in paths for config in self._in(path) or self._in(path, forced)
+            )
+            return [c for c in found if c.program is program and any(program.machines(c.root))]
+
+        is_redis = program in (REDIS_FILES, SENTINEL_FILES)
+        commands = [*self._commands(program), *self.container.started(_OWN_START)]
+        for command in [*self._commands(REDIS_FILES)] * is_redis + commands:
+            words = (span.text.rpartition("=")[2] for span in command.spans)
+            paths = (posixpath.normpath(posixpath.join(command.folder, word)) for word in words)
+            named = [*filter(None, map(files.find, filter(CONFIG_NAME.search, paths)))]
+            if found := of(named, None if is_redis else program):
+                return found
+        paths_ = [*filter(CONFIG_NAME.search, files.paths())]
+        written = [path for path in paths_ if path in files.written]
+        installed = [path for path in paths_ if re.search("/(?:etc|conf)/", path)]
+        if program.in_parts:
+            return of(installed) or of(written) or of(paths_)
+        return next(
+            (found for found in map(of, (written, installed, paths_)) if len(found) == 1), []
+        )
+
+    def configs(self, instance: Instance) -> list[Config]:
+        """Return the configuration of each of its programs."""
+        return [self._merged(program, instance) for program in self.programs]
+
+    def _merged(self, program: ConfiguredProgram, instance: Instance) -> Config:
+        files = self._files(program)
+        values = {name: line.value for name, line in self.container.variables.items()}
+        mark = files[0].root.mark if files else self.container.mark
+        lines = (line for file in files for line in interpolated(file.root, values).inside)
+        root = Directive((), mark, tuple(lines))
+        derived = program.in_container(self.container) if program.in_parts or not files else ()
+        for more in (*derived, *(own.root for own in self.own if own.program is program)):
+            root = overlaid(root, more)
+        sources = (line.mark.source for file in files for line in file.root.everywhere())
+        return Config(
+            program,
+            files[0].name if files else mark.source,
+            root,
+            tuple(note for file in files for note in file.unread),
+            self.names,
+            instance=replace(instance, files=(*dict.fromkeys(sources),)),
+        )
+
+
+def overlaid(base: Directive, more: Directive) -> Directive:
+    """Append settings; a section that both have once is merged."""
+    inside = [*base.inside]
+    for line in more.inside:
+        same = [n for n, old in enumerate(inside) if old.words == line.words and old.inside]
+        if line.inside and len(same) == len([*more.each(*line.words)]) == 1:
+            inside[same[0]] = overlaid(inside[same[0]], line)
+        else:
+            inside.append(line)
+    return replace(base, inside=tuple(inside))
+
+
+_VARIABLE: Final = re.compile(r"\$(?:\$|\{(\w+)(?::?-([^${}]*)|:?\?[^${}]*)?\}|(\w+))")
+
+
+def interpolated(line: Directive, values: dict[str, str]) -> Directive:
+    """Fill in ``${NAME}`` and ``${NAME:-default}``; an unknown variable stays a placeholder."""
+
+    def value_of(found: re.Match[str]) -> str:
+        default = "$" if found[0] == "$$" else found[0] if found[2] is None else found[2]
+        return values.get(found[1] or found[3]) or default
+
+    words = tuple(_VARIABLE.sub(value_of, word) for word in line.words)
+    return Directive(words, line.mark, tuple(interpolated(inner, values) for inner in line.inside))

@@ -1,0 +1,109 @@
+"""Set-up scripts: the files that they write, the containers that they run, and their commands.
+
+Source: the reference of ``docker run``.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Final
+
+from sengu.models.assembly.configs.compose import read_compose
+from sengu.models.assembly.configs.config import Config
+from sengu.models.assembly.configs.parsing import Parser, parse_lines
+from sengu.models.assembly.configs.processes import CONFIG_NAME, scripted
+from sengu.models.assembly.configs.programs import PROGRAMS
+from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark, SpecError
+from sengu.models.base.files.shell.expansion import is_known
+from sengu.models.base.files.shell.files import Files, lines_at
+from sengu.models.base.files.shell.interpreter import Shell
+from sengu.models.base.files.shell.utilities import Command
+
+_RELEVANT: Final = re.compile(
+    "|".join(("mysql", "maria", "redis", *(name for p in PROGRAMS for name in p.started_as))), re.I
+)
+_HOME: Final = "/repository/scripts"
+
+_KEYS: Final = {
+    **dict.fromkeys(("-e", "--env"), "environment"),
+    **dict.fromkeys(("-v", "--volume"), "volumes"),
+    **dict.fromkeys(("-h", "--hostname"), "hostname"),
+    **{"--name": "container_name", "--env-file": "env_file", "--entrypoint": "entrypoint"},
+    **{"--ip": "ipv4_address", "--mount": "volumes"},
+}
+"""The key of a Compose service for each option of ``docker run``."""
+
+_SWITCH: Final = re.compile(r"-[ditP]+|--(?:rm|detach|privileged|init|tty|interactive|read-only)")
+
+
+def is_script(text: str, name: str) -> bool:
+    """Whether it is a shell script."""
+    return name.endswith((".sh", ".bash")) or re.match(r"#!.*sh\b", text) is not None
+
+
+def read_script(text: str, name: str, parse: Parser) -> list[Config]:
+    """Return the configurations that a script sets up, started in its folder or the one above."""
+    if not _RELEVANT.search(text):
+        return []
+    folder = Path(name).parent
+    mounts = [(_HOME, str(folder))]
+    if folder.name not in ("", ".."):
+        mounts[:0] = [(path, str(folder.parent)) for path in (os.path.dirname(_HOME), _HOME)]
+    own = f"{_HOME}/{Path(name).name}"
+    shell = Shell(
+        {"PWD": _HOME, "0": own, "BASH_SOURCE": own}, Files(text_or_nothing, mounts), _HOME
+    )
+    shell.run(lines_at(text, Mark(name, 1, 1), numbered=True))
+    return configs_of(shell, parse)
+
+
+def configs_of(shell: Shell, parse: Parser) -> list[Config]:
+    """Return the configurations of the containers, files and commands of an evaluated script."""
+    found = [*_containers(shell), *scripted(shell.commands)]
+    for path, lines in shell.files.written.items():
+        if CONFIG_NAME.search(path) or path.startswith("/etc/"):
+            with contextlib.suppress(SpecError):
+                found += parse_lines(lines, path, parse)
+    return found
+
+
+def _containers(shell: Shell) -> list[Config]:
+    """Read the ``docker run`` commands as the services of one Compose file."""
+    runs = (command for command in shell.commands if command.name in ("docker", "podman"))
+    services = {entry.words: entry for command in runs for entry in _service(command)}
+    if not services:
+        return []
+    mark = next(iter(services.values())).mark
+    document = Directive((), mark, (Directive(("services",), mark, (*services.values(),)),))
+    return read_compose(document, files=shell.files.written)
+
+
+def _service(command: Command) -> Iterator[Directive]:
+    """Yield the service of a named container that is left running."""
+    name, spans = command.option("--name"), [*command.spans[2:]]
+    if command.arguments[:1] not in (["run"], ["create"]) or not name or not is_known(name):
+        return
+    lines: list[Directive] = []
+    while len(spans) > 1 and spans[0].text.startswith("-"):
+        word, mark = spans.pop(0)
+        option, equals, value = word.partition("=")
+        value = value if equals or _SWITCH.fullmatch(word) else spans.pop(0).text
+        lines += _as_keys(option, value, mark)
+    lines += (Directive(("command" if n else "image", s.text), s.mark) for n, s in enumerate(spans))
+    yield Directive((name,), command.mark, tuple(lines))
+
+
+def _as_keys(option: str, value: str, mark: Mark) -> Sequence[Directive]:
+    if option == "--mount":
+        value = ":".join(re.findall(r"\b(?:source|src|target|dst|destination)=([^,]*)", value))
+    line = Directive((_KEYS.get(option, option), value), mark)
+    if option == "--ip":
+        line = Directive(("networks",), mark, (replace(line, words=("net",), inside=(line,)),))
+    return [line] * (option in _KEYS)

@@ -1,0 +1,93 @@
+"""The nodes of a new Redis Cluster: from the command that creates it, or else by convention.
+
+Source: redis 7.2 ``src/redis-cli.c``, ``clusterManagerCommandCreate``.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from itertools import chain, zip_longest
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.hosts import calls, host_of
+from sengu.models.base.files.shell.expansion import is_known
+from sengu.models.base.files.shell.utilities import Command
+from sengu.models.base.files.values import on
+from sengu.models.redis.config import REDIS_FILES
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.deployment import Deployment
+
+_SLOTS: Final = 16384
+_LEAST_MASTERS: Final = 3
+
+
+def creation_in(command: Command) -> Iterator[Directive]:
+    """Yield ``create REPLICAS ADDRESS...`` for ``redis-cli --cluster create`` or redis-trib."""
+    words = [span.text for span in command.spans]
+    if "create" in words and ("--cluster" in words or any("redis-trib" in word for word in words)):
+        replicas = command.option("--cluster-replicas", "--replicas") or "0"
+        addresses = (word for word in words if re.fullmatch(r"[^-]\S*:[\w${}]+", word))
+        yield Directive(("create", replicas, *addresses), command.mark)
+
+
+def creation_by_image(container: Container) -> Iterator[Directive]:
+    """Yield the same for the container of Bitnami's ``redis-cluster`` that creates the cluster."""
+    creator, nodes = map(container.variables.get, ("REDIS_CLUSTER_CREATOR", "REDIS_NODES"))
+    if nodes and creator and on(creator):
+        replicas = container.setting("REDIS_CLUSTER_REPLICAS", default="1")[0].words
+        line = Directive(("create", *replicas, *re.findall(r"[^\s,;]+", nodes.value)), nodes.mark)
+        yield Directive((), nodes.mark, (line,))
+
+
+def cluster_nodes(hosts: Sequence[str], masters: int, mark: Mark) -> Directive:
+    """Return the ``CLUSTER NODES`` output of a new cluster with a node on each of these hosts.
+
+    Like ``redis-cli``, it spreads the masters over the hosts, and keeps a replica from its master.
+    """
+    by_host = ([host] * hosts.count(host) for host in dict.fromkeys(hosts))
+    spread = [*filter(None, chain(*zip_longest(*by_host)))]
+    nodes, rest = spread[:masters], spread[masters:]
+    if any(map(str.__eq__, nodes, rest)):
+        rest = [*rest[1:], *rest[:1]]
+    lines = []
+    for place, host in enumerate((*nodes, *rest)):
+        role = "master -" if place < masters else f"slave {place % masters + 1:040x}"
+        slots = f"{place * _SLOTS // masters}-{(place + 1) * _SLOTS // masters - 1}"
+        own = (f"{place + 1:040x}", f"{host}:6379@16379", *f"{role} 0 0 1 connected".split())
+        lines.append(Directive((*own, *[slots][: place < masters]), mark))
+    return Directive((), mark, tuple(lines))
+
+
+def node_files(deployment: Deployment) -> list[Config]:
+    """Return the configurations that have ``cluster-enabled yes``."""
+    return [file for file in deployment.of(REDIS_FILES) if on(file.root.last("cluster-enabled"))]
+
+
+def created(deployment: Deployment, command: Directive | None) -> Directive | None:
+    """Return the nodes that a ``create`` line joins; None if there are fewer than three.
+
+    Without a line, all nodes in the files join, and of six or more half are replicas, as in the
+    tutorial of Redis Cluster.
+    """
+    files = node_files(deployment)
+    own = [deployment.machines.find(next(calls(file))) or "".join(file.hosts[:1]) for file in files]
+    declared = [host for host, file in zip(own, files, strict=True) if file.hosts]
+    replicas, *addresses = command.words[1:] if command else ("",)
+    hosts = [deployment.machines.name(host_of(address)) for address in addresses]
+    # Published ports and addresses that Docker hands out lead to the declared containers.
+    if not {*hosts} & {*declared} or not all(map(is_known, hosts)):
+        fits = len(declared) >= len(hosts) or len(hosts) < _LEAST_MASTERS
+        hosts = declared[: len(hosts) if len(hosts) > 2 else None] if fits else hosts
+    if not hosts and len({file.name for file in files}) >= _LEAST_MASTERS:
+        hosts = [host or "localhost" for host in own]
+    if len(hosts) < _LEAST_MASTERS:
+        return None
+    shard = int(replicas) + 1 if re.fullmatch(r"\d", replicas) else 1 + (len(hosts) > 5)
+    mark = command.mark if command else files[0].root.section("cluster-enabled").mark
+    return cluster_nodes(hosts, max(len(hosts) // shard, 1), mark)
