@@ -6,6 +6,6 @@ executed here, and nothing is written to disk.
 files.py         the files of a container or host, each line with its origin
 expansion.py     quoting, parameters, arithmetic and brace expansion
 conditions.py    the ``test`` builtin
-utilities.py     the commands that write files: cat, echo, sed, cp and others
+utilities.py     the commands that write files: cat, echo, cp and others; sed.py: sed
 interpreter.py   control flow, on the syntax tree of tree-sitter-bash
 """

@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from fnmatch import fnmatchcase
 from typing import Final
 
-from sengu.models.base.files.shell.expansion import is_known
+from sengu.models.base.files.shell.expansion import MOST_WORDS, compile_pattern, is_known
 
 _NUMERIC: Final = ("-eq", "-ne", "-lt", "-le", "-gt", "-ge")
 
@@ -59,9 +59,8 @@ def evaluate(
 
 
 def _matches(text: str, pattern: str, variables: dict[str, list[str]]) -> bool | None:
-    try:
-        found = re.search(pattern, text)
-    except re.error:
+    if (compiled := compile_pattern(pattern)) is None:
         return None
+    found = compiled.search(text[:MOST_WORDS])
     variables["BASH_REMATCH"] = [found[0], *found.groups("")] if found else []
     return found is not None

@@ -8,8 +8,10 @@ from __future__ import annotations
 import ast
 import operator
 import re
+import warnings
 from collections.abc import Callable, Iterator
 from fnmatch import fnmatchcase
+from itertools import islice
 from typing import Any, Final
 
 MOST_WORDS: Final = 1000
@@ -52,6 +54,21 @@ def unescape(text: str) -> str:
     return text.replace("\\n", "\n").replace("\\t", "\t")
 
 
+def compile_pattern(pattern: str, *, extended: bool = True) -> re.Pattern[str] | None:
+    """Translate a POSIX regular expression; None if it is invalid, or could take very long."""
+    pattern = re.sub(r"(?<!\\)\$(?=[\w{])", r"\\$", pattern.replace("[[:space:]]", r"\s"))
+    if not extended:  # in a basic one, a backslash makes these signs special
+        pattern = re.sub(r"\\?[(){}+?|]", lambda sign: sign[0][1:] or f"\\{sign[0]}", pattern)
+    if re.search(r"\)[*+{]", pattern) or len(re.findall(r"\.[*+]", pattern)) > 3:
+        return None
+    try:
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")
+            return re.compile(pattern)
+    except (re.error, OverflowError):
+        return None
+
+
 class Expander:
     """Expands words with the variables of a shell.
 
@@ -72,7 +89,7 @@ class Expander:
             items = braces[3].split(",") if braces[3] else map(str, numbers)
             tails = self.words(source[braces.end() :]) or [""]
             head = self.word(source[: braces.start()])
-            return [head + item + tail for item in items for tail in tails][:MOST_WORDS]
+            return [*islice((head + item + tail for item in items for tail in tails), MOST_WORDS)]
         fields = "".join(self._parts(source)).split("\0")
         return [field.replace("\1", "") for field in fields if field][:MOST_WORDS]
 

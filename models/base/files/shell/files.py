@@ -41,11 +41,13 @@ class Files:
         read: returns the text of a real file; empty if it is unreadable.
         mounts: the real file or folder at each path.
         written: files that a script wrote, or that a manifest holds.
+        incomplete: those of which only a script's edits are known.
     """
 
     read: Callable[[str], str] = lambda file: ""
     mounts: list[tuple[str, str]] = field(default_factory=list)
     written: dict[str, Text] = field(default_factory=dict)
+    incomplete: set[str] = field(default_factory=set)
     _listed: dict[int, list[str]] = field(default_factory=dict)
 
     def real(self, path: str) -> Iterator[str]:

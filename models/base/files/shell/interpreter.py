@@ -78,10 +78,18 @@ class Shell:
         """Return the absolute path of a word."""
         return posixpath.normpath(posixpath.join(self.folder, word))
 
+    def read(self, files: Sequence[str], stdin: Text = ()) -> Text | None:
+        """Return the lines of these files, or else standard input; None if all are missing."""
+        texts = [self.files.get(self.files.find(self.path(file))) for file in files]
+        if files and all(text is None for text in texts):
+            return None
+        return tuple(line for text in texts or [stdin] for line in text or ())
+
     def write(self, file: str, text: Text, *, append: bool = False) -> None:
         """Write a file of the in-memory file system."""
         if not (path := self.path(file)).startswith("/dev/"):
             before = self.files.get(path) if append else None
+            self._steps += len(text) // 10
             self.files.written[path] = (*(before or ()), *text)[:_MOST_LINES]
 
     def run(self, script: Text, arguments: Sequence[str] | None = None) -> None:
@@ -120,7 +128,7 @@ class Shell:
 
     def _node(self, node: Node) -> bool | None:
         """Evaluate a statement; return whether it succeeds, or None if that is unknown."""
-        self._steps += 1
+        self._steps += 1 + len(self._stdout) // 1000
         if self._steps > _MOST_STEPS:
             raise _Leave("exit")
         self._mark = self._mark_of(node)
@@ -239,6 +247,8 @@ class Shell:
         if value is not None and value.type == "array":
             self.variables[name] = [*before, *(s.text for s in self._spans(value.named_children))]
         else:
+            if re.search(rf"\$\{{?{re.escape(name)}\b(?!:?[-=?])", _source(value)):
+                self.variables.setdefault(name, [""])  # a list that begins empty
             self.variables[name] = ["".join(before) + self.expander.word(_source(value))]
 
     def _operand(self, node: Node | None) -> str:
@@ -280,7 +290,7 @@ class Shell:
             elif redirect.type == "herestring_redirect":
                 stdin = lines_at(self.expander.word(_source(redirect.children[-1])), self._mark)
             elif (kind := redirect.children[0].type) == "<":
-                stdin = self.files.get(self.files.find(self.path(file))) or ()
+                stdin = self.read([file]) or ()
             elif kind in (">", ">>", "&>", ">&"):
                 target, sign = "/dev/fd" if kind == ">&" else file, kind
         result, output = self._captured(action, stdin)
@@ -309,7 +319,9 @@ class Shell:
 
     def _spans(self, nodes: Sequence[Node]) -> list[Span]:
         words = ((node, self.expander.words(_source(node))) for node in nodes)
-        return [Span(word, self._mark_of(node)) for node, own in words for word in own]
+        spans = [Span(word, self._mark_of(node)) for node, own in words for word in own]
+        self._steps += len(spans) // 10
+        return spans
 
     def _on_command(self, node: Node, redirects: Sequence[Node] = ()) -> bool | None:
         self._sequence([child for child in node.children if child.type == "variable_assignment"])

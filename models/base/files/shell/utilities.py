@@ -8,15 +8,14 @@ from __future__ import annotations
 
 import posixpath
 import re
-import warnings
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.shell.expansion import MOST_WORDS, unescape
 from sengu.models.base.files.shell.files import Span, Text, joined, lines_at
+from sengu.models.base.files.shell.sed import sed
 
 if TYPE_CHECKING:
     from sengu.models.base.files.shell.interpreter import Shell
@@ -96,14 +95,6 @@ def unwrap(spans: Sequence[Span]) -> tuple[Sequence[Span], str]:
     return spans, host
 
 
-def _input(shell: Shell, command: Command, files: Sequence[str]) -> Text | None:
-    """The lines of these files, or else standard input; None if all files are missing."""
-    texts = [shell.files.get(shell.files.find(shell.path(file))) for file in files]
-    if files and all(text is None for text in texts):
-        return None
-    return tuple(line for text in texts or [command.stdin] for line in text or ())
-
-
 def _echo(shell: Shell, command: Command) -> Text:
     words = command.arguments
     has_flag = bool(words) and re.fullmatch(r"-[neE]+", words[0]) is not None
@@ -127,10 +118,11 @@ def _tee(shell: Shell, command: Command) -> Text:
 
 def _copy(shell: Shell, command: Command) -> Text:
     *sources, target = map(shell.path, command.operands or [""])
-    into_folder = len(sources) > 1 or "." not in posixpath.basename(target)
     for source in sources:
         if (text := shell.files.get(shell.files.find(source))) is not None:
             name = posixpath.basename(source)
+            is_file = "." in posixpath.basename(target).removesuffix(".d") or "." not in name
+            into_folder = len(sources) > 1 or command.operands[-1].endswith("/") or not is_file
             shell.write(posixpath.join(target, name) if into_folder else target, text)
         else:
             shell.files.mounts += [(target, real) for real in shell.files.real(source.rstrip("*"))]
@@ -169,68 +161,14 @@ def _expr(shell: Shell, command: Command) -> Text | None:
     return None if number is None else lines_at(str(number), command.mark)
 
 
-_SUBSTITUTE: Final = re.compile(
-    r"(?:^|;)\s*(?:/((?:\\.|[^/\\])*)/\s*)?"
-    r"(?:s([^\w\s\\])((?:\\.|(?!\2)[^\\])*)\2((?:\\.|(?!\2)[^\\])*)\2\w*|(d)|([aci])\\?\s*(.+))",
-    re.MULTILINE,
-)
-
-
-def _sed(shell: Shell, command: Command) -> Text | None:
-    words, operands = command.arguments, [word for word in command.operands if word]
-    scripts = [after for word, after in pairwise(words) if word == "-e"]
-    scripts = scripts or operands[:1]
-    files = [word for word in operands if word not in scripts]
-    flags = "".join(word for word in words if re.match(r"-\w|--in-place", word))
-    for targets in [[file] for file in files] if "i" in flags else [files]:
-        text = _input(shell, command, targets)
-        for edit in _SUBSTITUTE.finditer("\n".join(scripts)):
-            text = (*_edited(text, edit, command.mark, extended=bool({*"rE"} & {*flags})),)
-        if "i" not in flags:
-            return text
-        shell.write(targets[0], text or ())
-    return ()
-
-
-def _edited(text: Text | None, edit: re.Match[str], at: Mark, *, extended: bool) -> Iterator[Span]:
-    """Apply one command of sed. To a file of the image or a package, it adds its replacement."""
-    address, _, old, new, deletes, places, added = edit.groups("")
-    new = re.sub(r"\\(\W)|(&)", lambda sign: sign[1] or r"\g<0>", new)
-    if not text or all(line.mark.source == at.source and not line.text for line in text[:1]):
-        is_literal = "\\" not in unescape(new)
-        yield from (*(text or lines_at("", at)), *lines_at(unescape(added or new * is_literal), at))
-        return
-    try:
-        where, pattern = _regex(address, extended), _regex(old, extended)
-        for line in text:
-            if not where.search(line.text):
-                yield line
-            elif places:
-                yield from (*[line] * (places == "a"), Span(added, at), *[line] * (places == "i"))
-            elif not deletes:
-                yield from lines_at(pattern.sub(new, line.text, 0 if old != ".*" else 1), line.mark)
-    except (re.error, IndexError):
-        yield from text
-
-
-def _regex(pattern: str, extended: bool) -> re.Pattern[str]:
-    """Translate a POSIX regular expression; in a basic one, a backslash makes a sign special."""
-    pattern = pattern.replace("[[:space:]]", r"\s").replace("${", r"\${")
-    if not extended:
-        pattern = re.sub(r"\\?[(){}+?|]", lambda sign: sign[0][1:] or f"\\{sign[0]}", pattern)
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore")
-        return re.compile(re.sub(r"(?<!\\)\$(?=\w)", r"\\$", pattern))
-
-
 UTILITIES: Final[Mapping[str, Callable[[Shell, Command], Text | None]]] = {
-    "cat": lambda shell, command: _input(shell, command, command.operands),
+    "cat": lambda shell, command: shell.read(command.operands, command.stdin),
     "echo": _echo,
     "printf": _printf,
     "tee": _tee,
     **dict.fromkeys(("cp", "mv", "ln"), _copy),
     "envsubst": _envsubst,
-    "sed": _sed,
+    "sed": sed,
     "seq": _seq,
     "cut": _cut,
     "expr": _expr,
