@@ -145,11 +145,10 @@ def describe_findings(findings: Findings, deployment: Deployment) -> Iterator[st
     for config in deployment.configs:  # one file may hold several
         read.setdefault(config.name, {})[config.program.name] = None
     files = ", ".join(f"{name} ({', '.join(programs)})" for name, programs in read.items())
-    if findings or not summarise(deployment).uncertain:
+    if findings or not (obstacle := summarise(deployment).obstacle):
         yield Verbatim(f"{counted(findings)} in {files}")
     else:
-        guess = printable(summarise(deployment).uncertain[0])
-        yield Verbatim(f"inconclusive: sengu had to guess {guess}; no rule is broken in {files}")
+        yield Verbatim(f"inconclusive: {printable(obstacle)}; no rule is broken in {files}")
 
 
 def _next_step(deployment: Deployment, clients: Iterable[str], typed: Sequence[str]) -> str:

@@ -47,7 +47,7 @@ def check(
         clients: the client library for URLs that do not name one, such as ``"node-postgres"``.
         strict: exit with 1 for notices, and for designs, too.
 
-    Raises SpecError for a file that cannot be read, or is of no program that sengu knows.
+    Raises SpecError for a file that cannot be read, or belongs to no supported program.
     """
     from sengu.experiments.commands.check.answer import checked
 

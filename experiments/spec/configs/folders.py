@@ -22,6 +22,7 @@ from sengu.models.assembly.configs.kustomize import Patch, read_overlays
 from sengu.models.assembly.configs.programs import resembles_design
 from sengu.models.assembly.configs.reading import (
     NOISE,
+    SUPPORTED,
     UNKNOWN,
     ForeignFileError,
     describe_skipped,
@@ -81,8 +82,18 @@ class FileSet:
         if self.errors:
             raise self.errors[0]
         if self.skipped and not self.configs and not self.designs:
-            raise min(self.skipped, key=_vagueness)
+            error = min(self.skipped, key=_vagueness)
+            raise self._nothing_found() if self.paths and NOISE.search(error.message) else error
         return self
+
+    def _nothing_found(self) -> ForeignFileError:
+        folder = os.path.commonpath([Path(error.file).absolute().parent for error in self.skipped])
+        hints = (
+            f"for {name} ({path}), give the files as they are on the servers"
+            for name, path in find_mentions(self.paths).items()
+        )
+        reason = f"no file here has failover settings that sengu reads; {next(hints, SUPPORTED)}"
+        return ForeignFileError(os.path.relpath(folder), 0, 0, reason)
 
 
 def _vagueness(error: ForeignFileError) -> tuple[bool, bool]:
@@ -121,12 +132,12 @@ def read_files(words: Iterable[str | Path]) -> FileSet:
         if (file := os.path.normpath(word)) not in used:
             _add(found, word, overlays.patches.get(file, ()), in_folder=in_folder)
     instances = filter(None, (config.instance for config in found.configs))
-    holders = {file for file in listed if not file.endswith(".sh")}
     inputs = {file for instance in instances for file in instance.inputs}
     found.configs = [  # what a container's script writes is part of that container
         config
         for config in found.configs
-        if config.instance or not config.program.images or config.name not in inputs - holders
+        if config.instance
+        or not (config.program.images and config.name in inputs and config.name.endswith(".sh"))
     ]
     found.skipped = [error for error in found.skipped if os.path.normpath(error.file) not in inputs]
     return found

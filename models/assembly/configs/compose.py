@@ -66,7 +66,7 @@ def read_compose(
     is_cluster = sum(len(service.own) for service in services) > 1 or {*counts.values()} != {1}
     if is_cluster:
         servers = {name for config in configs if config.program.store for name in config.hosts}
-        unread = tuple(service.names[0] for service in services if service.is_unread_part(servers))
+        unread = tuple(service.label for service in services if service.is_unread_part(servers))
         configs = [
             replace(config, instance=config.instance and replace(config.instance, unread=unread))
             for config in configs
@@ -200,6 +200,12 @@ class _Service(Processes):
             elif CONFIG_NAME.search(source) and target not in image.files.written:
                 file, at = os.path.normpath(self.project.folder / source), entry.mark
                 self.missing.append(f"{at.source}:{at.line}: not read: {file}, which is not here")
+
+    @property
+    def label(self) -> str:
+        """Its name, and its image if the name does not show that."""
+        name, image = self.names[0], self.container.image.rpartition("/")[2]
+        return name if image in name else f"{name} ({image})"
 
     def is_unread_part(self, servers: set[str]) -> bool:
         """Whether it is a proxy or a failover manager whose program is not known."""

@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import cached_property, partial
 from typing import Final
 
-from sengu.models.assembly.configs.config import Config, Instance, Release
+from sengu.models.assembly.configs.config import Config, Instance, Release, with_notes
 from sengu.models.assembly.configs.embedded import settings_of
 from sengu.models.assembly.configs.parsing import parse_as, parse_lines, parse_plain
 from sengu.models.assembly.configs.programs import PROGRAMS
@@ -32,6 +32,13 @@ CONFIG_NAME: Final = re.compile(r"\.(?:cnf|conf|cfg|ya?ml|hcl|json|ini)(?:\.\w+)
 _RUNNABLE: Final = tuple(program for program in PROGRAMS if program.images)
 _CLIENTS: Final = r"(?:redis|valkey)-(?:cli|trib.rb|benchmark)|mysql(?:sh)?|mariadb|psql|\w+ctl"
 _OWN_START: Final = r".*entrypoint.*|run\.sh|launch\.sh|.*\.conf"
+_HARMLESS: Final = re.compile(
+    r"PASS|PWD|SECRET|TOKEN|KEY|USER|AUTH|SSL|TLS|CERT|DATABASE|_DB|NAME|HOST|ADDR|PORT|URL|_IP|ID$"
+    r"|^TZ$|LANG|^LC_|^TERM$|^DEBIAN|PATH|HOME|DIR|DATA|FILE|LOG|DEBUG|VERSION|CHARSET|COLLAT",
+    re.IGNORECASE,
+)
+"""Variables for credentials, addresses, places and the locale."""
+
 _VERSIONED: Final = {
     "mariadb": re.compile(r"mariadb(?:-galera)?"),
     "mysql": re.compile(r"mysql(?:-server)?|community-server|percona(?:-server|-xtradb-cluster)?"),
@@ -157,7 +164,23 @@ class Processes:
 
     def configs(self, instance: Instance) -> list[Config]:
         """Return the configuration of each of its programs."""
-        return [self._merged(program, instance) for program in self.programs]
+        configs = [self._merged(program, instance) for program in self.programs]
+        return with_notes(configs, self._unread_variables(configs))
+
+    def _unread_variables(self, configs: Sequence[Config]) -> Iterator[str]:
+        """Report the variables that are not harmless, and whose values are in no setting."""
+        lines = [line for config in configs for line in config.root.everywhere()]
+        scripts = (word for command in self.container.commands for word in command.arguments)
+        used = {*scripts, *(word for line in lines for word in line.words)}
+        marks = {line.mark for line in lines}
+        unread = [
+            line
+            for name, line in self.container.variables.items()
+            if not (_HARMLESS.search(name) or line.mark in marks or line.value in ("", *used))
+        ]
+        if unread:
+            names = ", ".join(sorted(line.words[0] for line in unread))
+            yield f"{unread[0].mark.source}: variables that are not read: {names}"
 
     def _merged(self, program: ConfiguredProgram, instance: Instance) -> Config:
         files = self._files(program)

@@ -44,14 +44,16 @@ from sengu.models.base.files.placeholders import strip_template
 from sengu.models.consul.config import CONSUL_SCRIPTS
 from sengu.models.mysql.listed import LISTED_FILES
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
-from sengu.models.names.config import NAME_FILES
 
 URL: Final = "URL"
 """The file name of a connection URL that was given instead of a file."""
 
 MAX_LINES: Final = 100_000
 _MOST_NAMED: Final = 3
-UNKNOWN: Final = "is of no program that sengu knows"
+UNKNOWN: Final = "belongs to no supported program"
+SUPPORTED: Final = "sengu reads the files of " + ", ".join(
+    program.name for program in PROGRAMS if program.started_as
+)
 NOISE: Final = re.compile(f"{UNKNOWN}|binary file|is empty|has no connection|a script that")
 
 _FENCE: Final = re.compile(r"\s*```[^\n]*\n(.*)\n```\s*", re.DOTALL)
@@ -126,14 +128,13 @@ def read_configs(path: str, text: str | None = None, patches: Sequence[Patch] = 
     if (reason := describe_non_config(text, path)) and not is_yaml(path):
         raise ForeignFileError(path, 0, 0, reason)
     found = parse_configs(fill_values(text, path), path, patches)
-    is_code = text.startswith("#!") or path.endswith((".sh", ".py"))
+    is_code = is_script(text, path) or text.startswith("#!") or path.endswith(".py")
     if not found and not is_code and is_of_postgresql(text) and not may_be_own(text, path):
         raise ForeignFileError(path, 0, 0, OF_POSTGRESQL)
     if not found and program_of(text, path) is APPLICATION_FILES:
         raise ForeignFileError(path, 0, 0, "has no connection to a data store that sengu knows")
     if not found and not may_be_own(text, path):
-        known = ", ".join(program.name for program in PROGRAMS if program is not NAME_FILES)
-        raise ForeignFileError(path, 0, 0, f"{UNKNOWN}; it reads those of {known}")
+        raise ForeignFileError(path, 0, 0, f"{UNKNOWN}; {SUPPORTED}")
     return found
 
 

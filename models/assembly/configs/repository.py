@@ -18,7 +18,7 @@ from sengu.models.base.files.programs import ConfiguredProgram
 
 _NEVER: Final = re.compile(
     r"\.(?:md|rst|adoc|html|css|svg|png|jpe?g|gif|pdf|ipynb|jar|lock|tf|tfvars|schema\.json)$"
-    r"|(?:^|/)(?:licen[sc]e[\w.]*|vagrantfile\w*|makefile|notes\.txt|_[\w-]+\.tpl)$"
+    r"|(?:^|/)(?:licen[sc]e[\w.]*|vagrantfile\w*|notes\.txt|_[\w-]+\.tpl)$"
     r"|(?:^|/)package(?:-lock)?\.json$",
     re.IGNORECASE,
 )

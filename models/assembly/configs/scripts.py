@@ -44,14 +44,29 @@ _SWITCH: Final = re.compile(r"-[ditP]+|--(?:rm|detach|privileged|init|tty|intera
 
 
 def is_script(text: str, name: str) -> bool:
-    """Whether it is a shell script."""
-    return name.endswith((".sh", ".bash")) or re.match(r"#!.*sh\b", text) is not None
+    """Whether it is a shell script or a Makefile."""
+    has_name = name.endswith((".sh", ".bash")) or _is_makefile(name)
+    return has_name or re.match(r"#!.*sh\b", text) is not None
+
+
+def _is_makefile(name: str) -> bool:
+    return Path(name).name.lower() == "makefile"
+
+
+def _as_script(line: str) -> str:
+    """Translate a line of a Makefile: a recipe or a variable; any other becomes empty."""
+    line = re.sub(r"\$(\$)|\$\((\w+)\)", lambda found: found[1] or f"${{{found[2]}}}", line)
+    if variable := re.fullmatch(r"(\w+)\s*[:?]?=\s*([^\"']*?)\s*", line):
+        return f'{variable[1]}="{variable[2]}"'
+    return line.lstrip("\t").lstrip("@") if line[:1].isspace() else ""
 
 
 def read_script(text: str, name: str, parse: Parser) -> list[Config]:
     """Return the configurations that a script sets up, started in its folder or the one above."""
     if not _RELEVANT.search(text):
         return []
+    if _is_makefile(name):
+        text = "\n".join(map(_as_script, text.split("\n")))
     folder = Path(name).parent
     mounts = [(_HOME, str(folder))]
     if folder.name not in ("", ".."):

@@ -30,6 +30,9 @@ _STORES: Final = {
 _PROXIES: Final = ("HAProxy", "ProxySQL", "MySQL Router", "keepalived", "vip-manager", "etcd")
 """Programs whose absence leaves the kind of data store as it is."""
 
+_MANAGERS: Final = re.compile(r"maxscale|orchestrator|patroni|garb|pgpool|repmgr|\bmha")
+"""Names of services that decide how a data store fails over."""
+
 _MOST_FILES: Final = 3
 
 
@@ -56,7 +59,7 @@ class Summary:
                 guesses.append(f"{name} on {_listed(guessed)}")
         instances = [config.instance for config in draft.deployment.configs if config.instance]
         for name in (name for instance in instances for name in instance.unread):
-            level = guesses if "proxy" in name else uncertain
+            level = uncertain if _MANAGERS.search(name) else guesses
             level.append(f"that the service {name} plays no part")
         uncertain += self._store_guesses()
         for name, path in self._missed(" ".join((*uncertain, *guesses))):
@@ -149,7 +152,20 @@ class Summary:
             for name, group in self.programs
         ]
         guessed = [*self.uncertain, *self.guesses]
-        return {"programs": programs, "guessed": guessed, "conclusive": not self.uncertain}
+        return {"programs": programs, "guessed": guessed, "conclusive": not self.obstacle}
+
+    @property
+    def obstacle(self) -> str:
+        """Why the absence of findings proves little; empty if the deployment was understood."""
+        draft = self._draft
+        if draft.errors:
+            return f"sengu cannot simulate this deployment ({draft.errors[0]})"
+        if self.uncertain:
+            return f"sengu had to guess {self.uncertain[0]}"
+        has_store = draft.stores or draft.groups_of("consul")
+        hints = [f"{name} in {path}" for name, path in draft.deployment.mentions.items()]
+        hints = [hint for hint in hints if not hint.startswith(_PROXIES)]
+        return "" if has_store or not hints else f"sengu found no settings of {hints[0]}"
 
     def __str__(self) -> str:
         """``Read as: ... Guessed: ...``; empty if the files describe nothing to simulate."""

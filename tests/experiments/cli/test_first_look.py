@@ -47,7 +47,7 @@ def test_what_is_left_out_comes_first(capsys: pytest.CaptureFixture[str]) -> Non
     assert main([*files, "--workers", "1"]) == 0
     assert capsys.readouterr().out.partition("\n\n")[2].splitlines()[:5] == [
         "Not simulated:",
-        "  left out: to-consul.sh (is of no program that sengu knows)",
+        "  left out: to-consul.sh (belongs to no supported program)",
         "  dnsmasq.conf: addn-hosts, local-ttl",
         "  sentinel.conf: client-reconfig-script",
         "",

@@ -98,8 +98,8 @@ def test_a_file_of_another_program_is_left_out(tmp_path: Path) -> None:
     for name, text in {"nginx.conf": "worker_processes 1;\n", "patroni.yml": PATRONI}.items():
         (tmp_path / name).write_text(text)
     text = draft(tmp_path / "nginx.conf", tmp_path / "patroni.yml")
-    assert re.search(r"left out: \S*nginx.conf \(is of no program", " ".join(text.split()))
-    with pytest.raises(SpecError, match="of no program that sengu knows"):
+    assert re.search(r"left out: \S*nginx.conf \(belongs to no", " ".join(text.split()))
+    with pytest.raises(SpecError, match="no supported program"):
         draft(tmp_path / "nginx.conf")
 
 

@@ -1,0 +1,151 @@
+"""Containers and set-up scripts: what they really start, and with which settings."""
+
+from __future__ import annotations
+
+import pytest
+
+from sengu.experiments.api.configs import deployment_of
+from sengu.experiments.cli import main
+from sengu.experiments.spec.configs.drafts.every import summarise
+from sengu.models.base.files.errors import Mark
+from sengu.models.redis_cluster.config import host_at
+from sengu.models.redis_cluster.creation import cluster_nodes
+from sengu.sim.clock import to_seconds
+from tests.models.assembly.test_deployments import design_of, programs, write
+
+SERVERS = """services:
+  main: {image: 'redis:7.2.4'}
+  copy: {image: 'redis:7.2.4', command: redis-server --replicaof main 6379}
+"""
+WRITES = "sentinel monitor shop main 6379 2\nsentinel down-after-milliseconds shop {}\n"
+WATCH = "  watch:\n    deploy: {replicas: 3}\n"
+SENTINELS = {
+    "here-document in the command": {
+        "compose.yaml": f"""{SERVERS}{WATCH}    image: redis
+    environment: {{AFTER: 4000}}
+    command:
+      - sh
+      - -c
+      - |
+        cat > /s.conf <<EOF
+        sentinel monitor shop $$(getent hosts main | cut -d' ' -f1) 6379 2
+        sentinel down-after-milliseconds shop $$AFTER
+        EOF
+        exec redis-server /s.conf --sentinel
+"""
+    },
+    "entrypoint that fills a template": {
+        "compose.yaml": f"{SERVERS}{WATCH}    build: watch\n    environment: [AFTER=4000]\n",
+        "watch/Dockerfile": "FROM redis\nENV AFTER 30000\nWORKDIR /etc/redis\nCOPY . .\n"
+        'ENTRYPOINT ["./start.sh"]\n',
+        "watch/start.sh": 'sed -i "s/@AFTER@/$AFTER/" s.conf\nredis-sentinel s.conf\n',
+        "watch/s.conf": WRITES.format("@AFTER@"),
+    },
+    "arguments": {
+        "compose.yaml": f"{SERVERS}{WATCH}    image: redis\n    command: redis-sentinel /s.conf "
+        "--sentinel monitor shop main 6379 2 --sentinel down-after-milliseconds shop 4000\n"
+    },
+    "variables of an unknown image": {
+        "compose.yaml": f"{SERVERS}{WATCH}    image: shop/redis-sentinel\n    environment:\n"
+        "      [MASTER_NAME=shop, MASTER_HOST=main, SENTINEL_QUORUM=2, SENTINEL_DOWN_AFTER=4000]\n"
+    },
+    "absolute path on the Docker host": {
+        "compose.yaml": f"{SERVERS}{WATCH}    image: redis\n    command: redis-sentinel /s.conf\n"
+        "    volumes: ['/srv/shop/conf/s.conf:/s.conf']\n",
+        "conf/s.conf": WRITES.format(4000),
+        "conf/old.conf": WRITES.format(9000),
+    },
+    "extends and an override file": {
+        "compose.yaml": f"{SERVERS}{WATCH}    extends: {{file: base.yaml, service: sentinel}}\n",
+        "base.yaml": "services:\n  sentinel:\n    image: bitnami/redis-sentinel\n"
+        "    environment: {REDIS_MASTER_SET: shop, REDIS_MASTER_HOST: main}\n",
+        "compose.override.yaml": "services:\n  watch:\n"
+        "    environment: {REDIS_SENTINEL_DOWN_AFTER_MILLISECONDS: 4000}\n",
+    },
+    "docker run": {
+        "up.sh": f"cat > s.conf <<EOF\n{WRITES.format(4000)}EOF\n"
+        "docker run -d --name main redis\n"
+        "docker run -d --name copy redis redis-server --replicaof main 6379\n"
+        "for i in 1 2 3; do\n"
+        "  docker run -d --name watch-$i -v $PWD/s.conf:/s.conf redis redis-sentinel /s.conf\n"
+        "done\n"
+    },
+}
+
+
+@pytest.mark.parametrize("kind", SENTINELS)
+def test_a_sentinel_has_the_settings_that_its_container_gives_it(kind, tmp_path):
+    """A timer would silently keep its default of 30 s."""
+    deployment = deployment_of([write(tmp_path, SENTINELS[kind])])
+    assert programs(deployment) == {"Redis": "main copy", "Sentinel": "watch-1 watch-2 watch-3"}
+    sentinel = design_of(tmp_path).sentinel["shop"]
+    assert (sentinel.quorum, to_seconds(sentinel.down_after_milliseconds)) == (2, 4)
+
+
+NODES = "services:\n" + "".join(
+    f"  n{n}: {{image: redis, command: redis-server --cluster-enabled yes}}\n" for n in range(1, 7)
+)
+BITNAMI = "services:\n" + "".join(
+    f"  n{n}:\n    image: bitnami/redis-cluster\n    environment: [REDIS_NODES=n1 n2 n3 n4 n5 n6"
+    + (", REDIS_CLUSTER_CREATOR=yes]\n" if n == 6 else "]\n")
+    for n in range(1, 7)
+)
+CREATE = "redis-cli --cluster create {} --cluster-replicas {}\n"
+ALONE = [[f"n{n}"] for n in range(1, 7)]
+PAIRS = [["n1", "n4"], ["n2", "n5"], ["n3", "n6"]]
+
+
+@pytest.mark.parametrize(
+    ("files", "shards", "is_guess"),
+    [
+        ({"up.sh": CREATE.format("n{1..6}:6379", 1)}, PAIRS, False),
+        ({"up.sh": CREATE.format("127.0.0.1:{7001..7006}", 1)}, PAIRS, False),
+        (
+            {"Makefile": "up:\n\t" + CREATE.format("n{1..6}:6379", 0)},
+            ALONE,
+            False,
+        ),
+        ({"compose.yaml": BITNAMI}, PAIRS, False),
+        ({}, PAIRS, True),
+    ],
+)
+def test_a_redis_cluster_has_the_shards_that_create_it(files, shards, is_guess, tmp_path):
+    """It would be refused for lack of CLUSTER NODES, or its shards guessed in silence."""
+    write(tmp_path, {"compose.yaml": NODES} | files)
+    assert [[*shard] for shard in design_of(tmp_path).redis_cluster["cache"].shards] == shards
+    assert ("3 masters and 3 replicas" in str(summarise(deployment_of([tmp_path])))) == is_guess
+
+
+def test_a_replica_is_not_on_the_host_of_its_master():
+    """Two nodes on each of three hosts would lose a whole shard with one host."""
+    hosts = [*map(host_at, cluster_nodes([*"aabbcc"], 3, Mark("up.sh", 1, 1)).inside)]
+    assert hosts == [*"abcbca"]
+
+
+def test_what_is_not_read_of_a_container_is_reported(tmp_path):
+    """A proxy that is a single point of failure, or a variable of the image, would go unnoticed."""
+    compose = SERVERS.replace("6379}", "6379, environment: [SYNC_MODE=strict, TZ=UTC]}")
+    compose += "  front: {image: nginx, volumes: ['./nginx.conf:/etc/nginx/nginx.conf']}\n"
+    compose += "  web: {image: nginx}\n"
+    write(tmp_path, {"compose.yaml": compose, "nginx.conf": "upstream r { server main:6379; }\n"})
+    deployment = deployment_of([tmp_path])
+    services = [guess for guess in summarise(deployment).guesses if "service" in guess]
+    assert services == ["that the service front (nginx) plays no part"]
+    assert deployment.notes == [f"{tmp_path}/compose.yaml: variables that are not read: SYNC_MODE"]
+
+
+def test_a_single_cache_is_no_cluster(tmp_path):
+    """It would get an invented replica, and make the reading of the database inconclusive."""
+    compose = "services:\n  cache: {image: redis, command: redis-server --appendonly yes}\n"
+    compose += "".join(f"  db{n}: {{image: mysql, command: --server-id={n}}}\n" for n in (1, 2))
+    deployment = deployment_of([write(tmp_path, {"compose.yaml": compose})])
+    assert programs(deployment) == {"MySQL replication": "db1 db2"}
+    assert deployment.notes == ["left out: cache (a single Redis)"]
+
+
+def test_a_refused_deployment_is_never_called_sound(tmp_path, capsys):
+    """`check` would print "no findings" for a cluster of which it knows one node."""
+    assert main(["check", str(write(tmp_path, {"redis.conf": "cluster-enabled yes\n"}))]) == 0
+    output = capsys.readouterr().out
+    assert "inconclusive: sengu cannot simulate" in output
+    assert "no findings" not in output
