@@ -316,19 +316,13 @@ def space_px(ax: Axes) -> float:
     return SPACE * em(ax) * dpi_of(ax) / 72
 
 
-def room_for_labels(
-    starts: Sequence[float],
-    labels: Sequence[str],
-    end: float,
-    ax: Axes,
-    weight: str = "normal",
-) -> float:
+def room_for_labels(starts: Sequence[float], labels: Sequence[str], end: float, ax: Axes) -> float:
     """The right limit of an axis from 0 at which the last labels still fit, at least `end`."""
     # Some space before the label, and some behind it.
     width_px, space = float(ax.bbox.width), 2 * space_px(ax)
     ends = [
         # A label as wide as half the axes is cut rather than let it squeeze the bars.
-        start / (1 - min(0.5, (text_width_px(text, ax, SMALL, weight) + space) / width_px))
+        start / (1 - min(0.5, (text_width_px(text, ax) + space) / width_px))
         for start, text in zip(starts, labels, strict=True)
     ]
     return max([end, *ends])

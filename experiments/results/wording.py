@@ -145,9 +145,6 @@ _FAULTS: Final = {
 }
 """Faults of the shipped profiles, for an audience that has not read the profile."""
 
-USERS: Final = "what users get"
-"""The row of a timeline with the class of each second."""
-
 _SAYS_LITTLE: Final = 100.0
 """Chosen: bounds that many times apart tell a reader nothing that he could act upon."""
 

@@ -22,7 +22,7 @@ from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.positions import Place, key_mark, locate, root_place
 from sengu.experiments.spec.ranges import ranges_written_out
 from sengu.experiments.spec.short_forms import in_full
-from sengu.experiments.spec.yaml_document import parse_document, read_text
+from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.spec.base import FieldError, StrictModel
 from sengu.models.base.spec.quantities import file_key, format_value, nearest
@@ -30,15 +30,6 @@ from sengu.models.base.spec.shapes import Shape, as_meant, known_keys, step, wit
 from sengu.sim.laws import Contradiction
 
 M = TypeVar("M", bound=StrictModel)
-
-
-def load_spec(path: Path, model: type[M], overrides: Sequence[str] = ()) -> M:
-    """The spec of type `model` in the YAML file `path`, after `overrides` (`path=value` each).
-
-    Raises `SpecError` for a file that cannot be read, is not one YAML mapping within the limits
-    of `document`, or does not fit the model; with several faults, for the first by line.
-    """
-    return parse_spec(read_text(path), str(path), model, overrides, folder=path.parent)
 
 
 def parse_spec(
@@ -49,9 +40,13 @@ def parse_spec(
     *,
     folder: Path | None = None,
 ) -> M:
-    """Like `load_spec`, of a text; `name` stands in errors where the file's path would.
+    """The spec of type `model` in a YAML text, after `overrides` (`path=value` each).
 
-    `folder` is what the files that a spec names (traces of distributions) are relative to.
+    `name` is the file name in errors. `folder` is what the files that a spec names (traces of
+    distributions) are relative to.
+
+    Raises `SpecError` for a text that is not one YAML mapping within the limits of
+    `yaml_document`, or does not fit the model; with several faults, for the first by line.
     """
     return read_spec(parse_document(text, name), model, overrides, folder=folder)[0]
 

@@ -70,10 +70,9 @@ def with_remedies(
     design: Design,
     outcomes: Sequence[FaultOutcome],
     map_over: MapInOrder,
-    lasts_ns: int = REPAIRED_NS,
 ) -> list[Finding]:
     """Return findings with their remedies; ``outcomes``: the design's table of single faults."""
-    search = RemedySearch(design, outcomes, map_over, lasts_ns)
+    search = RemedySearch(design, outcomes, map_over)
     return [finding._replace(remedy=search.find(finding)) for finding in findings]
 
 
@@ -81,13 +80,9 @@ class RemedySearch:
     """Tries the changes that a design's systems propose, and remembers their side effects."""
 
     def __init__(
-        self,
-        design: Design,
-        outcomes: Sequence[FaultOutcome],
-        map_over: MapInOrder,
-        lasts_ns: int = REPAIRED_NS,
+        self, design: Design, outcomes: Sequence[FaultOutcome], map_over: MapInOrder
     ) -> None:
-        self._design, self._map_over, self._lasts_ns = design, map_over, lasts_ns
+        self._design, self._map_over = design, map_over
         self._before = {outcome.fault: outcome for outcome in outcomes}
         self._tables: dict[ProposedChange, list[FaultOutcome]] = {}
 
@@ -117,7 +112,7 @@ class RemedySearch:
                 changed = Design.of(self._design, change.settings).spec
             except SpecError:
                 continue  # the change does not fit this design
-            faults = possible_faults(changed, self._lasts_ns)
+            faults = possible_faults(changed, REPAIRED_NS)
             same = [fault for fault in faults if fault.orders == before.orders]
             for after in survey_with(self._map_over, changed, same, seeds):
                 if _helps(before, after, finding.harm):
@@ -137,7 +132,7 @@ class RemedySearch:
 
     def _survey(self, changed: DesignSpec, seed: int) -> list[FaultOutcome]:
         """Try once each fault of the changed design that the unchanged one has, too."""
-        faults = possible_faults(changed, self._lasts_ns)
+        faults = possible_faults(changed, REPAIRED_NS)
         known = [fault for fault in faults if fault.name in self._before]
         return survey_with(self._map_over, changed, known, range(seed, seed + 1))
 

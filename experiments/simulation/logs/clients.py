@@ -12,8 +12,6 @@ from sengu.sim.clock import to_seconds
 
 Style = Literal["line", "traceback", "json"]
 
-STYLES: Final[tuple[Style, ...]] = ("line", "traceback", "json")
-
 WORKERS: Final = 3
 EVERY_S: Final = 0.5
 """How often each tries again that is refused; who waits for an answer tries when that is over."""

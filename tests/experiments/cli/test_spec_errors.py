@@ -12,8 +12,8 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from sengu.experiments.spec.json_schema import json_schema
-from sengu.experiments.spec.load import load_spec, parse_spec
-from sengu.experiments.spec.yaml_document import parse_document
+from sengu.experiments.spec.load import parse_spec
+from sengu.experiments.spec.yaml_document import parse_document, read_text
 from sengu.models.base.files.contents import MAX_BYTES
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S
@@ -25,10 +25,15 @@ from tests.support.example_design import HEAD, Design
 CASES = WRONG_SPECS + WRONG_DOCUMENTS
 
 
+def load(path: Path) -> Design:
+    """The design in a file."""
+    return parse_spec(read_text(path), str(path), Design, folder=path.parent)
+
+
 def error_of(path: Path) -> SpecError:
     """The error of loading a file that must not load."""
     with pytest.raises(SpecError) as caught:
-        load_spec(path, Design)
+        load(path)
     return caught.value
 
 
@@ -146,7 +151,7 @@ def test_file_in_another_encoding(tmp_path: Path) -> None:
     path.write_bytes(HEAD.encode() + "note: café\n".encode("latin-1"))
     assert str(error_of(path)) == f"{path}:4:10: byte 0xe9 is not UTF-8; save the file as UTF-8"
     path.write_bytes(HEAD.encode("utf-16"))
-    assert load_spec(path, Design).hosts
+    assert load(path).hosts
 
 
 def test_trace_of_a_law_is_found_beside_the_file(tmp_path: Path) -> None:
@@ -154,7 +159,7 @@ def test_trace_of_a_law_is_found_beside_the_file(tmp_path: Path) -> None:
     (tmp_path / "lives.csv").write_text("seconds\n10\n20\n")
     path = tmp_path / "d.yaml"
     path.write_text(f"{HEAD}    disk: {{size-gb: 1, failures: {{law: trace, file: lives.csv}}}}\n")
-    disk = load_spec(path, Design).hosts[0].disk
+    disk = load(path).hosts[0].disk
     assert disk is not None
     assert disk.failures is not None
     assert disk.failures.mean_s == 15
