@@ -15,6 +15,7 @@ NS_PER_S: Final = 1_000_000_000
 NS_PER_MS: Final = 1_000_000
 YEAR_NS: Final = 8766 * 3600 * NS_PER_S
 """A year of 365.25 days = 8766 h, in nanoseconds."""
+YEAR_S: Final = YEAR_NS / NS_PER_S
 FOREVER_NS: Final = 10 * YEAR_NS
 """Longer than anybody leaves a program that hangs."""
 

@@ -21,12 +21,12 @@ from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import house_style, series
 from sengu.experiments.results.formatting import format_minutes, format_percent
 from sengu.experiments.results.statistics.quantiles import quantile
+from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.axes import Axes
 
-YEAR_S = 365.25 * 86_400.0
 BAD = 0.95
 """The share of years that are better than one that readers prepare for."""
 

@@ -15,6 +15,7 @@ from sengu.experiments.figures.style import FONT, house_style
 from sengu.experiments.results.formatting import format_range, format_seconds, short_number
 from sengu.experiments.results.number_table import ROUGH_NOTE
 from sengu.experiments.spec.phrases import join_words
+from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -196,8 +197,6 @@ def interval_note(where: str, values: Iterable[Interval]) -> str:
 
 def period_of(runs: pd.DataFrame) -> str:
     """What a run is: "year", or "run" if any has another length."""
-    from sengu.experiments.results.sample import YEAR_S
-
     years = runs["horizon_s"].to_numpy(dtype=float) / YEAR_S
     return "year" if bool((abs(years - 1) < 0.01).all()) else "run"
 

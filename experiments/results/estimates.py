@@ -18,7 +18,6 @@ from sengu.experiments.results.sample import (
     CHARGED,
     COUNTS_OF_WORK,
     SECONDS_IN_A_STATE,
-    YEAR_S,
     Causes,
     Sample,
 )
@@ -26,6 +25,7 @@ from sengu.experiments.results.schema import CLASS_COLUMNS
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.results.statistics.rates import count_rate, proportion
+from sengu.sim.clock import YEAR_S
 
 MINUTES_PER_YEAR: Final = YEAR_S / 60.0
 FAILOVERS: Final = ("true", "false", "missed", "needless")

@@ -11,12 +11,13 @@ import math
 from collections.abc import Callable
 from typing import Final
 
+from sengu.sim.clock import YEAR_S
+
 Formatter = Callable[[float], str]
 
 _MINUTE_S: Final = 60
 _HOUR_S: Final = 3600
 _DAY_S: Final = 86_400
-_YEAR_S: Final = 365.25 * _DAY_S
 
 
 def short_number(value: float, digits: int = 2) -> str:
@@ -49,7 +50,7 @@ def format_seconds(seconds: float) -> str:
         return f"{hours} h {minutes} min" if minutes else f"{hours} h"
     if seconds < 23.5 * _HOUR_S:
         return f"{seconds / _HOUR_S:.0f} h"
-    unit_s, unit = (_DAY_S, "day") if seconds < 0.95 * _YEAR_S else (_YEAR_S, "year")
+    unit_s, unit = (_DAY_S, "day") if seconds < 0.95 * YEAR_S else (YEAR_S, "year")
     number = short_number(round(seconds / unit_s, 1))
     return f"{number} {unit}{'s' * (number != '1')}"
 

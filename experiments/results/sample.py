@@ -19,12 +19,12 @@ from sengu.experiments.results.schema import CLASS_COLUMNS
 from sengu.experiments.results.statistics.compound_poisson import rare_mean
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
+from sengu.sim.clock import YEAR_S
 
 Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
 Causes = dict[str, dict[str, Floats]]
 
-YEAR_S: Final = 365.25 * 86_400.0
 COUNTS_OF_WORK: Final = ("pages", "interventions", "hosts_rewrites", "dnsmasq_restarts")
 SECONDS_IN_A_STATE: Final = (
     "split_brain_unserved_s",

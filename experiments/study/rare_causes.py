@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.results.estimates import MINUTES_PER_YEAR, HarmByCause
 from sengu.experiments.results.formatting import format_minutes, format_seconds
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME
-from sengu.experiments.results.sample import YEAR_S
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.unknown_rates import (
     Unknown,
@@ -29,6 +28,7 @@ from sengu.experiments.simulation.world.faults import targets_of
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.experiments.study.serialization import from_json
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     from sengu.experiments.study.spec_json import Document

@@ -7,11 +7,9 @@ beside the results (``experiments/results/statistics/unknown_rates.py``); it nev
 from dataclasses import dataclass
 from typing import Final, Self
 
-from sengu.sim.clock import YEAR_NS, to_seconds
+from sengu.sim.clock import YEAR_S
 from sengu.sim.laws.base import check_ordered, check_positive, check_range
 from sengu.sim.laws.parametric import Exponential
-
-_YEAR_S: Final = to_seconds(YEAR_NS)
 
 NONE_SEEN: Final = 0.5
 """What none in some years is taken for: the mean rate that Jeffreys' prior then leads to."""
@@ -26,14 +24,14 @@ class Counted(Exponential):
 
     def __post_init__(self) -> None:
         check_range("exponential", 0, 1e9, events=self.events)
-        check_positive("exponential", years=self.years * _YEAR_S)
+        check_positive("exponential", years=self.years * YEAR_S)
         Exponential.__post_init__(self)
 
     @classmethod
     def in_years(cls, events: float, years: float) -> Self:
         """Return the distribution whose mean follows from the count."""
         check_range("exponential", 0, 1e9, events=events)
-        return cls(years * _YEAR_S / (events or NONE_SEEN), events, years)
+        return cls(years * YEAR_S / (events or NONE_SEEN), events, years)
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,7 +20,7 @@ from sengu.experiments.commands.learn.fault_effects import FaultEffect
 from sengu.experiments.commands.learn.outage import Outage
 from sengu.experiments.results.statistics.rates import poisson_rate
 from sengu.experiments.spec.profile import FaultSpec
-from sengu.sim.clock import YEAR_NS, to_seconds
+from sengu.sim.clock import YEAR_S
 from sengu.sim.laws import Counted, Empirical, Exponential, Law, Lognormal, Ranged
 from sengu.sim.laws.counted import NONE_SEEN
 
@@ -32,8 +32,6 @@ _LEAST_SPREAD: Final = 0.1
 
 _SELDOM: Final = 100.0
 """Chosen: so many times more seldom may come what nobody has ever counted."""
-
-_YEAR_S: Final = to_seconds(YEAR_NS)
 
 
 class Exposure(NamedTuple):
@@ -112,15 +110,15 @@ def _scale_rate(every: Law, times: float, most_per_year: float) -> Law:
         case Counted():
             low, high = _bound_rate(round(every.events), every.years)
         case Ranged():
-            low, high = _YEAR_S / every.high_s, _YEAR_S / every.low_s
+            low, high = YEAR_S / every.high_s, YEAR_S / every.low_s
         case _:
             return Exponential(_round_duration_s(mean_s))
     fastest = min(high * max(times, 1.0), most_per_year)
-    slowest_s = _YEAR_S / (low * times) if low else mean_s * _SELDOM
+    slowest_s = YEAR_S / (low * times) if low else mean_s * _SELDOM
     mean_s = _round_duration_s(mean_s)
     return Ranged(
         mean_s,
-        min(_round_duration_s(_YEAR_S / fastest), mean_s),
+        min(_round_duration_s(YEAR_S / fastest), mean_s),
         max(_round_duration_s(slowest_s), mean_s),
     )
 
@@ -191,4 +189,4 @@ def estimate_duration(
 def mean_rate_per_year(fault: FaultSpec) -> float:
     """Return the mean rate of the fault on each target, per year."""
     lasts_s = fault.lasts.mean_s if fault.lasts is not None else 0.0
-    return _YEAR_S / (fault.every.mean_s + lasts_s) if fault.every is not None else 0.0
+    return YEAR_S / (fault.every.mean_s + lasts_s) if fault.every is not None else 0.0

@@ -10,11 +10,11 @@ from sengu.experiments.api.dominant_assumptions import describe_dominant_assumpt
 from sengu.experiments.results.assumed_parts import assumed_downtime_share
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import format_percent, format_rate, format_seconds
-from sengu.experiments.results.sample import YEAR_S
 from sengu.experiments.results.wording import cause_words
 from sengu.experiments.simulation.world.faults import targets_of
 from sengu.experiments.spec.phrases import capital, join_words, pluralise
 from sengu.experiments.study.analysis.assumed_rates import STRUCK, sites_assumed
+from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review

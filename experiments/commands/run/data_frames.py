@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.results.tables import Tables
 from sengu.experiments.study.analysis.sweep import as_numbers, swept_values
+from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     import pandas as pd
 
 MONTHS_A_YEAR = 12
-_YEAR_S = 365.25 * 86_400.0
 
 
 def plain_tables(stored: Tables) -> Tables:
@@ -24,7 +24,7 @@ def plain_tables(stored: Tables) -> Tables:
     """
     designs = list(dict.fromkeys(stored.runs["design"]))
     tables = Tables(*(with_varied(plain(table), designs) for table in stored))
-    month = tables.incidents["start_s"] // (_YEAR_S / MONTHS_A_YEAR) + 1
+    month = tables.incidents["start_s"] // (YEAR_S / MONTHS_A_YEAR) + 1
     return tables._replace(incidents=tables.incidents.assign(month=month.astype("int64")))
 
 

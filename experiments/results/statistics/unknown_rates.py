@@ -35,7 +35,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.results.statistics.interval import UNKNOWN_RATES, Interval
-from sengu.sim.clock import YEAR_NS, to_seconds
+from sengu.sim.clock import YEAR_S
 from sengu.sim.laws import Counted, Law, Ranged
 from sengu.sim.streams import Streams
 
@@ -47,8 +47,6 @@ DRAWS: Final = 4001
 
 _LEAST_SHARE: Final = 1e-4
 """Of a mean: a lower bound of 0 is taken for this, as a lognormal distribution has none."""
-
-_YEAR_S: Final = to_seconds(YEAR_NS)
 
 
 @dataclass(frozen=True)
@@ -88,7 +86,7 @@ def says_how_sure(law: Law | None) -> bool:
 def rate_bounds(law: Law, confidence: float = 0.95) -> tuple[float, float]:
     """How often a year it may strike, at least and at most."""
     tail = (1 - confidence) / 2
-    low, high = _times_at(law, np.array([tail, 1 - tail])) * _YEAR_S / law.mean_s
+    low, high = _times_at(law, np.array([tail, 1 - tail])) * YEAR_S / law.mean_s
     return float(low), float(high)
 
 
@@ -152,7 +150,7 @@ def _times_at(law: Law, shares: Floats) -> Floats:
     from scipy.special import gammaincinv
 
     if isinstance(law, Counted):
-        rates = gammaincinv(law.events + 0.5, shares) / (law.years * _YEAR_S)
+        rates = gammaincinv(law.events + 0.5, shares) / (law.years * YEAR_S)
     elif isinstance(law, Ranged):
         middle, reach = np.log(law.low_s * law.high_s) / 2, np.log(law.high_s / law.low_s) / 2
         rates = np.exp(reach * _steps(shares) - middle)

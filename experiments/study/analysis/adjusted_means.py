@@ -18,7 +18,6 @@ from numpy.typing import NDArray
 
 from sengu.experiments.results.metrics import ADJUSTED, Metric
 from sengu.experiments.results.parquet import batches, places_of, read_columns
-from sengu.experiments.results.sample import YEAR_S
 from sengu.experiments.results.statistics.control_variates import adjusted
 from sengu.experiments.results.statistics.differences import difference, difference_of_designs, gaps
 from sengu.experiments.results.statistics.interval import Interval
@@ -26,6 +25,7 @@ from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary, summarise_stored
 from sengu.experiments.study.analysis.paired_comparison import means_of
 from sengu.experiments.study.errors import StudyRefused
+from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     import pandas as pd

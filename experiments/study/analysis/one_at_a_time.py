@@ -22,11 +22,11 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.results.sample import YEAR_S
 from sengu.experiments.results.schema import ResultsError
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.paired_comparison import difference_between
 from sengu.experiments.study.analysis.ranges import Range
+from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     import pandas as pd

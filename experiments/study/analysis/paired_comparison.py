@@ -20,12 +20,12 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.results.metrics import CLASS_DOWN, COMPARED, DOWNTIME, Metric
-from sengu.experiments.results.sample import YEAR_S
 from sengu.experiments.results.statistics.compound_poisson import rare_mean
 from sengu.experiments.results.statistics.differences import difference_of_designs, gaps
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.results.statistics.unknown_rates import difference_with_unknown_rates
+from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     import pandas as pd

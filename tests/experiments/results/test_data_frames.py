@@ -13,10 +13,10 @@ from scipy import stats
 
 import sengu
 from sengu.experiments.commands.run.data_frames import plain, with_varied
-from sengu.experiments.results.sample import YEAR_S
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.experiments.study.analysis.periods import HARMS, by_period, periods_in
+from sengu.sim.clock import YEAR_S
 from tests.support.paths import RELEASES
 
 STUDIES: Final = RELEASES / "0.1.0-1/studies"

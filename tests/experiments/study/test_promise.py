@@ -9,8 +9,8 @@ import pytest
 import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.commands.run.promises import exit_code_of
-from sengu.experiments.results.sample import YEAR_S
 from sengu.experiments.study.analysis.promise import Promise, promises
+from sengu.sim.clock import YEAR_S
 
 CAUSES = ("zone-outage", "host-crash")
 MINUTE_S = 60.0

@@ -11,10 +11,10 @@ import pytest
 
 import sengu
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
-from sengu.experiments.results.sample import YEAR_S
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.study.analysis.sweep_conclusion import PAIRED_BY, conclude
+from sengu.sim.clock import YEAR_S
 
 PINGS = "mysqlfailover.monitor.pings"
 ORDER = "names.consul-template.order"

@@ -33,7 +33,7 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
     Mixture,
     Starts,
 )
-from sengu.sim.clock import YEAR_NS, to_seconds
+from sengu.sim.clock import YEAR_S
 
 _LEAST_EXPECTED: Final = 5.0
 """Strata in which fewer incidents than this are expected are merged. Expected and not found: were
@@ -48,8 +48,6 @@ one begins in the state in which years begin."""
 _FIRST_PART_COUNT: Final = 0.25
 """The first part of a study samples blindly, so its weighted values vary about four times as much
 as those of later parts (measured on split brain of ``deck-full`` under ``cloud-2015``)."""
-
-_YEAR_S: Final = to_seconds(YEAR_NS)
 
 
 class IncidentStream(NamedTuple):
@@ -217,5 +215,5 @@ def _visits(rates_per_s: Floats, moves: Floats) -> Floats:
     block = np.zeros((2 * states, 2 * states))
     block[:states, :states] = rates_per_s[:, None] * (moves - np.eye(states))
     block[:states, states:] = np.diag(rates_per_s)
-    found: Floats = expm(block * _YEAR_S)[:states, states:]
+    found: Floats = expm(block * YEAR_S)[:states, states:]
     return found
