@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit, LineEdit, in_style, line_after
 from sengu.models.base.files.formats.sections import read_ini
@@ -94,21 +95,23 @@ def bootstrap_line(node: Directive) -> Directive | None:
 
 def _longest(deployment: Deployment) -> Directive | None:
     """The line that names most members."""
-    lines = [one for node in nodes(deployment) if (one := node.last(ADDRESS))]
-    return max(lines, key=lambda one: len(listed(one)), default=None)
+    lines = [line for node in nodes(deployment) if (line := node.last(ADDRESS))]
+    return max(lines, key=lambda line: len(listed(line)), default=None)
 
 
-def _arbitrators(deployment: Deployment) -> list[tuple[Directive, list[str]]]:
-    """The line of each ``garbd``, and what it may be called: a member that has no data."""
-    line = _longest(deployment)
-    members = listed(line) if line is not None else []
-    found = []
+def _arbitrators(deployment: Deployment) -> Iterator[tuple[Directive, Sequence[str]]]:
+    """The line of each ``garbd``, and its names: its host's, or the members that have no data."""
+    members = listed(line) if (line := _longest(deployment)) else []
     for config in deployment.of(GARBD_FILES):
         for child in config.root.everywhere():
             if child.words[:1] == ("galera-nodes",):
                 with_data = {host_of(word) for word in re.split(r"[\s,]+", child.value)}
-                found.append((child, [name for name in members if name not in with_data]))
-    return found
+                yield child, config.hosts or [name for name in members if name not in with_data]
+
+
+def _in_container(container: Container) -> Iterator[Directive]:
+    """A container that runs ``garbd`` is an arbitrator, wherever it gets its options."""
+    yield Directive((), container.mark, (Directive(("galera-nodes",), container.mark),))
 
 
 def _add(draft: Draft) -> None:
@@ -155,7 +158,7 @@ def _locate(inventory: Inventory) -> None:
     servers = [*nodes(deployment)]
     if not servers:
         return
-    arbitrators = _arbitrators(deployment)
+    arbitrators = [*_arbitrators(deployment)]
     without_data = {name for _, names in arbitrators for name in names}
     longest = _longest(deployment)
     size = len(listed(longest)) if longest else 0
@@ -230,7 +233,7 @@ def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
         return
     spec, path = of.design.galera[store], ("galera", store)
     members = ",".join((*spec.members, *spec.garbd))
-    options = ";".join("=".join(one.words) for one in of.options(spec, path, PROVIDER))
+    options = ";".join("=".join(line.words) for line in of.options(spec, path, PROVIDER))
     lines = [
         of.line([*path, "members"], ADDRESS, f"gcomm://{members}"),
         of.line(path, _OPTIONS, options),
@@ -254,6 +257,8 @@ GARBD_FILES: Final = ConfiguredProgram(
     "garbd",
     read_ini,
     re.compile(r"^[ \t]*(GALERA_(?:NODES|GROUP|OPTIONS))=", re.MULTILINE),
+    images="garb(?!age)|galera.?arbit",
+    in_container=_in_container,
     started_as=("garbd",),
     known_options=_KNOWN,
 )

@@ -59,7 +59,7 @@ def begins_a_new_cluster(deployment: Deployment) -> Iterator[Breach]:
 def even_number_of_nodes(deployment: Deployment) -> Iterator[Breach]:
     """Two, four or more members, and nobody has another weight."""
     options = (line for node in nodes(deployment) for line in provider_options(node))
-    if any(one.words[0] == "pc-weight" for one in options):
+    if any(option.words[0] == "pc-weight" for option in options):
         return
     for group, mark in deployment.inventory.quorums("galera"):
         if len(group.voters) % 2 == 0:
@@ -96,7 +96,9 @@ def copy_stops_the_donor(deployment: Deployment) -> Iterator[Breach]:
 def both_parts_go_on(deployment: Deployment) -> Iterator[Breach]:
     """``pc.ignore_sb`` or ``pc.ignore_quorum`` is on."""
     for node in nodes(deployment):
-        for one in provider_options(node):
-            if one.words[0] in ("pc-ignore-sb", "pc-ignore-quorum") and on(one):
-                name = provider_name(one.words[0])
-                yield Breach(one.mark, f"{name}={one.value}", f"{name}=false, and garbd as a third")
+        for option in provider_options(node):
+            if option.words[0] in ("pc-ignore-sb", "pc-ignore-quorum") and on(option):
+                name = provider_name(option.words[0])
+                yield Breach(
+                    option.mark, f"{name}={option.value}", f"{name}=false, and garbd as a third"
+                )

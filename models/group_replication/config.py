@@ -24,6 +24,7 @@ from sengu.models.mysql.config import (
     time_out_edit,
 )
 from sengu.models.mysql.drafting import is_complete, locate_equals, release_origin
+from sengu.models.mysql.listed import lines_of
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -74,6 +75,9 @@ def _add(draft: Draft) -> None:
     ):
         place = draft.origin(multi)
         draft.uncertain.append(f"a single primary (multi-primary mode, {place}, is not simulated)")
+    names = {server.text("group-replication-group-name") for server in servers} - {""}
+    if len(names) > 1 or lines_of(draft.deployment, "creates", "clusterset"):
+        draft.uncertain.append("that all servers are in one group (give each group alone)")
     weights = {
         host: Sourced(int(line.value), draft.origin(line))
         for host, _, server in members.members
@@ -104,7 +108,7 @@ def _own(inventory: Inventory) -> Iterator[Server]:
         named = [server.last(name) for name in ("report-host", "group-replication-local-address")]
         boots = server.last("group-replication-bootstrap-group")
         first = True if boots is not None and is_on(boots) else None
-        yield Server(aliases, [one for one in named if one][:1], first=first, settings=server)
+        yield Server(aliases, [*filter(None, named)][:1], first=first, settings=server)
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:

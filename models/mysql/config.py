@@ -1,4 +1,4 @@
-"""``my.cnf``: what tells it from other files, and which of its sections a server reads.
+"""``my.cnf``: its detection, and the options that each server ends up with.
 
 Sources: MySQL's manual, "Using Option Files" (``[mysqld]``, ``[mysqld-8.0]``, ``[server]``) and
 "mysqld_multi" (``[mysqld2]``); MariaDB's, "Configuring MariaDB with Option Files" (``[mariadb]``,
@@ -14,18 +14,19 @@ from pathlib import PurePath
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.models.base.files.addresses import Address
-from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit, by_hand, line_after
 from sengu.models.base.files.formats.persisted import read_persisted
-from sengu.models.base.files.formats.sections import option_name, read_ini
-from sengu.models.base.files.hosts import HostAliases, calls
+from sengu.models.base.files.formats.sections import read_ini
+from sengu.models.base.files.hosts import HostAliases, calls, names_nobody
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers
 from sengu.models.base.files.values import on
+from sengu.models.mysql.images import OF_REPLICATION, in_container
 from sengu.models.mysql.listed import lines_of
+from sengu.models.mysql.sql import ALL
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -50,11 +51,7 @@ _PER_SERVER: Final = (
     *("server-id", "report-host", "read-only", "super-read-only"),
     *("group-replication-local-address", "group-replication-bootstrap-group"),
 )
-"""Options of ``SET PERSIST`` that cannot hold for all servers; no file says who runs a script."""
-
-_OF_REPLICATION: Final = re.compile(
-    r"server-id|wsrep|replica|slave|master|gtid|log-bin|report-host"
-)
+"""Options that a script sets on one server; they are ignored if its host is unknown."""
 
 
 def mysql_servers(deployment: Deployment) -> Iterator[Directive]:
@@ -71,35 +68,55 @@ def own_servers(deployment: Deployment) -> Iterator[tuple[Config, Directive, Hos
 
 def server_files(deployment: Deployment) -> list[Config]:
     """The option files, each with the ``mysqld-auto.cnf`` that lies nearest to it, read last."""
-    statements = [
-        Directive(line.words[1:], line.mark)
-        for line in lines_of(deployment)
-        if line.words[0] == "persist" and line.words[1] not in _PER_SERVER
-    ]
-    found = [_completed(config, statements) for config in deployment.of(MYSQL_FILES)]
-    persisted = [one for one in found if _is_persisted(one.name)]
-    whole = [one for one in found if one not in persisted]
+    settings, files = lines_of(deployment, "set"), deployment.of(MYSQL_FILES)
+    hosts = {ALL, *(host for config in files for host in config.hosts)} if settings else set()
+    backends = {*_backends(deployment)}
+    own = [file for file in files if backends.isdisjoint(file.hosts) or _replicates(file)]
+    found = [_completed(config, settings, hosts) for config in (own if len(own) > 1 else files)]
+    persisted = [config for config in found if _is_persisted(config.name)]
+    whole = [config for config in found if not _is_persisted(config.name)]
     if len(whole) < len(persisted):
         return found
-    for one in persisted:
-        folders = PurePath(one.name).parents
+    for auto in persisted:
+        folders = PurePath(auto.name).parents
         near = [len({*folders} & {*PurePath(other.name).parents}) for other in whole]
         if near.count(max(near)) > 1:
             return found
-        own = whole[place := near.index(max(near))]
-        whole[place] = replace(
-            own, root=replace(own.root, inside=own.root.inside + one.root.inside)
-        )
+        place = near.index(max(near))
+        whole[place] = _extended(whole[place], *auto.root.inside)
     return whole
 
 
-def _completed(config: Config, persisted: Sequence[Directive]) -> Config:
-    """Add what scripts set on each server; a declared instance is a server without any option."""
-    is_server = bool(servers_of(config.root))
-    if not (persisted if is_server else config.instance):
+def _backends(deployment: Deployment) -> Iterator[str]:
+    """The hosts on which Orchestrator has its own database."""
+    for config in deployment.configs:
+        if config.program.block == "orchestrator":
+            host = config.root.text("mysqlorchestratorhost")
+            yield from config.hosts if names_nobody(host) else (host,)
+
+
+def _replicates(config: Config) -> bool:
+    return any(
+        OF_REPLICATION.search(line.words[0]) for line in config.root.everywhere() if line.words
+    )
+
+
+def _completed(config: Config, settings: Sequence[Directive], hosts: set[str]) -> Config:
+    """Add what scripts set on a server; a declared instance is a server without any option."""
+    options = tuple(
+        option
+        for line in settings
+        for option in line.inside
+        if line.value in (ALL, *config.hosts)
+        or not (line.value in hosts or option.words[0] in _PER_SERVER)
+    )
+    if not (options if servers_of(config.root) else config.instance):
         return config
-    server = Directive(("mysqld",), config.root.mark, tuple(persisted))
-    return replace(config, root=replace(config.root, inside=(*config.root.inside, server)))
+    return _extended(config, Directive(("mysqld",), config.root.mark, options))
+
+
+def _extended(config: Config, *sections: Directive) -> Config:
+    return replace(config, root=replace(config.root, inside=(*config.root.inside, *sections)))
 
 
 def _is_persisted(file: str) -> bool:
@@ -134,7 +151,7 @@ def servers_of(root: Directive) -> list[Directive]:
     ]
     numbers = dict.fromkeys(number for _, number in sections if number)
     return [
-        _as_one([one for one, own in sections if own in (None, number)])
+        _as_one([line for line, own in sections if own in (None, number)])
         for number in numbers or ([None] if sections else [])
     ]
 
@@ -155,7 +172,7 @@ def is_galera(server: Directive) -> bool:
     off = server.last("wsrep-on")
     if off is not None and is_filled_in(off) and not is_on(off):
         return False
-    return off is not None or any(one.words[0].startswith("wsrep-cluster") for one in server.inside)
+    return off is not None or _is_of_galera(server)
 
 
 def is_mariadb(deployment: Deployment, server: Directive) -> bool:
@@ -169,22 +186,14 @@ def _read(text: str, name: str) -> Directive:
 
 
 def group_servers(deployment: Deployment) -> list[Directive]:
-    """The members of a group: those whose files say it, or else all that a MySQL Router leads to.
-
-    MySQL Shell sets their options with ``SET PERSIST``, so that ``my.cnf`` has none of them.
-    """
-    servers = [*mysql_servers(deployment)]
-    told = group_members(deployment)
-    return told or (servers if routed_groups(deployment) or _is_made_by_shell(deployment) else [])
-
-
-def _is_made_by_shell(deployment: Deployment) -> bool:
-    """Whether a script calls ``dba.createCluster``, or SQL starts Group Replication."""
-    return any(line.words == ("creates-group",) for line in lines_of(deployment))
+    """The members of a group: by their options, or else all if a script or a Router implies one."""
+    members = group_members(deployment)
+    is_implied = routed_groups(deployment) or lines_of(deployment, "creates", "cluster")
+    return [*mysql_servers(deployment)] if is_implied and len(members) < 2 else members
 
 
 def routed_groups(deployment: Deployment) -> list[Directive]:
-    """Where a MySQL Router says to which group it leads (``[metadata_cache:...]``)."""
+    """The ``[metadata_cache]`` sections of MySQL Router, unless they are for a ReplicaSet."""
     files = [config.root for config in deployment.configs if config.program.block == "mysql-router"]
     return [
         section
@@ -192,12 +201,15 @@ def routed_groups(deployment: Deployment) -> list[Directive]:
         for section in root.inside
         if section.words[0].startswith("metadata_cache")
         and ((kind := section.last("cluster-type")) is None or kind.value == "gr")
+        and not lines_of(deployment, "creates", "replicaset")
     ]
 
 
 def is_managed(deployment: Deployment) -> bool:
     """Whether there is a file of a failover manager: mysqlfailover or Orchestrator."""
-    return any(one.program.block in ("mysqlfailover", "orchestrator") for one in deployment.configs)
+    return any(
+        file.program.block in ("mysqlfailover", "orchestrator") for file in deployment.configs
+    )
 
 
 def group_members(deployment: Deployment) -> list[Directive]:
@@ -206,8 +218,9 @@ def group_members(deployment: Deployment) -> list[Directive]:
     Beside a failover manager or ``CHANGE MASTER``, a server is in a group only if it names one.
     If a script sets a source and none starts the group, it must also start at boot.
     """
-    has_source = any(line.words[:2] == ("server", "source") for line in lines_of(deployment))
-    is_dormant = has_source or is_managed(deployment)
+    has_source = bool(lines_of(deployment, "creates", "replica"))
+    is_started = bool(lines_of(deployment, "creates", "cluster"))
+    is_dormant = not is_started and (has_source or is_managed(deployment))
 
     def joins(line: Directive) -> bool:
         name = line.words[0]
@@ -218,32 +231,7 @@ def group_members(deployment: Deployment) -> list[Directive]:
     members = [server for server in mysql_servers(deployment) if any(map(joins, server.inside))]
     boots = (server.last("group-replication-start-on-boot") for server in members)
     never_starts = all(line and not is_on(line) for line in boots)
-    return [] if has_source and never_starts and not _is_made_by_shell(deployment) else members
-
-
-def _in_container(container: Container) -> Iterator[Directive]:
-    """The options of the command, and those that Bitnami's images derive from variables.
-
-    A server without any option of replication is no member of a cluster, and yields nothing.
-    Sources: ``docker-entrypoint.sh`` of docker-library/mysql, which passes options to the server;
-    the READMEs of Bitnami's ``mysql`` 5.7, ``mariadb`` and ``mariadb-galera`` 10.6, and the last
-    one's default ``my.cnf`` for ``mariabackup``. Galera is inferred from the name of the image.
-    ``MARIADB_EXTRA_FLAGS`` and ``MARIADB_GALERA_CLUSTER_BOOTSTRAP`` are not read.
-    """
-    options = [
-        replace(flag, words=(option_name(flag.words[0]), *flag.words[1:]))
-        for flag in container.flags("mysqld|mariadbd|mysqld_safe")
-    ]
-    if re.search("galera|xtradb-cluster", container.image):
-        options.insert(0, Directive(("wsrep-on", "ON"), container.mark))
-    members = container.setting("MARIADB_GALERA_CLUSTER_ADDRESS", "wsrep-cluster-address")
-    if members and members[0].value != "gcomm://":
-        options += [*members, Directive(("wsrep-sst-method", "mariabackup"), container.mark)]
-    for prefix in ("MYSQL", "MARIADB"):
-        options += container.setting(f"{prefix}_REPLICATION_MODE", "replication-mode")
-        options += container.setting(f"{prefix}_MASTER_HOST", "master-host")
-    if any(_OF_REPLICATION.search(option.words[0]) for option in options):
-        yield Directive((), container.mark, (Directive(("mysqld",), container.mark, (*options,)),))
+    return [] if has_source and never_starts and not is_started else members
 
 
 def _listens(deployment: Deployment) -> Iterator[Address]:
@@ -266,7 +254,7 @@ def lacks_plugin(server: Directive, side: str) -> bool:
 
     Since 8.0.26 each side has two plugins, and each of them knows only its own names.
     """
-    loaded = " ".join(one.value for one in server.inside if one.words[0].startswith("plugin-load"))
+    loaded = " ".join(line.value for line in server.inside if "plugin-load" in line.words[0])
     return f"semisync_{OTHER_WORD[side]}." in loaded and f"semisync_{side}." not in loaded
 
 
@@ -309,7 +297,7 @@ def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
     spec, path = of.design.mysql[store], ("mysql", store)
     options = of.options(spec, path, SERVER)
     # A design takes for granted what servers need beside GTIDs.
-    options += [of.line(path, one.name, one.value) for one in WITH_GTIDS[1:]]
+    options += [of.line(path, option.name, option.value) for option in WITH_GTIDS[1:]]
     yield of.config(MYSQL_FILES, path, [of.line(path, "mysqld", inside=options)])
 
 
@@ -317,7 +305,7 @@ MYSQL_FILES: Final = ConfiguredProgram(
     "MySQL",
     _read,
     re.compile(
-        r"(^[ \t]*\[(?:mysqld?|client|mysqld_safe|mysqldump|mariadb|galera)[\w.-]*\]"
+        r"(^[ \t]*\[(?:mysql(?!nd|i\b)|client|mariadb|galera)[\w.-]*\]"
         r"|^[ \t]*!include\w*|wsrep[-_]cluster[-_]address\b"
         r'|"mysql_(?:server|(?:static|dynamic)(?:_parse_early)?_variables)"(?=\s*:))',
         re.M,
@@ -325,7 +313,7 @@ MYSQL_FILES: Final = ConfiguredProgram(
     ("!include", "!includedir"),
     in_parts=True,
     images=r"^(?:mysql(?!.*router)|maria|galera|percona(?!.*(?:orch|proxy))|pxc|community-server)",
-    in_container=_in_container,
+    in_container=in_container,
     started_as=("mysqld", "mysqld_safe", "mariadbd", "mariadbd-safe"),
     log=r"\[MY-\d+\]|mysqld|\[Note\]",
     known_options=KnownOptions("mysql"),

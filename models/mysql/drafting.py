@@ -46,7 +46,9 @@ _OWN: Final = ("server-id", "report-host", "log-bin", "relay-log", "read-only", 
 _SINCE_8_4: Final = "mysql-native-password"
 """An option that came with 8.4 ("What Is New in MySQL 8.4")."""
 
-_OF_REPLICAS: Final = re.compile(r"read-only|semi-sync|master-host|replication-mode|^relay-log$")
+_OF_REPLICAS: Final = re.compile(
+    r"read-only|semi-sync|master-host|replication-mode|^relay-log$|^replicate-|auto-increment-inc"
+)
 
 
 def _locate(inventory: Inventory) -> None:
@@ -71,34 +73,42 @@ def _locate(inventory: Inventory) -> None:
         roster.add(listed)
     roles = [server.first for server in roster.servers]
     members = [*roster.members("db")]
-    if len(members) > 1 and True not in roles and roles.count(None) != 1:
+    if roles.count(True) > 1:
+        inventory.guesses.append(
+            f"that only {members[0].host} is a source (the files name several)"
+        )
+    elif len(members) > 1 and True not in roles and roles.count(None) != 1:
         inventory.guesses.append(f"that {members[0].host} is the source")
     inventory.add(Group("mysql", inventory.pad(members, "db", 2), STORE))
 
 
 def _add(draft: Draft) -> None:
     """Add the servers with their options; without a failover manager, an operator promotes."""
+    if volatile := lines_of(draft.deployment, "set", "global"):
+        draft.guesses.append(f"that SET GLOBAL ({draft.place(volatile[0])}) survives a restart")
     if ("mysql", STORE) not in draft.groups:
         return
     sections = [*mysql_servers(draft.deployment)]
     group: dict[str, Any] = {"version": _version(draft, sections)}
     group |= draft.roles(draft.groups["mysql", STORE].hosts, "master", "slaves")
     # A design has one file for all. On semi-sync that of the source decides, and any replica's.
-    for section in sorted(sections, key=lambda one: bool(_semi_sync(one, "master", "source"))):
-        for one in section.inside:
-            if one.words[0].startswith("ndbcluster"):
-                raise one.mark.error("NDB Cluster is not simulated")
-        unknown = tuple(f"rpl-semi-sync-{one}-" for one in OTHER_WORD if lacks_plugin(section, one))
+    for section in sorted(sections, key=lambda own: bool(_semi_sync(own, "master", "source"))):
+        for line in section.inside:
+            if line.words[0].startswith("ndbcluster"):
+                raise line.mark.error("NDB Cluster is not simulated")
+        unknown = (
+            *(f"rpl-semi-sync-{side}-" for side in OTHER_WORD if lacks_plugin(section, side)),
+        )
         known = (line for line in section.inside if not line.words[0].startswith(unknown))
         group |= _taken_over(draft, known)
-    acknowledging = (line for one in sections for line in _semi_sync(one, "slave", "replica"))
+    acknowledging = (line for own in sections for line in _semi_sync(own, "slave", "replica"))
     group |= _taken_over(draft, (*acknowledging, *lines_of(draft.deployment)))
     lines = [read_only_lines(section) for section in sections]
     if any(lines):
         writable = any(
-            is_of_one(one) and not said for one, said in zip(sections, lines, strict=True)
+            is_of_one(own) and not found for own, found in zip(sections, lines, strict=True)
         )
-        origin = draft.origin(*(line for said in lines for line in said))
+        origin = draft.origin(*(line for found in lines for line in found))
         group["read-only"] = Sourced("replicas" if writable else "yes", origin)
     group |= draft.restart("mysqld")
     draft.blocks["mysql"] = {STORE: group}
@@ -107,7 +117,9 @@ def _add(draft: Draft) -> None:
     if not is_managed(draft.deployment):
         draft.employ(STORE, "Orchestrator")
         names = (line.words[0] for server in sections for line in server.inside)
-        if any(map(_OF_REPLICAS.search, names)) or lines_of(draft.deployment):
+        is_named = re.search("slave|replica(?!t)", " ".join(group["slaves"].value))
+        is_set_up = any(line.words[0] != "set" for line in lines_of(draft.deployment))
+        if is_named or is_set_up or any(map(_OF_REPLICAS.search, names)):
             draft.guesses.append("that an operator promotes a replica")
         elif sections:
             draft.uncertain.append("the kind of cluster (no file says how MySQL replicates)")
@@ -186,7 +198,7 @@ def _taken_over(draft: Draft, lines: Iterable[Directive]) -> dict[str, Sourced]:
 
 def read_only_lines(server: Directive) -> list[Directive]:
     """The lines by which a server starts read-only."""
-    return [one for one in filter(None, map(server.last, _READ_ONLY)) if is_on(one)]
+    return [*filter(is_on, filter(None, map(server.last, _READ_ONLY)))]
 
 
 def net_timeout_line(server: Directive) -> Directive | None:

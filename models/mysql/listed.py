@@ -1,28 +1,28 @@
-"""Parse the server lists that MySQL and its tools print or save.
+"""The topology that no ``my.cnf`` has: server lists that tools print or save, and set-up SQL.
 
-No ``my.cnf`` tells that. Read are ``performance_schema.replication_group_members`` as a table,
-``cluster.status()`` of MySQL Shell, ``state.json`` of MySQL Router, ``orchestrator-client -c
-topology``, the statements ``CHANGE REPLICATION SOURCE TO`` and ``SET PERSIST``, and scripts that
-create a group.
+Read are ``performance_schema.replication_group_members`` as a table, ``cluster.status()`` of MySQL
+Shell, ``state.json`` of MySQL Router, and ``orchestrator-client -c topology``.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from pathlib import PurePath
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.formats.sections import option_name
 from sengu.models.base.files.hosts import host_aliases
+from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
+from sengu.models.base.files.shell.files import lines_at
+from sengu.models.mysql.sql import CREATES, HOST, in_script, read_sql
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
 
-_HOST: Final = r"[A-Za-z0-9][\w.-]{0,250}"
 _STATE: Final = "ONLINE|RECOVERING|UNREACHABLE|OFFLINE|ERROR"
 
 _ROW: Final = re.compile(rf"^[^\n]{{0,300}}\b(?:{_STATE})\b[^\n]{{0,300}}$", re.MULTILINE)
@@ -30,18 +30,14 @@ _NO_HOST: Final = re.compile(
     rf"{_STATE}|PRIMARY|SECONDARY|XCom|MySQL|group_replication_\w+|[\da-f-]{{36}}|\d+(\.\d+\.[\d-]+)?"
 )
 _OTHERS: Final = {
-    "member": rf'"address": "(?P<host>{_HOST}):\d+",\s+"memberRole": "(?P<role>\w+)"',
-    "routed": rf'"mysql://(?P<host>{_HOST}):\d+"',
-    "watched": rf"^(?P<role>[ +-]{{0,40}})(?P<host>{_HOST}):\d+\s+\[\w+,\w+,(?P<version>[\d.]+)",
-    "source": rf"(?i:(?:SOURCE|MASTER)_HOST)\s*=\s*'(?P<host>{_HOST})'",
+    "member": rf'"address": "(?P<host>{HOST}):\d+",\s+"memberRole": "(?P<role>\w+)"',
+    "routed": rf'"mysql://(?P<host>{HOST}):\d+"',
+    "watched": rf"^(?P<role>[ +-]{{0,40}})(?P<host>{HOST}):\d+\s+\[\w+,\w+,(?P<version>[\d.]+)",
 }
-_OPTION: Final = re.compile(r"(?:SOURCE|MASTER)_(CONNECT_RETRY|RETRY_COUNT)\s*=\s*(\d{1,9})", re.I)
-_CREATES: Final = re.compile(
-    r"\bdba\.create_?[cC]luster\(|^\s*(?i:START GROUP_REPLICATION)\b", re.M
+_DRILL: Final = re.compile(
+    r"(?!.*(?:setup|init)).*(?:fail.?(?:over|back)|promot|switch|test)", re.I
 )
-_PERSISTED: Final = re.compile(
-    r"^\s*SET\s+(?:@@)?PERSIST(?:_ONLY)?[\s.]+(\w+)\s*=\s*'?([^';\n]*)", re.I | re.M
-)
+"""Names of scripts that change the topology later."""
 
 
 def _read(text: str, name: str) -> Directive:
@@ -55,42 +51,49 @@ def _read(text: str, name: str) -> Directive:
     for row in _ROW.finditer(text) if is_table else ():
         cells = re.findall(r"[^\s|]+", row[0])
         role = "first" if "PRIMARY" in cells else "other" if "SECONDARY" in cells else "unknown"
-        hosts = [one for one in cells if re.fullmatch(_HOST, one) and not _NO_HOST.fullmatch(one)]
+        hosts = [
+            cell for cell in cells if re.fullmatch(HOST, cell) and not _NO_HOST.fullmatch(cell)
+        ]
         found += [line(row.start(), "server", "member", host, role) for host in hosts[:1]]
-        versions = (one for one in cells if re.fullmatch(r"\d+\.\d+\.\d+", one))
-        found += [line(row.start(), "version", "mysql", one) for one in versions]
+        versions = (cell for cell in cells if re.fullmatch(r"\d+\.\d+\.\d+", cell))
+        found += [line(row.start(), "version", "mysql", version) for version in versions]
     for kind, pattern in _OTHERS.items():
-        for one in re.finditer(pattern, text, re.MULTILINE):
-            said = one.groupdict()
-            role = "first" if said.get("role", "") in ("", "PRIMARY") else "other"
-            words = kind, one["host"], "unknown" if kind == "routed" else role
-            found.append(line(one.start(), "server", *words))
-            if "version" in said:
-                program = "mariadb" if re.match(r"1\d\.", said["version"]) else "mysql"
-                found.append(line(one.start(), "version", program, said["version"]))
-    for one in _OPTION.finditer(text):
-        found.append(line(one.start(), f"master-{one[1].lower().replace('_', '-')}", one[2]))
-    found += (line(one.start(), "creates-group") for one in _CREATES.finditer(text))
-    for one in _PERSISTED.finditer(text):
-        found.append(line(one.start(), "persist", option_name(one[1]), one[2]))
-    return Directive((), Mark(name, 1, 1), tuple(found))
+        for entry in re.finditer(pattern, text, re.MULTILINE):
+            parts = entry.groupdict()
+            role = "first" if parts.get("role", "") in ("", "PRIMARY") else "other"
+            words = kind, entry["host"], "unknown" if kind == "routed" else role
+            found.append(line(entry.start(), "server", *words))
+            if "version" in parts:
+                program = "mariadb" if re.match(r"1\d\.", parts["version"]) else "mysql"
+                found.append(line(entry.start(), "version", program, parts["version"]))
+    mark = Mark(name, 1, 1)
+    return Directive((), mark, (*found, *read_sql(lines_at(text, mark, numbered=True))))
 
 
-def lines_of(deployment: Deployment) -> list[Directive]:
-    """All that these files say."""
-    return [one for config in deployment.of(LISTED_FILES) for one in config.root.inside]
+def lines_of(deployment: Deployment, *words: str) -> list[Directive]:
+    """Return the lines that begin with these words, without those of tests and failover scripts.
+
+    Of a file that a script runs, only the options with the host that they are set on count.
+    """
+    configs = deployment.of(LISTED_FILES)
+    run = {line.mark.source for file in configs if file.instance for line in file.root.inside}
+    return [
+        line
+        for config in configs
+        for line in config.root.each(*words)
+        if line.words[0] != "set" or config.instance or line.mark.source not in run
+        if not (line.mark.source.endswith(".sh") and _DRILL.match(PurePath(line.mark.source).name))
+    ]
 
 
 def _before(deployment: Deployment, store: str) -> Iterator[list[Server]]:
-    for config in deployment.of(LISTED_FILES) if store == "mysql" else ():
-        yield [
-            Server(
-                host_aliases(one.words[2:3]),
-                [one],
-                first={"first": True, "other": False}.get(one.value),
-            )
-            for one in config.root.each("server")
-        ]
+    """Sources come last, as a script may make a source its own replica."""
+    lists: dict[tuple[bool, str], list[Server]] = {}
+    for line in lines_of(deployment, "server") if store == "mysql" else ():
+        first = {"first": True, "other": False}.get(line.value)
+        server = Server(host_aliases(line.words[2:3]), [line], first=first)
+        lists.setdefault((line.words[1] == "source", line.mark.source), []).append(server)
+    return (lists[key] for key in sorted(lists))
 
 
 LISTED_FILES: Final = ConfiguredProgram(
@@ -100,9 +103,12 @@ LISTED_FILES: Final = ConfiguredProgram(
         r'^[|\s]{0,9}(?:CHANNEL_NAME|MEMBER_ID|MEMBER_HOST)(?=[\s|]+MEMBER_)|"memberRole"'
         r'|"defaultReplicaSet"|"cluster-metadata-servers"|"metadata-cache"'
         r"|^\S{1,260}:\d+\s+\[\w+,ok,|^\s*(?i:CHANGE (?:MASTER|REPLICATION SOURCE) TO)\b"
-        rf"|{_CREATES.pattern}|^\s*(?i:SET PERSIST)",
+        r"|^\s*(?i:START GROUP_REPLICATION|SET PERSIST|SET GLOBAL rpl_semi_sync)"
+        rf"|(?i:{CREATES.replace('(cluster', '(?:cluster')})",
         re.MULTILINE,
     ),
+    in_script=in_script,
+    known_options=KnownOptions("mysql", "sql.toml"),
     release=lambda root: next(root.each("version"), None),
     before=_before,
 )

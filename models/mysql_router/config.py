@@ -21,6 +21,7 @@ from sengu.models.mysql.config import STORE, routed_groups
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.inventory import Inventory
 
 ROUTER: Final = Options("mysql_router.MySqlRouterSpec")
 
@@ -33,7 +34,7 @@ def fixed_routes(deployment: Deployment) -> Iterator[Directive]:
     ``round-robin``, and ``mode = read-only`` of old files, are for readers.
     """
     for config in deployment.of(ROUTER_FILES):
-        routes = [(one, line) for one in config.root.inside if (line := one.last("destinations"))]
+        routes = [(own, line) for own in config.root.inside if (line := own.last("destinations"))]
         if any("role=primary" in line.value.lower() for _, line in routes):
             continue
         for route, line in routes:
@@ -47,10 +48,18 @@ def _before(deployment: Deployment, store: str) -> Iterator[list[Server]]:
         yield [Server(host_aliases([word]), [line]) for word in re.findall(r"[^\s,]+", line.value)]
 
 
+def _locate(inventory: Inventory) -> None:
+    """Add the Routers of a group; one without settings is taken to be bootstrapped against it."""
+    deployment = inventory.deployment
+    roots = [config.root.inside for config in deployment.of(ROUTER_FILES)]
+    is_routed = routed_groups(deployment) or not any(roots)
+    if roots and is_routed and inventory.groups_of("group-replication"):
+        inventory.locate_copies(ROUTER_FILES, STORE)
+
+
 def _add(draft: Draft) -> None:
     """Add the Routers before the group, through which applications reach it."""
     files = draft.deployment.of(ROUTER_FILES)
-    group = next(iter(draft.blocks.get("group-replication", {})), "")
     if not files:
         return
     if (line := next(fixed_routes(draft.deployment), None)) and STORE in draft.stores:
@@ -58,7 +67,7 @@ def _add(draft: Draft) -> None:
         draft.doubts.append(f"{draft.place(line)}: {reason}")
         draft.stores[STORE] = {"resolver": Sourced("first-host", draft.origin(line))}
         return
-    if not group or not routed_groups(draft.deployment):
+    if not (group := draft.groups.get(("mysql-router", STORE))):
         names = ", ".join(draft.label(config.name) for config in files)
         draft.doubts.append(f"{names}: leads to no group, so applications go to servers directly")
         return
@@ -76,10 +85,9 @@ def _add(draft: Draft) -> None:
         uris = " ".join(section.text("destinations") for section in config.root.inside)
         parameters = re.findall(r"[?&](?!role=)(\w+)=", uris)
         draft.left_out.setdefault(config.name, []).extend(parameters)
-    hosts = draft.locate_copies(ROUTER_FILES, group).listed
-    router = {"hosts": hosts, **options, **draft.restart("mysqlrouter")}
-    draft.blocks["mysql-router"] = {group: router}
-    draft.stores[group] = {"resolver": "router"}
+    router = {"hosts": group.listed, **options, **draft.restart("mysqlrouter")}
+    draft.blocks["mysql-router"] = {STORE: router}
+    draft.stores[STORE] = {"resolver": "router"}
 
 
 def _in_container(container: Container) -> Iterator[Directive]:
@@ -105,6 +113,7 @@ ROUTER_FILES: Final = ConfiguredProgram(
     manages=STORE,
     started_as=("mysqlrouter",),
     block="mysql-router",
+    locate=_locate,
     add=_add,
     listens=_listens,
     before=_before,

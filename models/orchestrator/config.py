@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit, entry_before, in_style, other_value
 from sengu.models.base.files.formats.hcl import read_hcl
@@ -37,26 +38,35 @@ OPTIONS: Final = Options(
 )
 """By their names in small letters: Go's reader of JSON takes any case."""
 
-_KEPT: Final = re.compile(r".*(?:filters|processes|nodes|seeds|bind|advertise|pattern|query)")
+_TEXTS: Final = re.compile(
+    r".*(?:filters|processes|nodes|seeds|bind|advertise|pattern|query|torhost)"
+)
 """Texts that are looked at; others may be passwords."""
 
-_ONLY_TELLS: Final = re.compile(r"\s*(?:echo|logger)\b[^|;&]*")
+_ONLY_LOGS: Final = re.compile(r"\s*(?:echo|logger)\b[^|;&]*")
 
 
 def _read(text: str, name: str) -> Directive:
     root = read_hcl(text, name)
     lines = (
-        Directive((key, *line.words[1:]) if _is_kept(key, line.value) else (key,), line.mark)
+        Directive((key, *line.words[1:]) if _is_read(key, line.value) else (key,), line.mark)
         for line in root.inside
         if (key := line.words[0].lower())
-        and not (key.endswith("processes") and _ONLY_TELLS.fullmatch(line.value))
+        and not (key.endswith("processes") and _ONLY_LOGS.fullmatch(line.value))
     )
     return Directive((), root.mark, tuple(lines))
 
 
-def _is_kept(key: str, value: str) -> bool:
+def _is_read(key: str, value: str) -> bool:
     is_plain = value in ("true", "false") or value.replace(".", "", 1).isdecimal()
-    return bool(_KEPT.fullmatch(key)) or (is_plain and not key.endswith(("password", "token")))
+    return bool(_TEXTS.fullmatch(key)) or (is_plain and not key.endswith(("password", "token")))
+
+
+def _in_container(container: Container) -> Iterator[Directive]:
+    """Without a file, ``entrypoint.sh`` of its image writes one that recovers no cluster."""
+    if any(name.startswith("ORC_") for name in container.variables):
+        host = container.setting("ORC_DB_HOST", "mysqlorchestratorhost", default="db")
+        yield Directive((), container.mark, (*host,))
 
 
 def recovers(root: Directive) -> bool:
@@ -177,6 +187,7 @@ ORCHESTRATOR_FILES: Final = ConfiguredProgram(
         r"|Raft(?:Enabled|Nodes|Bind)|BackendDB|\w+Failover(?:Processes)?"
     ),
     images="orchestrator",
+    in_container=_in_container,
     manages=STORE,
     started_as=("orchestrator",),
     known_options=KnownOptions("orchestrator"),

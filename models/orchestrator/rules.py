@@ -39,7 +39,7 @@ def _files(deployment: Deployment) -> list[Directive]:
 def _watched(deployment: Deployment) -> list[Directive]:
     servers = mysql_servers(deployment) if _files(deployment) else ()
     members = group_members(deployment)
-    return [server for server in servers if not (is_galera(server) or server in members)]
+    return [own for own in servers if own.inside and not (is_galera(own) or own in members)]
 
 
 @rule(
@@ -84,7 +84,7 @@ def promotion_not_applied(deployment: Deployment) -> Iterator[Breach]:
 def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
     """No ``gtid_mode``, and no Pseudo-GTID. MariaDB always has GTIDs."""
     files, gtids = _files(deployment), WITH_GTIDS[0]
-    if any(on(one.last("autopseudogtid")) or one.values("pseudogtidpattern") for one in files):
+    if any(on(root.last("autopseudogtid")) or root.values("pseudogtidpattern") for root in files):
         return
     for server in _watched(deployment):
         line = server.last(gtids.name)

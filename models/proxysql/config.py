@@ -1,4 +1,4 @@
-"""ProxySQL, from ``proxysql.cnf``: a file of libconfig, which is nearly one of HCL."""
+"""ProxySQL, from ``proxysql.cnf``: libconfig, which is parsed as HCL; and from SQL."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from sengu.models.base.files.edits import (
     line_before,
     other_value,
 )
+from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.hcl import read_hcl
 from sengu.models.base.files.groups import Group
 from sengu.models.base.files.hosts import HostAliases, host_aliases
@@ -23,13 +24,18 @@ from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
-from sengu.models.base.files.sourced import Sourced, Values, as_name
+from sengu.models.base.files.shell.files import lines_at
+from sengu.models.base.files.sourced import ASSUMED, Sourced, Values, as_name
+from sengu.models.mysql.config import STORE
+from sengu.models.mysql.sql import client_input
+from sengu.models.proxysql.admin_sql import TABLES, read_statements
 from sengu.models.proxysql.system import INTERVALS
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.inventory import Inventory
 
 PROXY: Final = Options("proxysql.ProxySqlSpec", sign="_")
 
@@ -49,41 +55,47 @@ def _read(text: str, name: str) -> Directive:
     return read_hcl(_PARTS.sub(lambda found: _SIGNS.get(found[0], found[0]), text), name)
 
 
+def _read_sql(text: str, name: str) -> Directive:
+    mark = Mark(name, 1, 1)
+    return Directive((), mark, (*read_statements(lines_at(text, mark, numbered=True)),))
+
+
+def configs_of(deployment: Deployment) -> list[Config]:
+    """Return the files of ProxySQL, then the SQL that changes their settings."""
+    return [*deployment.of(PROXYSQL_FILES), *deployment.of(ADMIN_SQL)]
+
+
 def _hostgroups(config: Config) -> Directive | None:
     """The first of the hostgroups that a monitor looks after."""
     found = (line for name in HOSTGROUPS.values() for line in config.root.each(name))
-    return next((one for one in found if one.inside), None)
+    return next((row for row in found if row.inside), None)
 
 
 def _writers(config: Config) -> list[Directive]:
     """The servers that may be written to: the writers, the heaviest first, and then the others."""
     groups = _hostgroups(config)
     kinds = ("writer", "backup_writer", "reader")
-    numbers = [_said(groups, f"{kind}_hostgroup") for kind in kinds] if groups else []
+    numbers = [groups.text(f"{kind}_hostgroup") for kind in kinds] if groups else []
     found = {
-        (numbers.index(group) if group in numbers else 0, -_weight(one), place): one
-        for place, one in enumerate(config.root.each("mysql_servers"))
-        if (group := _said(one, "hostgroup", "hostgroup_id")) in ("", *numbers) or not numbers
+        (numbers.index(group) if group in numbers else 0, -_weight(row), place): row
+        for place, row in enumerate(config.root.each("mysql_servers"))
+        if (group := row.text("hostgroup") or row.text("hostgroup_id")) in ("", *numbers)
+        or not numbers
     }
-    return [one for _, one in sorted(found.items()) if one.inside]
+    return [row for _, row in sorted(found.items()) if row.inside]
 
 
 def _weight(server: Directive) -> int:
-    said = _said(server, "weight")
-    return int(said) if said.isdecimal() else 1
-
-
-def _said(server: Directive, *names: str) -> str:
-    return next((line.value for name in names if (line := server.last(name))), "")
+    return int(weight) if (weight := server.text("weight")).isdecimal() else 1
 
 
 def _called(server: Directive) -> HostAliases:
-    return host_aliases([_said(server, "address", "hostname")])
+    return host_aliases([server.text("address") or server.text("hostname")])
 
 
 def _before(deployment: Deployment, store: str) -> Iterator[list[Server]]:
-    for config in deployment.of(PROXYSQL_FILES) if store == "mysql" else ():
-        yield [Server(_called(one), [one], _said(one, "port")) for one in _writers(config)]
+    for config in configs_of(deployment) if store == "mysql" else ():
+        yield [Server(_called(row), [row], row.text("port")) for row in _writers(config)]
 
 
 def _listens(deployment: Deployment) -> Iterator[Address]:
@@ -93,51 +105,52 @@ def _listens(deployment: Deployment) -> Iterator[Address]:
         yield from (Address("", port) for port in re.findall(r":(\d+)", interfaces))
 
 
+def _locate(inventory: Inventory) -> None:
+    """Add the declared hosts or those of the files' folders, else the members of its cluster."""
+    configs = configs_of(inventory.deployment)
+    if not configs or not inventory.groups_of(*HOSTGROUPS):
+        return
+    rows = (row for config in configs for row in config.root.each("proxysql_servers"))
+    peers = [row for row in rows if _called(row).addresses]
+    if not peers or any(config.instance and config.hosts for config in configs):
+        inventory.locate_copies(PROXYSQL_FILES, STORE)
+    else:
+        hosts = (_called(row).addresses[0] for row in peers)
+        inventory.add(Group("proxysql", inventory.members(hosts, inventory.origin(*peers)), STORE))
+
+
 def _add(draft: Draft) -> None:
     """Add it before the store whose writer it follows."""
-    files = draft.deployment.of(PROXYSQL_FILES)
-    block = next((one for one in HOSTGROUPS if one in draft.blocks), "")
-    cluster = next(iter(draft.blocks.get(block, {})), "")
-    if files and (unfit := _unfit(draft, block, cluster)):
-        draft.doubts += [f"{draft.label(config.name)}: {unfit}" for config in files]
-    elif files:
-        if not any(map(_hostgroups, files)):
-            reason = f"{HOSTGROUPS[block]} is taken to stand in ProxySQL's database"
-            draft.doubts.append(f"{draft.label(files[0].name)}: {reason}")
-        found: dict[str, Any] = {"hosts": _locate(draft, files, cluster).listed}
-        for config in files:
-            groups = _hostgroups(config)
-            variables = config.root.inside_of("mysql_variables")
-            found |= draft.options(PROXY, (*variables, *(groups.inside if groups else ())))
-            found |= _weights(draft, config, cluster)
-        draft.blocks["proxysql"] = {cluster: {**found, **draft.restart("proxysql")}}
-        draft.stores[cluster] = {"resolver": "proxysql"}
-
-
-def _locate(draft: Draft, files: Sequence[Config], store: str) -> Group:
-    """The declared hosts or those of the files' folders, else the members of its own cluster."""
-    peers = [line for line in files[0].root.each("proxysql_servers") if _called(line).addresses]
-    if not peers or any(config.instance for config in files):
-        return draft.locate_copies(PROXYSQL_FILES, store)
-    members = draft.members((_called(line).addresses[0] for line in peers), draft.origin(*peers))
-    return draft.add(Group("proxysql", members, store))
-
-
-def _unfit(draft: Draft, block: str, store: str) -> str:
-    """Why it cannot be simulated before that store, if it cannot."""
+    if not (configs := configs_of(draft.deployment)):
+        return
+    block, label = next(filter(draft.blocks.get, HOSTGROUPS), ""), draft.label(configs[0].name)
     if not block:
-        return "there is no file of the MySQL behind this ProxySQL"
-    if block == "mysql" and "read-only" not in draft.blocks[block][store]:
-        return "ProxySQL is left out: it would write to all servers, as none has read_only"
-    return ""
+        draft.doubts.append(f"{label}: there is no file of the MySQL behind this ProxySQL")
+        return
+    if block == "mysql" and "read-only" not in draft.blocks[block][STORE]:
+        if "mysqlfailover" in draft.blocks:
+            reason = "ProxySQL is left out: it would write to all servers, as none has read_only"
+            draft.doubts.append(f"{label}: {reason}")
+            return
+        draft.blocks[block][STORE]["read-only"] = Sourced("replicas", ASSUMED)
+        draft.guesses.append("that the replicas are read-only, which ProxySQL relies on")
+    if not any(map(_hostgroups, configs)):
+        draft.guesses.append(f"that ProxySQL follows the writer (no file has {HOSTGROUPS[block]})")
+    found: dict[str, Any] = {"hosts": draft.groups["proxysql", STORE].listed}
+    for config in configs:
+        sections = (*config.root.each("mysql_variables"), _hostgroups(config))
+        found |= draft.options(PROXY, (line for own in sections if own for line in own.inside))
+        found |= _weights(draft, config)
+    draft.blocks["proxysql"] = {STORE: {**found, **draft.restart("proxysql")}}
+    draft.stores[STORE] = {"resolver": "proxysql"}
 
 
-def _weights(draft: Draft, config: Config, cluster: str) -> dict[str, Any]:
+def _weights(draft: Draft, config: Config) -> dict[str, Any]:
     """How much each node weighs, where a line says it."""
     found = {}
     for server in _writers(config):
         line, host = server.last("weight"), as_name(draft.machine(_called(server)))
-        if line is not None and host in draft.servers_of(cluster):
+        if line is not None and host in draft.servers_of(STORE):
             found[host] = Sourced(_weight(server), draft.origin(line))
     return {"weights": found} if found and "galera" in draft.blocks else {}
 
@@ -148,7 +161,7 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
     wanted = f"{name}={written}"
     for config in deployment.of(PROXYSQL_FILES):
         variables = config.root.inside_of("mysql_variables")
-        if line := next((one for one in variables if one.words[0] == name), None):
+        if line := next((own for own in variables if own.words[0] == name), None):
             yield Edit(line.mark, other_value(line.words, written), wanted)
         elif variables:
             yield Edit(variables[-1].mark, _line_before(wanted), wanted)
@@ -180,8 +193,9 @@ PROXYSQL_FILES: Final = ConfiguredProgram(
     images="proxysql",
     manages="mysql",
     started_as=("proxysql",),
-    lists=lambda root: (_called(one) for one in root.each("mysql_servers")),
+    lists=lambda root: map(_called, root.each("mysql_servers")),
     block="proxysql",
+    locate=_locate,
     add=_add,
     before=_before,
     listens=_listens,
@@ -189,4 +203,12 @@ PROXYSQL_FILES: Final = ConfiguredProgram(
     edits=_edits,
     commands=_commands,
     known_options=KnownOptions("proxysql"),
+)
+
+ADMIN_SQL: Final = ConfiguredProgram(
+    "SQL for ProxySQL",
+    _read_sql,
+    re.compile(rf"^[ \t]*(?:INSERT|REPLACE)\s+INTO\s+({TABLES})\b", re.IGNORECASE | re.MULTILINE),
+    in_script=lambda command: read_statements(client_input(command)),
+    known_options=PROXYSQL_FILES.known_options,
 )

@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.mysql.config import mysql_servers
 from sengu.models.mysql.drafting import is_of_one, read_only_lines
-from sengu.models.proxysql.config import HOSTGROUPS, PROXYSQL_FILES
+from sengu.models.mysql.listed import lines_of
+from sengu.models.proxysql.config import HOSTGROUPS, configs_of
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -23,10 +24,13 @@ if TYPE_CHECKING:
 )
 def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
     """It goes by ``read_only``, which the files of two servers do not have."""
-    roots = (config.root for config in deployment.of(PROXYSQL_FILES))
+    is_scripted = any(line.last("read-only") for line in lines_of(deployment, "set"))
+    if is_scripted or not deployment.inventory.groups_of("mysql"):
+        return
+    roots = (config.root for config in configs_of(deployment))
     if any(line.inside for root in roots for line in root.each(HOSTGROUPS["mysql"])):
         own = filter(is_of_one, mysql_servers(deployment))
-        writable = [one.mark for one in own if not read_only_lines(one)]
+        writable = [server.mark for server in own if not read_only_lines(server)]
         for mark in writable[1:]:
             values = f"no read_only, as in {writable[0].source}"
             yield Breach(mark, values, "read_only = ON in whichever of the two is a replica")
@@ -41,7 +45,7 @@ def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
 )
 def monitor_disabled(deployment: Deployment) -> Iterator[Breach]:
     """Hostgroups depend on the monitor, but ``monitor_enabled`` or their ``active`` is off."""
-    for config in deployment.of(PROXYSQL_FILES):
+    for config in configs_of(deployment):
         root = config.root
         groups = [row for table in HOSTGROUPS.values() for row in root.each(table) if row.inside]
         switches = [row.last("active") for row in groups]

@@ -130,7 +130,7 @@ def _rank(file: str) -> tuple[bool, int, bool, str]:
 def _adopt_files(configs: list[Config]) -> list[Config]:
     """Give an instance without a file the only loose file of its program: its image holds that.
 
-    A proxy that still has no settings is dropped.
+    Most proxies that still have no settings are dropped.
     """
     for program in dict.fromkeys(config.program for config in configs if config.instance):
         own = [config for config in configs if config.program is program]
@@ -143,7 +143,12 @@ def _adopt_files(configs: list[Config]) -> list[Config]:
         if program.images and bare and len(loose) == 1 and not loose[0].hosts and is_shared:
             adopted = {id(config): _with_file(config, loose[0]) for config in bare}
             configs = [adopted.get(id(one), one) for one in configs if one is not loose[0]]
-    return [one for one in configs if one.root.inside or one.program.store or not one.instance]
+    return [c for c in configs if c.root.inside or c.program.store or not c.instance or _routes(c)]
+
+
+def _routes(config: Config) -> bool:
+    """Whether it is a proxy that is commonly configured at run time."""
+    return config.program.block in ("proxysql", "mysql-router")
 
 
 def _is_template(config: Config) -> bool:

@@ -34,7 +34,7 @@ from sengu.models.names.config import NAME_FILES
 from sengu.models.orchestrator.config import ORCHESTRATOR_FILES
 from sengu.models.patroni.config import PATRONI_FILES
 from sengu.models.postgresql.config import POSTGRESQL_FILES
-from sengu.models.proxysql.config import PROXYSQL_FILES
+from sengu.models.proxysql.config import ADMIN_SQL, PROXYSQL_FILES
 from sengu.models.redis.config import REDIS_FILES
 from sengu.models.redis_cluster.config import CLUSTER_NODES
 from sengu.models.sentinel.config import SENTINEL_FILES
@@ -71,6 +71,7 @@ PROGRAMS: Final = (
     POSTGRESQL_FILES,
     HAPROXY_FILES,
     PROXYSQL_FILES,
+    ADMIN_SQL,
     ROUTER_FILES,
     KEEPALIVED_FILES,
     VIP_MANAGER_FILES,

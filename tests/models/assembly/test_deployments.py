@@ -396,7 +396,6 @@ def test_an_option_is_reported_unless_it_is_used_or_harmless(
     [
         ("bitnami-restart", "replica.podManagementPolicy"),
         ("haproxy-of-redis-ha", "values.yaml: haproxy"),
-        ("sql-of-proxysql", "backends.sql"),
     ],
 )
 def test_settings_behind_reported_outages_are_named(name: str, reported: str) -> None:

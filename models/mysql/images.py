@@ -1,0 +1,49 @@
+"""The server options that container images of MySQL derive from their command and variables.
+
+Sources: ``docker-entrypoint.sh`` of docker-library/mysql; the READMEs of Bitnami's ``mysql``,
+``mariadb`` and ``mariadb-galera``, of Percona XtraDB Cluster 5.7 and of panubo/mariadb-galera.
+Bitnami's ``MARIADB_GALERA_CLUSTER_BOOTSTRAP`` is not read.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import Final
+
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.formats.sections import option_name
+
+OF_REPLICATION: Final = re.compile(r"server-id|wsrep|replica|slave|master|gtid|log-bin|report-host")
+
+_VARIABLE: Final = re.compile(
+    r"(?:MYSQL|MARIADB)_(REPLICATION_MODE|MASTER_HOST|SERVER_ID)"
+    r"|(?:MARIADB_GALERA|WSREP|GALERA)_((?:CLUSTER|NODE)_(?:ADDRESS|NAME)|SST_METHOD)"
+)
+
+
+def in_container(container: Container) -> Iterator[Directive]:
+    """Yield the options of a server; nothing if none is about replication."""
+    flags = (*_derived(container), *container.flags("mysqld|mariadbd|mysqld_safe"))
+    options = [
+        Directive((option_name(flag.words[0]), *flag.words[1:]), flag.mark) for flag in flags
+    ]
+    if any(OF_REPLICATION.search(option.words[0]) for option in options):
+        yield Directive((), container.mark, (Directive(("mysqld",), container.mark, (*options,)),))
+
+
+def _derived(container: Container) -> Iterator[Directive]:
+    is_galera = re.search("galera|xtradb-cluster|pxc", container.image)
+    if is_galera:
+        yield Directive(("wsrep-on", "ON"), container.mark)
+    if is_galera and "MARIADB_GALERA_CLUSTER_ADDRESS" in container.variables:
+        yield Directive(("wsrep-sst-method", "mariabackup"), container.mark)
+    for name, line in container.variables.items():
+        if (found := _VARIABLE.fullmatch(name)) and line.value not in ("", "gcomm://"):
+            yield Directive((found[1] or f"wsrep_{found[2]}", line.value), line.mark)
+        elif name == "CLUSTER_JOIN" and line.value:
+            yield Directive(("wsrep-cluster-address", f"gcomm://{line.value}"), line.mark)
+        elif re.fullmatch("(?:MYSQL|MARIADB)_EXTRA_FLAGS", name):
+            flags = re.findall(r"--([\w-]+)=?['\"]?([^\s'\"]*)", line.value)
+            yield from (Directive((*filter(None, flag),), line.mark) for flag in flags)

@@ -1,0 +1,110 @@
+"""What SQL statements and MySQL Shell set up: sources, replicas, groups and server options.
+
+Sources: MySQL's manual, "CHANGE REPLICATION SOURCE TO" and "SET Syntax for Variable Assignment";
+``Create_cluster`` of MySQL Shell, which persists ``super_read_only`` on all members.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Final
+
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.formats.sections import option_name
+from sengu.models.base.files.hosts import host_aliases
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.base.files.shell.files import Text, joined, lines_at
+from sengu.models.base.files.shell.utilities import Command
+
+HOST: Final = r"[A-Za-z0-9][\w.-]{0,250}"
+ALL: Final = "*"
+"""The host of an option that is set on every server."""
+
+CREATES: Final = r"\bdba(?:\.|\s+)create[-_]?(cluster|replica[-_]?set)\b"
+_SET: Final = (
+    r"(?:^|;)[ \t]*SET\s+(?:@@)?(GLOBAL|PERSIST)(?:_ONLY)?[\s.]+(\w+)\s*=\s*['\"]?([^'\";\n]*)"
+)
+_FOR_FAILOVER: Final = re.compile(
+    r"semi-sync|group-replication-(?!boot)|net-timeout|gtid-mode|-id$"
+)
+_OF_SHELL: Final = {
+    "expeltimeout": "group-replication-member-expel-timeout",
+    "autorejointries": "group-replication-autorejoin-tries",
+    "exitstateaction": "group-replication-exit-state-action",
+    "consistency": "group-replication-consistency",
+    "memberweight": "member-weight",
+}
+
+
+def matches(pattern: str, lines: Text) -> Iterator[tuple[re.Match[str], Mark]]:
+    """Yield each match outside of comment lines, in any case, with its place."""
+    text = re.sub(r"(?m)^[ \t]*(?:--|#|//).*", "", joined(lines))
+    row = start = 0
+    for found in re.finditer(pattern, text, re.IGNORECASE | re.MULTILINE):
+        row, start = row + text.count("\n", start, found.start()), found.start()
+        yield found, replace(lines[row].mark, column=start - text.rfind("\n", 0, start))
+
+
+def client_input(command: Command) -> Text:
+    """Return the arguments and the input of a MySQL client; nothing for any other command."""
+    if command.name not in ("mysql", "mariadb", "mysqlsh"):
+        return ()
+    words = ((re.sub(r"^(?:--execute=|--|-e)", "", text), mark) for text, mark in command.spans[1:])
+    return (*(line for word in words for line in lines_at(*word)), *command.stdin)
+
+
+def in_script(command: Command) -> Iterator[Directive]:
+    """Yield what a client sets up on the server that it connects to."""
+    named = host_aliases([command.option("-h", "--host")]).addresses
+    host = next(iter(named), command.host or command.variables.get("HOSTNAME", ""))
+    return read_sql(client_input(command), "" if is_placeholder(host) else host)
+
+
+def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
+    """Yield ``server``, ``creates`` and ``set`` lines for statements that run on this host."""
+    for found, mark in matches(
+        rf"\b(?:SOURCE|MASTER)_HOST\s*=\s*\\?['\"](?:({HOST})\\?['\"])?", lines
+    ):
+        yield Directive(("creates", "replica"), mark)
+        yield from [Directive(("server", "replica", host, "other"), mark)] * bool(host)
+        for source in host_aliases([found[1] or ""]).addresses:
+            yield Directive(("server", "source", source, "first"), mark)
+    options = (
+        r"\b(?:SOURCE|MASTER)_(CONNECT_RETRY|RETRY_COUNT|DELAY|HEARTBEAT_PERIOD)\s*=\s*([\d.]+)"
+    )
+    for found, mark in matches(options, lines):
+        yield Directive((option_name(f"master_{found[1]}"), found[2]), mark)
+    for _, mark in matches(r"(?:^|;)\s*START GROUP_REPLICATION\b", lines):
+        yield Directive(("creates", "cluster"), mark)
+    for found, mark in matches(_SET, lines):
+        scope, name, value = found[1].lower(), option_name(found[2]), found[3].strip()
+        if scope == "persist" or _FOR_FAILOVER.search(name):
+            yield _setting(scope, host, name, value, mark)
+        elif name.endswith("read-only") and value.lower() in ("1", "on", "true"):
+            yield _setting(scope, host, "read-only", value, mark)
+    yield from _admin_api(lines)
+
+
+def _admin_api(lines: Text) -> Iterator[Directive]:
+    """``dba.createCluster`` and ``addInstance`` of MySQL Shell, with the options they persist."""
+    for found, mark in matches(rf"\.add_?instance\(\s*['\"](?:\S*@)?({HOST})[:'\"]", lines):
+        yield Directive(("server", "member", found[1], "unknown"), mark)
+    for _, mark in matches(r"\.create_?cluster_?set\(", lines):
+        yield Directive(("creates", "clusterset"), mark)
+    for found, mark in matches(CREATES, lines):
+        is_group = found[1].lower() == "cluster"
+        yield Directive(("creates", "cluster" if is_group else "replicaset"), mark)
+        if is_group and not any(matches(r"(?:adoptFromGR|manualStartOnBoot)\W+true", lines)):
+            for name in ("group-replication-start-on-boot", "super-read-only"):
+                yield _setting("persist", ALL, name, "ON", mark)
+        for option, at in matches(rf"\b({'|'.join(_OF_SHELL)})['\"]?\s*[:=]\W*(\w+)", lines):
+            yield _setting("persist", ALL, _OF_SHELL[option[1].lower()], option[2], at)
+        for _, at in matches(r"\bmulti(?:Primary|Master)\W+true", lines):
+            yield _setting("persist", ALL, "group-replication-single-primary-mode", "OFF", at)
+
+
+def _setting(scope: str, host: str, name: str, value: str, mark: Mark) -> Directive:
+    return Directive(("set", scope, host), mark, (Directive((name, value), mark),))

@@ -1,0 +1,138 @@
+"""MySQL deployments that scripts, SQL and image variables set up."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from sengu.experiments.api.configs import deployment_of
+from sengu.experiments.spec.configs.drafts.every import left_out, summarise
+from sengu.models.assembly.configs.programs import program_of
+from tests.models.assembly.test_deployments import DATA, design_of, programs, rules, write
+
+
+def compose(*more: str, image: str = "mysql:8.0", flags: str = "--server-id={}") -> str:
+    """Three servers, a to c, and further services."""
+    servers = (
+        f"{name}: {{image: '{image}', command: '{flags.format(number)}'}}"
+        for number, name in enumerate("abc", 1)
+    )
+    return "services:\n" + "".join(f"  {service}\n" for service in (*servers, *more))
+
+
+def follow(replica: str, source: str) -> str:
+    return f"docker exec {replica} mysql -e \"CHANGE MASTER TO MASTER_HOST='{source}'\"\n"
+
+
+def guesses(folder: Path) -> str:
+    summary = summarise(deployment_of([folder]))
+    assert not summary.uncertain
+    return "; ".join(summary.guesses)
+
+
+def test_a_failover_script_does_not_change_the_source(tmp_path: Path) -> None:
+    scripts = {"setup.sh": "S=b\n" + follow("a", "$S") + follow("c", "$S")}
+    write(tmp_path, {"compose.yaml": compose(), "failover.sh": follow("c", "a"), **scripts})
+    assert design_of(tmp_path).mysql["mysql"].master == "b"
+    assert "source" not in guesses(tmp_path)
+
+
+def test_two_sources_are_reported(tmp_path: Path) -> None:
+    write(tmp_path, {"compose.yaml": compose(), "up.sh": follow("a", "b") + follow("b", "a")})
+    assert "that only a is a source" in guesses(tmp_path)
+
+
+def test_options_that_a_script_sets_count_on_their_host(tmp_path: Path) -> None:
+    script = """mysql -h a -e "SET GLOBAL rpl_semi_sync_master_enabled = 1"
+for n in b c; do mysql -h$n <<END
+SET GLOBAL rpl_semi_sync_slave_enabled=1; SET PERSIST read_only=ON;
+-- SET PERSIST sync_binlog=0;
+CHANGE MASTER TO MASTER_HOST='a', MASTER_DELAY=60;
+END
+done"""
+    write(tmp_path, {"compose.yaml": compose(), "up.sh": script})
+    spec = design_of(tmp_path).mysql["mysql"]
+    assert spec.rpl_semi_sync_master_enabled
+    assert spec.read_only == "replicas"
+    assert not rules(tmp_path)
+    assert "survives a restart" in guesses(tmp_path)
+    assert "up.sh: master-delay" in left_out(deployment_of([tmp_path]))
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("up.js", "c = dba.createCluster('x', {expelTimeout: 20})\nc.addInstance('u@b:3306')"),
+        ("up.sh", "mysqlsh u@a -- dba create-cluster x --expelTimeout=20"),
+    ],
+)
+def test_mysql_shell_makes_a_group_of_all_servers(tmp_path: Path, name: str, text: str) -> None:
+    write(tmp_path, {"compose.yaml": compose("r: {image: mysql/mysql-router}"), name: text})
+    assert programs(deployment_of([tmp_path])) == {
+        "Group Replication": "a b c",
+        "MySQL Router": "r",
+    }
+    assert design_of(tmp_path).group_replication["mysql"].group_replication_member_expel_timeout > (
+        19 * 10**6
+    )
+    assert not rules(tmp_path)
+
+
+def test_a_replica_set_is_no_group(tmp_path: Path) -> None:
+    router = "r: {image: mysql/mysql-router, environment: {MYSQL_HOST: a}}"
+    write(tmp_path, {"compose.yaml": compose(router), "up.js": "dba.createReplicaSet('x')"})
+    assert programs(deployment_of([tmp_path])) == {"MySQL replication": "a b c"}
+
+
+@pytest.mark.parametrize("name", ["proxy.sql", "up.sh"])
+def test_sql_configures_a_declared_proxysql(tmp_path: Path, name: str) -> None:
+    sql = """INSERT INTO mysql_servers (hostgroup_id, hostname, weight)
+  VALUES (1, 'a', 5), (1, 'b', 9), (1, 'c', 1);
+INSERT INTO mysql_galera_hostgroups VALUES (1, 2, 3, 4, 1, 2, 0, 0, '');
+SET mysql-monitor_galera_healthcheck_max_timeout_count = 7;
+INSERT INTO scheduler (id, filename) VALUES (1, 'check');
+"""
+    servers = compose("p: {image: proxysql/proxysql}", flags="--wsrep-on=ON")
+    text = f"mysql -P6032 <<END\n{sql}END\n" if name == "up.sh" else sql
+    write(tmp_path, {"compose.yaml": servers, name: text})
+    spec = design_of(tmp_path).proxysql["mysql"]
+    assert (spec.hosts, spec.max_writers, spec.weights["b"]) == (("p",), 2, 9)
+    assert spec.monitor_galera_healthcheck_max_timeout_count == 7
+    assert f"{name}: scheduler" in left_out(deployment_of([tmp_path]))
+
+
+def test_proxysql_without_settings_is_simulated_with_guesses(tmp_path: Path) -> None:
+    servers = compose("p: {image: proxysql/proxysql}")
+    write(tmp_path, {"compose.yaml": servers, "up.sh": follow("b", "a")})
+    assert design_of(tmp_path).proxysql["mysql"].hosts == ("p",)
+    assert "replicas are read-only" in guesses(tmp_path)
+    assert "ProxySQL follows the writer" in guesses(tmp_path)
+
+
+def test_the_backend_of_orchestrator_is_no_replica(tmp_path: Path) -> None:
+    manager = "o: {image: openarkcode/orchestrator, environment: {ORC_DB_HOST: meta}}"
+    write(tmp_path, {"compose.yaml": compose(manager, "meta: {image: 'mysql:8.0'}")})
+    assert programs(deployment_of([tmp_path]))["MySQL replication"] == "a b c"
+
+
+@pytest.mark.parametrize(
+    "variable", ["CLUSTER_JOIN: a", "WSREP_CLUSTER_ADDRESS: 'gcomm://a,b,g'"], ids=["pxc", "wsrep"]
+)
+@pytest.mark.parametrize("garbd", ["image: me/garbd", "image: mariadb, command: garbd -g x"])
+def test_garbd_in_a_container_only_votes(tmp_path: Path, variable: str, garbd: str) -> None:
+    node = f"{{image: mariadb, environment: {{{variable}}}}}"
+    write(tmp_path, {"compose.yaml": f"services:\n  a: {node}\n  b: {node}\n  g: {{{garbd}}}"})
+    spec = design_of(tmp_path).galera["mysql"]
+    assert (spec.members, spec.garbd) == (("a", "b"), ("g",))
+    assert "even-number-of-nodes" not in rules(tmp_path)
+
+
+def test_php_ini_is_no_option_file() -> None:
+    assert program_of("[PHP]\nengine = On\n[mysqlnd]\nmysqlnd.debug = 0\n", "php.ini") is None
+
+
+def test_fixed_hostgroups_are_reported() -> None:
+    """Without a hostgroup table, the real ProxySQL never moves its writer."""
+    summary = summarise(deployment_of([DATA / "sql-of-proxysql"]))
+    assert "mysql_galera_hostgroups" in "; ".join(summary.guesses)
