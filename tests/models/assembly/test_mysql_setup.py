@@ -6,10 +6,31 @@ from pathlib import Path
 
 import pytest
 
+import sengu
 from sengu.experiments.api.configs import deployment_of
 from sengu.experiments.spec.configs.drafts.every import left_out, summarise
 from sengu.models.assembly.configs.programs import program_of
-from tests.models.assembly.test_deployments import DATA, design_of, programs, rules, write
+from sengu.models.assembly.design.design import DesignSpec
+
+DATA = Path(__file__).parent / "data" / "deployments"
+
+
+def write(folder: Path, files: dict[str, str]) -> None:
+    for name, text in files.items():
+        (folder / name).write_text(text)
+
+
+def design_of(folder: Path) -> DesignSpec:
+    return sengu.parse_design(sengu.draft(folder)).spec
+
+
+def programs(folder: Path) -> dict[str, str]:
+    found = summarise(deployment_of([folder])).programs
+    return {name: " ".join(group.known) for name, group in found}
+
+
+def rules(folder: Path) -> set[str]:
+    return {finding.rule.name for finding in sengu.check(folder)}
 
 
 def compose(*more: str, image: str = "mysql:8.0", flags: str = "--server-id={}") -> str:
@@ -32,6 +53,7 @@ def guesses(folder: Path) -> str:
 
 
 def test_a_failover_script_does_not_change_the_source(tmp_path: Path) -> None:
+    """The server that a drill promotes would be simulated as the first source."""
     scripts = {"setup.sh": "S=b\n" + follow("a", "$S") + follow("c", "$S")}
     write(tmp_path, {"compose.yaml": compose(), "failover.sh": follow("c", "a"), **scripts})
     assert design_of(tmp_path).mysql["mysql"].master == "b"
@@ -39,11 +61,13 @@ def test_a_failover_script_does_not_change_the_source(tmp_path: Path) -> None:
 
 
 def test_two_sources_are_reported(tmp_path: Path) -> None:
+    """A source-source pair would pass for a source with its replica."""
     write(tmp_path, {"compose.yaml": compose(), "up.sh": follow("a", "b") + follow("b", "a")})
     assert "that only a is a source" in guesses(tmp_path)
 
 
 def test_options_that_a_script_sets_count_on_their_host(tmp_path: Path) -> None:
+    """Semi-sync would be missed, or be reported as switched on at one side only."""
     script = """mysql -h a -e "SET GLOBAL rpl_semi_sync_master_enabled = 1"
 for n in b c; do mysql -h$n <<END
 SET GLOBAL rpl_semi_sync_slave_enabled=1; SET PERSIST read_only=ON;
@@ -68,8 +92,9 @@ done"""
     ],
 )
 def test_mysql_shell_makes_a_group_of_all_servers(tmp_path: Path, name: str, text: str) -> None:
+    """An InnoDB Cluster would lose members, and get findings on options that the shell sets."""
     write(tmp_path, {"compose.yaml": compose("r: {image: mysql/mysql-router}"), name: text})
-    assert programs(deployment_of([tmp_path])) == {
+    assert programs(tmp_path) == {
         "Group Replication": "a b c",
         "MySQL Router": "r",
     }
@@ -80,13 +105,15 @@ def test_mysql_shell_makes_a_group_of_all_servers(tmp_path: Path, name: str, tex
 
 
 def test_a_replica_set_is_no_group(tmp_path: Path) -> None:
+    """Its Router would turn asynchronous replication into Group Replication."""
     router = "r: {image: mysql/mysql-router, environment: {MYSQL_HOST: a}}"
     write(tmp_path, {"compose.yaml": compose(router), "up.js": "dba.createReplicaSet('x')"})
-    assert programs(deployment_of([tmp_path])) == {"MySQL replication": "a b c"}
+    assert programs(tmp_path) == {"MySQL replication": "a b c"}
 
 
 @pytest.mark.parametrize("name", ["proxy.sql", "up.sh"])
 def test_sql_configures_a_declared_proxysql(tmp_path: Path, name: str) -> None:
+    """Backends, weights and monitor settings would be the defaults."""
     sql = """INSERT INTO mysql_servers (hostgroup_id, hostname, weight)
   VALUES (1, 'a', 5), (1, 'b', 9), (1, 'c', 1);
 INSERT INTO mysql_galera_hostgroups VALUES (1, 2, 3, 4, 1, 2, 0, 0, '');
@@ -103,6 +130,7 @@ INSERT INTO scheduler (id, filename) VALUES (1, 'check');
 
 
 def test_proxysql_without_settings_is_simulated_with_guesses(tmp_path: Path) -> None:
+    """Clients would bypass a proxy that the Compose file declares."""
     servers = compose("p: {image: proxysql/proxysql}")
     write(tmp_path, {"compose.yaml": servers, "up.sh": follow("b", "a")})
     assert design_of(tmp_path).proxysql["mysql"].hosts == ("p",)
@@ -111,9 +139,10 @@ def test_proxysql_without_settings_is_simulated_with_guesses(tmp_path: Path) -> 
 
 
 def test_the_backend_of_orchestrator_is_no_replica(tmp_path: Path) -> None:
+    """Orchestrator would promote its own database."""
     manager = "o: {image: openarkcode/orchestrator, environment: {ORC_DB_HOST: meta}}"
     write(tmp_path, {"compose.yaml": compose(manager, "meta: {image: 'mysql:8.0'}")})
-    assert programs(deployment_of([tmp_path]))["MySQL replication"] == "a b c"
+    assert programs(tmp_path)["MySQL replication"] == "a b c"
 
 
 @pytest.mark.parametrize(
@@ -121,6 +150,7 @@ def test_the_backend_of_orchestrator_is_no_replica(tmp_path: Path) -> None:
 )
 @pytest.mark.parametrize("garbd", ["image: me/garbd", "image: mariadb, command: garbd -g x"])
 def test_garbd_in_a_container_only_votes(tmp_path: Path, variable: str, garbd: str) -> None:
+    """An arbitrator would hold data, or its vote would be missing."""
     node = f"{{image: mariadb, environment: {{{variable}}}}}"
     write(tmp_path, {"compose.yaml": f"services:\n  a: {node}\n  b: {node}\n  g: {{{garbd}}}"})
     spec = design_of(tmp_path).galera["mysql"]
@@ -129,6 +159,7 @@ def test_garbd_in_a_container_only_votes(tmp_path: Path, variable: str, garbd: s
 
 
 def test_php_ini_is_no_option_file() -> None:
+    """A PHP application would bring a MySQL server into the design."""
     assert program_of("[PHP]\nengine = On\n[mysqlnd]\nmysqlnd.debug = 0\n", "php.ini") is None
 
 
