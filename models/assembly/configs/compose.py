@@ -47,8 +47,14 @@ _GATEWAYS: Final = re.compile(r"nginx|traefik|envoy|caddy|pgbouncer|pgcat|odysse
 
 def is_compose(document: Directive) -> bool:
     """Whether the file is a Docker Compose or Swarm file."""
-    services = document.inside_of("services")
-    return any(service.last(key) for service in services for key in ("image", "build", "extends"))
+    keys = ("image", "build", "extends")
+    return any(service.last(key) for service in _services(document) for key in keys)
+
+
+def _services(document: Directive) -> Sequence[Directive]:
+    """The entries of ``services``; in version 1 of the format they stand at the top level."""
+    is_old = "compose" in Path(document.mark.source).name and not document.last("services")
+    return document.inside if is_old else document.inside_of("services")
 
 
 def read_compose(
@@ -93,9 +99,7 @@ class _Project:
         self.values = {name: line.value for name, line in next(filter(None, found), {}).items()}
         more = self._read(self.inputs[0]).inside_of("services")
         self.document = document = interpolated(document, self.values)
-        entries = {
-            entry.words[0]: self._extended(entry) for entry in document.inside_of("services")
-        }
+        entries = {entry.words[0]: self._extended(entry) for entry in _services(document)}
         for entry in more:
             name = entry.words[0]
             entries[name] = _overridden(entries[name], entry) if name in entries else entry
@@ -163,14 +167,19 @@ class _Service(Processes):
             *(alias for alias, owner in project.aliases.items() if owner == name),
         )
         names = (*dict.fromkeys((name, *(word for word in others if word and "{" not in word))),)
+        if (network := entry.text("network_mode")).startswith(("service:", "container:")):
+            names = (network.partition(":")[2], *names)  # a sidecar
         container = Container(entry, base, variables, image.files, folder, start)
         super().__init__(container, names, project.lines)
 
     def _image(self, entry: Directive) -> Image:
         """The image that it builds, or that another service builds under the same name."""
         build = entry.last("build") or self.project.builds.get(entry.text("image") or "?")
-        if build is None:
-            return Image()
+        if build is None:  # a folder that is named after it may be built by hand
+            name = split_image(entry.text("image"))[0].rpartition("/")[2]
+            file = self.project.folder / name / "Dockerfile"
+            image = read_dockerfile(file, file.parent, {}) if name else Image()
+            return Image() if split_image(image.base) == split_image(entry.text("image")) else image
         context = self.project.folder / (build.value or build.text("context"))
         self.inputs.append(file := context / (build.text("dockerfile") or "Dockerfile"))
         arguments = {name: line.value for name, line in environment_of(build, "args")}
@@ -181,15 +190,15 @@ class _Service(Processes):
             (line.text("source"), line.text("target")) if line.inside else line.value.split(":")[:2]
             for line in entry.each("volumes")
         ]
-        for line in entry.each("configs"):
+        for line in (*entry.each("configs"), *entry.each("secrets")):
             name = line.text("source") or line.value
-            config, target = self.project.document.section("configs", name), line.text("target")
-            mounts.append(
-                (config.text("file") and f"./{config.text('file')}", target or f"/{name}")
-            )
+            config = self.project.document.section(line.words[0], name)
+            home = "/run/secrets" if line.words[0] == "secrets" else "/"
+            target = os.path.join(home, line.text("target") or name)
+            mounts.append((config.text("file") and f"./{config.text('file')}", target))
             if content := config.last("content"):
-                text = block_at(content.value, content.mark, self.project.lines)
-                image.files.written[target or f"/{name}"] = text
+                lines = block_at(content.value, content.mark, self.project.lines)
+                image.files.written[target] = lines
         for source, place in (pair for pair in mounts if len(pair) == 2 and pair[0]):
             target = os.path.normpath(os.path.join("/", place))
             for path, text in self.project.files.items():
@@ -240,7 +249,7 @@ class _Service(Processes):
             for config in super().configs(instance or self._instance())
         ]
         count = entry.text("deploy", "replicas") or entry.text("scale")
-        if not count.isdecimal() or count == "1":
+        if not count.isdecimal() or count in ("0", "1"):  # none: it is scaled up by hand
             return configs
         if len(count) > 9 or int(count) > MOST_HOSTS:
             raise entry.mark.error(f"has {count} replicas; at most {MOST_HOSTS} are simulated")
@@ -249,10 +258,12 @@ class _Service(Processes):
 
     def configs_alone(self) -> list[Config]:
         """The settings of its command and environment, where it stands for no host of a cluster."""
-        derived = [p for p in self.programs if any(p.in_container(self.container))]
-        if self.own or not derived:
-            return self.own
-        return [replace(self._merged(derived[0], Instance(self.container.mark)), hosts=())]
+        others = [config for config in self.configs() if not config.program.store]
+        own = [config for config in self.own if config.program.store]
+        derived = [p for p in self.programs if p.store and any(p.in_container(self.container))]
+        if derived and not own:
+            own = [replace(self._merged(derived[0], Instance(self.container.mark)), hosts=())]
+        return [*own, *others]
 
 
 def _in_repository(source: str, folder: Path) -> str:

@@ -49,7 +49,7 @@ def _files_of(config: Config) -> tuple[str, ...]:
 
 
 def _source_of(config: Config) -> str:
-    return config.instance.mark.source if config.instance else ""
+    return config.instance.mark.source if config.instance and not config.pod_set else ""
 
 
 def _is_host(config: Config) -> bool:
@@ -63,7 +63,7 @@ def choose_platform(configs: list[Config]) -> list[Config]:
     }
     others: dict[str, str] = {}
     for config in configs:
-        if config.instance and config.hosts and (manifest := pods.get(config.program.store)):
+        if _source_of(config) and config.hosts and (manifest := pods.get(config.program.store)):
             source = _source_of(config)
             others |= {manifest: source} if _is_host(config) else {source: manifest}
     return _without(configs, others)
@@ -128,10 +128,7 @@ def _rank(file: str) -> tuple[bool, int, bool, str]:
 
 
 def _adopt_files(configs: list[Config]) -> list[Config]:
-    """Give an instance without a file the only loose file of its program: its image holds that.
-
-    Most proxies that still have no settings are dropped.
-    """
+    """Give an instance without a file the only loose file of its program: its image holds that."""
     for program in dict.fromkeys(config.program for config in configs if config.instance):
         own = [config for config in configs if config.program is program]
         loose = [one for one in own if not one.instance and any(program.machines(one.root))]
@@ -143,12 +140,7 @@ def _adopt_files(configs: list[Config]) -> list[Config]:
         if program.images and bare and len(loose) == 1 and not loose[0].hosts and is_shared:
             adopted = {id(config): _with_file(config, loose[0]) for config in bare}
             configs = [adopted.get(id(one), one) for one in configs if one is not loose[0]]
-    return [c for c in configs if c.root.inside or c.program.store or not c.instance or _routes(c)]
-
-
-def _routes(config: Config) -> bool:
-    """Whether it is a proxy that is commonly configured at run time."""
-    return config.program.block in ("proxysql", "mysql-router")
+    return configs
 
 
 def _is_template(config: Config) -> bool:

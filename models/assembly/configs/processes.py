@@ -20,6 +20,7 @@ from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.base.files.shell.files import Span
 from sengu.models.base.files.shell.utilities import Command
 from sengu.models.redis.config import REDIS_FILES
 from sengu.models.sentinel.config import SENTINEL_FILES
@@ -31,7 +32,12 @@ CONFIG_NAME: Final = re.compile(r"\.(?:cnf|conf|cfg|ya?ml|hcl|json|ini)(?:\.\w+)
 
 _RUNNABLE: Final = tuple(program for program in PROGRAMS if program.images)
 _CLIENTS: Final = r"(?:redis|valkey)-(?:cli|trib.rb|benchmark)|mysql(?:sh)?|mariadb|psql|\w+ctl"
-_OWN_START: Final = r".*entrypoint.*|run\.sh|launch\.sh|.*\.conf"
+_OWN_START: Final = (
+    r".*entrypoint.*|run\.sh|launch\.sh|.*\.conf|supervisord|runsvdir|init|service|systemctl"
+    r"|init\.d/.*|galera_new_cluster"
+)
+"""Commands behind which the program of the image starts."""
+
 _HARMLESS: Final = re.compile(
     r"PASS|PWD|SECRET|TOKEN|KEY|USER|AUTH|SSL|TLS|CERT|DATABASE|_DB|NAME|HOST|ADDR|PORT|URL|_IP|ID$"
     r"|^TZ$|LANG|^LC_|^TERM$|^DEBIAN|PATH|HOME|DIR|DATA|FILE|LOG|DEBUG|VERSION|CHARSET|COLLAT",
@@ -102,8 +108,10 @@ class Processes:
             return [*dict.fromkeys(found)]
         likely = self._by_image()
         evident = [p for p in likely if self._files(p) or any(p.in_container(container))]
-        if not {*found} & {*likely}:
-            found += evident[:1] or likely[-1:] * is_default
+        stores = [program for program in likely if program.store]
+        found += (program for program in evident if not program.store)
+        if not {*found} & {*(stores or likely)}:
+            found += [p for p in evident if p.store][:1] or (stores or likely)[-1:] * is_default
         mounted = {source for _, source in container.files.mounts}
         found += (
             program
@@ -130,10 +138,20 @@ class Processes:
         if path not in self._parsed or (program and not self._parsed[path]):
             parse = partial(parse_as, program) if program else parse_plain
             try:
-                self._parsed[path] = parse_lines(self.container.files.get(path) or (), path, parse)
+                self._parsed[path] = parse_lines((*self._with_includes(path),), path, parse)
             except SpecError:
                 self._parsed[path] = []  # reported if the file itself is among those given
         return self._parsed[path]
+
+    def _with_includes(self, path: str, depth: int = 0) -> Iterator[Span]:
+        """Yield the lines of a file, with those of the container's files that it includes."""
+        files = self.container.files
+        for line in files.get(path) or ():
+            include = re.fullmatch(r"\s*!?include(dir)?\s+[\"']?([^\s\"']+)[\"']?\s*", line.text)
+            if include and not include[1] and depth < 2 and (other := files.find(include[2])):
+                yield from self._with_includes(other, depth + 1)
+            elif not (include and include[1]):  # all files in such a folder are read anyway
+                yield line
 
     def _files(self, program: ConfiguredProgram) -> list[Config]:
         """The files that a program reads: those that a command names, or else all of its kind."""
@@ -146,12 +164,12 @@ class Processes:
             return [c for c in found if c.program is program and any(program.machines(c.root))]
 
         is_redis = program in (REDIS_FILES, SENTINEL_FILES)
-        commands = [*self._commands(program), *self.container.started(_OWN_START)]
-        for command in [*self._commands(REDIS_FILES)] * is_redis + commands:
+        own = [*self._commands(program), *[*self._commands(REDIS_FILES)] * is_redis]
+        for command in (*own, *self.container.started(_OWN_START)):
             words = (span.text.rpartition("=")[2] for span in command.spans)
             paths = (posixpath.normpath(posixpath.join(command.folder, word)) for word in words)
             named = [*filter(None, map(files.find, filter(CONFIG_NAME.search, paths)))]
-            if found := of(named, None if is_redis else program):
+            if found := of(named, program if command in own and not is_redis else None):
                 return found
         paths_ = [*filter(CONFIG_NAME.search, files.paths())]
         written = [path for path in paths_ if path in files.written]

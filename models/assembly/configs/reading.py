@@ -57,7 +57,7 @@ SUPPORTED: Final = "sengu reads the files of " + ", ".join(
 NOISE: Final = re.compile(f"{UNKNOWN}|binary file|is empty|has no connection|a script that")
 
 _FENCE: Final = re.compile(r"\s*```[^\n]*\n(.*)\n```\s*", re.DOTALL)
-_HOLDS: Final = re.compile(r"^[\s{\"]*(?:apiVersion|services)\"?\s*:", re.MULTILINE)
+_HOLDS: Final = re.compile(r"^[\s{\"]*(?:apiVersion|services|image|build)\"?\s*:", re.MULTILINE)
 
 _IN_SCRIPTS: Final = (MYSQLFAILOVER_FILES, APPLICATION_FILES, CONSUL_SCRIPTS, LISTED_FILES)
 """Programs whose settings are read from scripts; a script for any other one writes its files."""

@@ -18,11 +18,12 @@ from sengu.models.base.files.programs import ConfiguredProgram
 
 _NEVER: Final = re.compile(
     r"\.(?:md|rst|adoc|html|css|svg|png|jpe?g|gif|pdf|ipynb|jar|lock|tf|tfvars|schema\.json)$"
+    r"|(?:[~#]|\.(?:bak|orig|old|swp|rpmsave|rpmnew|dpkg-\w+))$"
     r"|(?:^|/)(?:licen[sc]e[\w.]*|vagrantfile\w*|notes\.txt|_[\w-]+\.tpl)$"
     r"|(?:^|/)package(?:-lock)?\.json$",
     re.IGNORECASE,
 )
-"""Documents, which quote configuration that nobody runs; images; and files of build tools."""
+"""Documents, which quote configuration that nobody runs; images; backups; files of build tools."""
 
 _GENERIC: Final = ("Patroni", "Consul", "consul-template", "Orchestrator", "HAProxy")
 """Programs with signature words that other files have too, such as ``namespace`` or ``source``."""

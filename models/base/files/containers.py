@@ -11,7 +11,7 @@ from typing import Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.shell.files import Files, Span
+from sengu.models.base.files.shell.files import Files, Span, lines_at
 from sengu.models.base.files.shell.interpreter import Shell
 from sengu.models.base.files.shell.utilities import Command
 
@@ -56,6 +56,11 @@ class Container:
         values = {name: line.value for name, line in self.variables.items()}
         shell = Shell(values, self.files, self.folder)
         shell.call(words)
+        if any(command.name == "supervisord" for command in shell.commands):
+            paths = (path for path in self.files.paths() if "supervisor" in path)
+            for text, mark in (line for path in paths for line in self.files.get(path) or ()):
+                if program := re.fullmatch(r"\s*command\s*=(.*)", text):
+                    shell.run(lines_at(program[1], mark))
         own = len(shell.commands)
         # docker-entrypoint.sh of docker-library/mysql runs these at the first start.
         for path in self.files.within("/docker-entrypoint-initdb.d"):

@@ -22,7 +22,7 @@ _PLACEHOLDER: Final = re.compile(
     # No host has an underscore in its name: REDIS_MASTER_HOST, master_ip
     r"|(?<!\w)(?-i:[A-Z][A-Z0-9]*_(?:[A-Z0-9]+_)*(?:HOST|HOSTNAME|FQDN|IP|ADDR|ADDRESS|NAME|PORT))"
     r"(?!\w)|(?<![\w.-])(?:\w+_(?:ip|addr|address)|(?:master|slave|node|host)\d*-ip)(?![\w-])"
-    r"|placeholder|(?:change|replace)[-_]?me(?![a-z])|(?<![a-z])your[-_.]",
+    r"|placeholder|(?:change|replace)[-_]?me(?![a-z])|(?<![a-z])your[-_.]|(?-i:CHANGE[-_])",
     re.IGNORECASE,
 )
 

@@ -57,8 +57,12 @@ class Roster:
         self.servers: list[Server] = []
         servers = [(server, self._declare(server)) for server in own]
         self.closed = sum(is_declared for _, is_declared in servers) > 1
-        for one in (one for one, is_declared in servers if is_declared or not self.closed):
+        for one, is_declared in servers:
+            if self.closed and not is_declared:
+                continue
             known = self._same(one, self.servers) if inventory.machines.find(one.called) else None
+            if known is not None and self.closed and known.lines[0] != one.lines[0]:
+                known = None  # two containers, whose files were copied with the same address
             if known is not None and (known.port == one.port or "" in (known.port, one.port)):
                 known.lines += one.lines
                 known.port = known.port or one.port

@@ -164,7 +164,9 @@ services:
 
 def test_containers_have_their_settings_in_docker_compose() -> None:
     """The variables of Patroni, and the options of Redis, would count for nothing."""
-    patroni, redis, sentinel = Deployment(parse_configs(COMPOSE, "docker-compose.yml")).configs
+    configs = Deployment(parse_configs(COMPOSE, "docker-compose.yml")).configs
+    patroni, redis, proxy, sentinel = configs
+    assert (proxy.program.name, proxy.hosts) == ("HAProxy", ("proxy",))
     assert (sentinel.program.name, sentinel.hosts) == ("Redis Sentinel", ("watch",))
     assert (patroni.hosts, redis.hosts) == (("db1",), ("cache",))
     assert patroni.root.values("etcd3", "hosts") == ("etcd1:2379,etcd2:2379",)

@@ -134,6 +134,29 @@ def test_what_is_not_read_of_a_container_is_reported(tmp_path):
     assert deployment.notes == [f"{tmp_path}/compose.yaml: variables that are not read: SYNC_MODE"]
 
 
+GALERA = "[mysqld]\nwsrep_on = ON\nwsrep_cluster_address = gcomm://a\n"
+SUPERVISED = {
+    "compose.yaml": "services:\n  a: {build: .}\n  b: {build: .}\n  c: {build: .}\n",
+    "Dockerfile": "FROM debian\nCOPY *.cnf /etc/mysql/\nCOPY supervisord.conf /etc/\n"
+    "RUN rm /etc/mysql/single.cnf\nCMD supervisord -c /etc/supervisord.conf && mysql -e 'DO 1'\n",
+    "supervisord.conf": "[program:db]\ncommand = /usr/sbin/mysqld\n",
+    "galera.cnf": GALERA,
+    "single.cnf": "[mysqld]\nwsrep_on = OFF\n",
+}
+VERSION_1 = {
+    "docker-compose.yml": "".join(
+        f"{name}:\n  image: mariadb\n  volumes: ['./galera.cnf:/etc/my.cnf']\n" for name in "abc"
+    ),
+    "galera.cnf": GALERA,
+}
+
+
+@pytest.mark.parametrize("files", [SUPERVISED, VERSION_1])
+def test_each_declared_server_is_counted(files, tmp_path):
+    """Behind supervisord, or in the first format of Compose, only the seed would be known."""
+    assert programs(deployment_of([write(tmp_path, files)])) == {"Galera": "a b c"}
+
+
 def test_a_single_cache_is_no_cluster(tmp_path):
     """It would get an invented replica, and make the reading of the database inconclusive."""
     compose = "services:\n  cache: {image: redis, command: redis-server --appendonly yes}\n"

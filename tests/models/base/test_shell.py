@@ -29,6 +29,8 @@ WRITE_OUT = [
     "echo 'quorum $Q' > in; cp in out; sed -i \"s|\\$Q|2|g\" out",
     "N=redis-2; [[ $N =~ -([0-9]+)$ ]] || exit 1; echo ${BASH_REMATCH[1]} ${N##*-} ${N/r/R} > out",
     "true && echo a > in && echo $(echo x-y | cut -d- -f2) > out",
+    "echo a-b-12 | awk -F- '{print $NF}' > out; echo a-3 | grep -o '[0-9]*$' | rev >> out",
+    "mkdir d e; echo a > d/x.cnf; echo b > d/y.cnf; cp d/* e; cat e/*.cnf > out",
     "sh -c 'echo \"$ROLE\" > out'",
 ]
 

@@ -8,11 +8,11 @@ miss some expansions in here-documents.
 from __future__ import annotations
 
 import contextlib
+import fnmatch
 import posixpath
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from fnmatch import fnmatchcase
 from functools import cache, lru_cache
 from typing import TYPE_CHECKING, Final
 
@@ -119,7 +119,7 @@ class Shell:
     def _substitution(self, source: str) -> str:
         if lookup := _LOOKUP.match(source):
             return self.expander.word(lookup[1])
-        if re.match(r"\s*hostname\b(?!.*\| *(?:sed|cut))", source) and "awk -F" not in source:
+        if re.match(r"\s*hostname\s+-[iI]", source):
             return self.expander.word("$HOSTNAME")
         folder, mark = self.folder, self._mark
         _, output = self._captured(lambda: self.run(lines_at(source, mark)), ())
@@ -182,7 +182,7 @@ class Shell:
         value = self._operand(node.child_by_field_name("value"))
         for item in (child for child in node.named_children if child.type == "case_item"):
             patterns = item.children_by_field_name("value")
-            fits = any(fnmatchcase(value, self._operand(pattern)) for pattern in patterns)
+            fits = any(fnmatch.fnmatchcase(value, self._operand(pattern)) for pattern in patterns)
             body = (child for child in item.named_children if child not in patterns)
             self._provided(fits if is_known(value) else None, *body)
             if fits and is_known(value):
@@ -319,9 +319,20 @@ class Shell:
 
     def _spans(self, nodes: Sequence[Node]) -> list[Span]:
         words = ((node, self.expander.words(_source(node))) for node in nodes)
-        spans = [Span(word, self._mark_of(node)) for node, own in words for word in own]
+        spans = [
+            Span(match, self._mark_of(node))
+            for node, own in words
+            for word in own
+            for match in (self._glob(word) if node.type in ("word", "concatenation") else [word])
+        ]
         self._steps += len(spans) // 10
         return spans
+
+    def _glob(self, word: str) -> list[str]:
+        folder, name = posixpath.split(word)
+        paths = self.files.within(self.path(folder)) if "*" in name and (folder or name[1:]) else []
+        names = fnmatch.filter(map(posixpath.basename, paths), name)
+        return [posixpath.join(folder, match) for match in names] or [word]
 
     def _on_command(self, node: Node, redirects: Sequence[Node] = ()) -> bool | None:
         self._sequence([child for child in node.children if child.type == "variable_assignment"])

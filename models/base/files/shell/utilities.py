@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.shell.expansion import MOST_WORDS, unescape
+from sengu.models.base.files.shell.expansion import MOST_WORDS, compile_pattern, is_known, unescape
 from sengu.models.base.files.shell.files import Span, Text, joined, lines_at
 from sengu.models.base.files.shell.sed import sed
 
@@ -125,7 +125,16 @@ def _copy(shell: Shell, command: Command) -> Text:
             into_folder = len(sources) > 1 or command.operands[-1].endswith("/") or not is_file
             shell.write(posixpath.join(target, name) if into_folder else target, text)
         else:
-            shell.files.mounts += [(target, real) for real in shell.files.real(source.rstrip("*"))]
+            shell.files.mounts += [(target, real) for real in shell.files.real(source)]
+            for path, lines in [*shell.files.written.items()]:
+                if path.startswith(f"{source}/"):
+                    shell.write(target + path.removeprefix(source), lines)
+    return ()
+
+
+def _remove(shell: Shell, command: Command) -> Text:
+    for file in filter(shell.files.get, map(shell.path, command.operands)):
+        shell.write(file, ())
     return ()
 
 
@@ -149,11 +158,26 @@ def _seq(shell: Shell, command: Command) -> Text | None:
     return tuple(Span(str(number), command.mark) for number in numbers)
 
 
-def _cut(shell: Shell, command: Command) -> Text | None:
-    if not re.fullmatch(r"[1-9]", place := command.option("-f")) or not command.stdin:
-        return None
-    fields = joined(command.stdin).split(command.option("-d") or "\t")
-    return lines_at("".join(fields[int(place) - 1 :][:1]), command.mark)
+def _filter(shell: Shell, command: Command) -> Text | None:
+    """The filters that take a pod's number from its name, for one line of input."""
+    text, words = joined(command.stdin), " ".join(command.arguments)
+    fields = text.split(command.option("-d", "-F") or None)
+    place = re.search(r"(?:-f ?|print \$)(NF|[1-9])\b", words)
+    pattern = compile_pattern("".join(command.operands[:1]))
+    match command.name:
+        case _ if len(command.stdin) != 1 or not is_known(text):
+            return None
+        case "cut" | "awk" if place:
+            found = fields[-1:] if place[1] == "NF" else fields[int(place[1]) - 1 :][:1]
+        case "rev":
+            found = [text[::-1]]
+        case "tr" if re.match(r"-(?:dc|cd) ", words):
+            found = [re.sub(r"\D", "", text)]
+        case "grep" if pattern and re.search(r"-\w*o", words):
+            found = [match[0] for match in pattern.finditer(text[:MOST_WORDS]) if match[0]]
+        case _:
+            return None
+    return lines_at("\n".join(found), command.mark)
 
 
 def _expr(shell: Shell, command: Command) -> Text | None:
@@ -167,10 +191,12 @@ UTILITIES: Final[Mapping[str, Callable[[Shell, Command], Text | None]]] = {
     "printf": _printf,
     "tee": _tee,
     **dict.fromkeys(("cp", "mv", "ln"), _copy),
+    "rm": _remove,
     "envsubst": _envsubst,
     "sed": sed,
     "seq": _seq,
-    "cut": _cut,
+    **dict.fromkeys(("cut", "awk", "rev", "tr", "grep"), _filter),
+    "hostname": lambda shell, command: lines_at(shell.expander.word("$HOSTNAME"), command.mark),
     "expr": _expr,
     "pwd": lambda shell, command: lines_at(shell.folder, command.mark),
     "dirname": lambda shell, command: lines_at(
