@@ -206,10 +206,11 @@ def routed_groups(deployment: Deployment) -> list[Directive]:
 
 
 def is_managed(deployment: Deployment) -> bool:
-    """Whether there is a file of a failover manager: mysqlfailover or Orchestrator."""
-    return any(
-        file.program.block in ("mysqlfailover", "orchestrator") for file in deployment.configs
-    )
+    """Whether mysqlfailover or Orchestrator is there; one without settings needs a MySQL."""
+    managers = [
+        c for c in deployment.configs if c.program.block in ("mysqlfailover", "orchestrator")
+    ]
+    return any(config.root.inside or deployment.of(MYSQL_FILES) for config in managers)
 
 
 def group_members(deployment: Deployment) -> list[Directive]:
@@ -312,7 +313,8 @@ MYSQL_FILES: Final = ConfiguredProgram(
     ),
     ("!include", "!includedir"),
     in_parts=True,
-    images=r"^(?:mysql(?!.*router)|maria|galera|percona(?!.*(?:orch|proxy))|pxc|community-server)",
+    images=r"^(?!.*(?:router|orch|proxy|toolkit|mongo|postgres|workbench|operator$))"
+    r"(?:mysql|maria|galera|percona|pxc|community-server)",
     in_container=in_container,
     started_as=("mysqld", "mysqld_safe", "mariadbd", "mariadbd-safe"),
     log=r"\[MY-\d+\]|mysqld|\[Note\]",

@@ -49,6 +49,7 @@ _SINCE_8_4: Final = "mysql-native-password"
 _OF_REPLICAS: Final = re.compile(
     r"read-only|semi-sync|master-host|replication-mode|^relay-log$|^replicate-|auto-increment-inc"
 )
+_REPLICA: Final = re.compile(r"slave|replica(?!t)")
 
 
 def _locate(inventory: Inventory) -> None:
@@ -71,26 +72,38 @@ def _locate(inventory: Inventory) -> None:
     sources = [Server(host_aliases([line.value]), [line], first=True) for line in followed if line]
     for listed in (sources[:1], *inventory.before("mysql")):
         roster.add(listed)
-    roles = [server.first for server in roster.servers]
+    _drop_strays(roster)
+    sources = [server for server in roster.servers if server.first]
+    unknown = [server for server in roster.servers if server.first is None]
     members = [*roster.members("db")]
-    if roles.count(True) > 1:
-        inventory.guesses.append(
-            f"that only {members[0].host} is a source (the files name several)"
-        )
-    elif len(members) > 1 and True not in roles and roles.count(None) != 1:
+    if len(sources) > 1:
+        tops = [s for s in sources if all("replica" not in line.words for line in s.lines)]
+        level = inventory.uncertain if len(tops) > 1 and len(members) > 3 else inventory.guesses
+        level.append(f"that only {members[0].host} is a source (the files name several)")
+    elif len(members) > 1 and not sources and len(unknown) != 1:
         inventory.guesses.append(f"that {members[0].host} is the source")
     inventory.add(Group("mysql", inventory.pad(members, "db", 2), STORE))
+
+
+def _drop_strays(roster: Roster) -> None:
+    """Leave out declared servers that have no option and are in no list, such as a tool's own."""
+    strays = [s for s in roster.servers if s.settings and not s.settings.inside and not s.lines[1:]]
+    others = [server for server in roster.servers if server not in strays]
+    if strays and len(others) > 1 and any(server.first for server in others):
+        roster.servers = others
+        names = ", ".join(roster.inventory.machine(server.called) for server in strays)
+        roster.inventory.guesses.append(f"that MySQL on {names} does not replicate")
 
 
 def _add(draft: Draft) -> None:
     """Add the servers with their options; without a failover manager, an operator promotes."""
     if volatile := lines_of(draft.deployment, "set", "global"):
         draft.guesses.append(f"that SET GLOBAL ({draft.place(volatile[0])}) survives a restart")
-    if ("mysql", STORE) not in draft.groups:
+    if not (members := draft.groups.get(("mysql", STORE))):
         return
     sections = [*mysql_servers(draft.deployment)]
     group: dict[str, Any] = {"version": _version(draft, sections)}
-    group |= draft.roles(draft.groups["mysql", STORE].hosts, "master", "slaves")
+    group |= draft.roles(members.hosts, "master", "slaves")
     # A design has one file for all. On semi-sync that of the source decides, and any replica's.
     for section in sorted(sections, key=lambda own: bool(_semi_sync(own, "master", "source"))):
         for line in section.inside:
@@ -117,7 +130,7 @@ def _add(draft: Draft) -> None:
     if not is_managed(draft.deployment):
         draft.employ(STORE, "Orchestrator")
         names = (line.words[0] for server in sections for line in server.inside)
-        is_named = re.search("slave|replica(?!t)", " ".join(group["slaves"].value))
+        is_named = any(_REPLICA.search(f"{host} {file}") for host, file, _ in members.members[1:])
         is_set_up = any(line.words[0] != "set" for line in lines_of(draft.deployment))
         if is_named or is_set_up or any(map(_OF_REPLICAS.search, names)):
             draft.guesses.append("that an operator promotes a replica")
@@ -186,10 +199,10 @@ def _own(inventory: Inventory) -> Iterator[Server]:
     """The server of each file that is of one server."""
     for config, server, aliases in own_servers(inventory.deployment):
         if config.instance or is_of_one(server):
-            host, port = server.last("report-host"), server.last("port")
+            host = server.last("report-host")
             follows = read_only_lines(server) or server.last("master-host")
             first = False if follows else None
-            yield Server(aliases, [host] if host else [], port.value if port else "", first)
+            yield Server(aliases, [host] if host else [], server.text("port"), first, server)
 
 
 def _taken_over(draft: Draft, lines: Iterable[Directive]) -> dict[str, Sourced]:

@@ -72,9 +72,9 @@ def _in_container(container: Container) -> Iterator[Directive]:
 def recovers(root: Directive) -> bool:
     """Whether a filter may match: the name of the cluster is in no file.
 
-    That of ``conf/orchestrator-sample.conf.json`` matches none.
+    That of ``conf/orchestrator-sample.conf.json`` matches none. Without a file, one may.
     """
-    return any(word != "_master_pattern_" for word in root.values(FILTERS))
+    return not root.inside or any(word != "_master_pattern_" for word in root.values(FILTERS))
 
 
 def runs_scripts(root: Directive) -> bool:
@@ -118,6 +118,8 @@ def _add(draft: Draft) -> None:
     modes = (server.last("gtid-mode") for server in mysql_servers(draft.deployment))
     if off := next((line for line in modes if line and line.value.upper() == "OFF"), None):
         draft.guesses.append(f"that GTIDs are on, against {draft.place(off)}")
+    if not root.inside:
+        draft.guesses.append("that Orchestrator recovers this cluster (its file is not here)")
     nodes = draft.groups["orchestrator", STORE]
     found: dict[str, Any] = {"hosts": nodes.listed}
     if len(nodes.hosts) > 1 and not nodes.voters:

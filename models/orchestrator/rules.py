@@ -33,7 +33,7 @@ _DOCS: Final = "https://github.com/percona/orchestrator/blob/master/docs"
 
 
 def _files(deployment: Deployment) -> list[Directive]:
-    return [config.root for config in deployment.of(ORCHESTRATOR_FILES)]
+    return [config.root for config in deployment.of(ORCHESTRATOR_FILES) if config.root.inside]
 
 
 def _watched(deployment: Deployment) -> list[Directive]:

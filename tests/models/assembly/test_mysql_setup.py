@@ -167,3 +167,17 @@ def test_fixed_hostgroups_are_reported() -> None:
     """Without a hostgroup table, the real ProxySQL never moves its writer."""
     summary = summarise(deployment_of([DATA / "sql-of-proxysql"]))
     assert "mysql_galera_hostgroups" in "; ".join(summary.guesses)
+
+
+def test_an_unrelated_database_is_no_replica(tmp_path: Path) -> None:
+    """Beside a proxy, the database of a monitoring tool would be promoted."""
+    more = ("p: {image: proxysql}", "z: {image: mysql}", "t: {image: percona/percona-toolkit}")
+    write(tmp_path, {"compose.yaml": compose(*more), "up.sh": follow("b", "a")})
+    assert programs(tmp_path)["MySQL replication"] == "a c b"
+
+
+def test_two_shards_are_inconclusive(tmp_path: Path) -> None:
+    """Two pairs would pass for one source with three replicas."""
+    servers = compose("d: {image: mysql, command: --server-id=4}")
+    write(tmp_path, {"compose.yaml": servers, "up.sh": follow("b", "a") + follow("d", "c")})
+    assert summarise(deployment_of([tmp_path])).uncertain
