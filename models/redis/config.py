@@ -58,7 +58,7 @@ def leave_out(inventory: Inventory, config: Config, line: Directive, what: str) 
 
 def _several_masters(config: Config) -> Iterator[Directive]:
     found = (config.root.last(name) for name in _SEVERAL_MASTERS)
-    yield from [one for one in found if one is not None and on(one)][:1]
+    yield from [line for line in found if line is not None and on(line)][:1]
 
 
 def roster(
@@ -89,9 +89,9 @@ def roster(
             master = host_aliases(follows.words[1:2])
             # Sentinels know better who the master is now.
             named.append(Server(master, [follows], follows.words[2], None if watched else True))
-    own.sort(key=lambda one: one.first is False)
+    own.sort(key=lambda server: server.first is False)
     found = Roster(inventory, own)
-    for listed in (*watched, *([one] for one in named)):
+    for listed in (*watched, *([server] for server in named)):
         found.add(listed)
     for listed in inventory.before("redis"):
         servers = [*listed]

@@ -64,10 +64,10 @@ def host_at(node: Directive) -> str:
 def shards_of(config: Config) -> tuple[ShardLines, ...]:
     """The shards that an answer of CLUSTER NODES, or a ``nodes.conf``, tells of."""
     nodes = [line for line in config.root.inside if "@" in "".join(line.words[1:2])]
-    masters = [one for one in nodes if len(one.words) > _FIRST_SLOTS and one.words[3] == "-"]
+    masters = [node for node in nodes if len(node.words) > _FIRST_SLOTS and node.words[3] == "-"]
     masters.sort(key=_first_slot)
     return tuple(
-        ShardLines(master, tuple(one for one in nodes if one.words[3:4] == master.words[:1]))
+        ShardLines(master, tuple(node for node in nodes if node.words[3:4] == master.words[:1]))
         for master in masters
     )
 

@@ -9,12 +9,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.addresses import Address, address_of
-from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, by_hand, in_style, line_after, other_value
 from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.groups import Group, Member
 from sengu.models.base.files.hosts import calls, host_aliases, names_nobody
@@ -23,8 +21,7 @@ from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers
 from sengu.models.base.files.servers import Server
-from sengu.models.base.files.shell.utilities import Command
-from sengu.models.base.files.sourced import ASSUMED, MOST_HOSTS, Sourced, Values, as_name
+from sengu.models.base.files.sourced import ASSUMED, MOST_HOSTS, Sourced, as_name
 from sengu.models.redis.config import (
     ADDRESSES,
     REDIS_FILES,
@@ -35,6 +32,8 @@ from sengu.models.redis.config import (
     roster,
     servers_in,
 )
+from sengu.models.sentinel.deployed import in_container, in_script
+from sengu.models.sentinel.tuning import TUNED, commands, edits
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -42,9 +41,6 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.draft import Draft
     from sengu.models.assembly.configs.from_design import FilesOfDesign
     from sengu.models.assembly.configs.inventory import Inventory
-
-TUNED: Final = ("down-after-milliseconds", "failover-timeout", "parallel-syncs", "quorum")
-"""What ``sentinel set`` takes."""
 
 MASTER: Final = Options("sentinel.SentinelSpec", but=("quorum", "started_apart", "started_ago"))
 
@@ -56,7 +52,7 @@ class Watch:
     Attributes:
         name: what the design calls it.
         monitor: the line that names it, with its address and the quorum.
-        lines: all that is said of it, the newest last.
+        lines: all lines about it, the newest last.
         files: of its Sentinels.
     """
 
@@ -263,10 +259,12 @@ def _known(inventory: Inventory, watch: Watch) -> list[str]:
 def _of(inventory: Inventory, watch: Watch, configs: Sequence[Config]) -> Iterator[Config]:
     """The files of the servers that this master's Sentinels know."""
     known = {
-        inventory.machines.find(host_aliases(one.words[3:4]))
-        for one in (watch.monitor, *watch.replicas)
+        inventory.machines.find(host_aliases(line.words[3:4]))
+        for line in (watch.monitor, *watch.replicas)
     }
-    yield from (one for one in configs if inventory.machines.find(next(calls(one))) in known)
+    yield from (
+        config for config in configs if inventory.machines.find(next(calls(config))) in known
+    )
 
 
 _SERVERS: Final = (("monitor",), ("known-replica",), ("known-slave",))
@@ -291,27 +289,6 @@ def _groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
         yield from found.values()
 
 
-def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    key, written = path[-1], in_style(value, "", "ms")
-    for config in deployment.of(SENTINEL_FILES):
-        monitors = [*config.root.each("sentinel", "monitor")]
-        for monitor in monitors:
-            name = monitor.words[2]
-            if as_name(name) != path[1] and len(monitors) > 1:
-                continue
-            wanted = f"sentinel {key} {name} {written}"
-            line = config.root.last("sentinel", key, name)
-            if key == "quorum":
-                wanted = " ".join(("sentinel", *monitor.words[1:5], written))
-                yield Edit(monitor.mark, other_value(monitor.words[4:], written), wanted)
-            elif line is None:
-                yield Edit(monitor.mark, line_after(wanted), wanted)
-            else:  # Sentinel knows no comment behind a value, and starts with none.
-                is_sound = len(line.words) == 4
-                change = other_value(line.words[1:], written) if is_sound else by_hand
-                yield Edit(line.mark, change, wanted)
-
-
 def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
     """The file of one Sentinel, which knows the others."""
     if store not in of.design.sentinel:
@@ -334,74 +311,6 @@ def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
     yield of.unit("redis-sentinel", watch, above)
 
 
-def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """What to tell each Sentinel, which tells no other one of its time-outs.
-
-    It writes its file anew from what it knows (redis ``src/sentinel.c``,
-    ``sentinelFlushConfig`` and ``sentinelSetCommand``; its documentation, "Reconfiguring Sentinel
-    at Runtime").
-    """
-    files = deployment.of(SENTINEL_FILES) if deployment else []
-    for path, value in values.items():
-        if path[0] == "sentinel" and path[-1] in TUNED:
-            said = f"{path[-1]} {in_style(value, '', 'ms')}"
-            for one in _sentinels(files, path[1]):
-                if one.where:
-                    yield f"# on the host of {one.where}:"
-                yield f"redis-cli {one.options} sentinel set {one.master} {said}"
-
-
-class _Sentinel(NamedTuple):
-    """How to reach a Sentinel, and what it calls the master; ``where``: if it has no address."""
-
-    options: str
-    master: str
-    where: str = ""
-
-
-def _sentinels(files: list[Config], name: str) -> list[_Sentinel]:
-    """Each Sentinel of a master of the design: those that have files, and those that these know."""
-    found: dict[str, _Sentinel] = {}
-    for config in files:
-        monitors = [line.words[2] for line in config.root.each("sentinel", "monitor")]
-        for master in monitors:
-            if as_name(master) != name and len(monitors) > 1:
-                continue
-            more = _login(config)
-            for line in config.root.each("sentinel", "known-sentinel", master):
-                host, port, who = [*line.words[3:], "", "", ""][:3]
-                found[who or f"{host}:{port}"] = _Sentinel(f"-h {host} -p {port}{more}", master)
-            myid = config.root.last("sentinel", "myid")
-            own = _own(config, master, more)
-            if own.where:  # others may know where it is
-                found.setdefault(myid.value if myid else config.name, own)
-            else:
-                found[myid.value if myid else config.name] = own
-    if len(found) > 1:
-        return [*found.values()]
-    options, master = next(((one.options, one.master) for one in found.values()), ("", name))
-    return [_Sentinel(options or "-p 26379", master, "each Sentinel")]
-
-
-def _own(config: Config, master: str, more: str) -> _Sentinel:
-    """The Sentinel whose file this is; without an address, its host is that of the file."""
-    port = config.root.last("port")
-    if port is None or port.value == "0":
-        port = config.root.last("tls-port")
-    options = f"-p {port.value if port else 26379}{more}"
-    addresses = [word for called in calls(config) for word in called.addresses]
-    host = next((word for word in addresses if not is_placeholder(word)), "")
-    if host:
-        return _Sentinel(f"-h {host} {options}", master)
-    return _Sentinel(options, master, config.name)
-
-
-def _login(config: Config) -> str:
-    """What ``redis-cli`` needs beside the address."""
-    asks = " --askpass" if config.root.last("requirepass") else ""
-    return f"{asks} --tls" if config.root.last("tls-port") else asks
-
-
 _WRITTEN: Final = re.compile(
     r"\bsentinel (?:(?:monitor \S+ \S+ \S+|(?:down-after-milliseconds|failover-timeout) \S+) \d+"
     r"|resolve-hostnames yes|auth-pass [\w.-]+)\b"
@@ -413,63 +322,14 @@ def written_by(script: Directive) -> list[Directive]:
     return [Directive(tuple(line.split()), script.mark) for line in _WRITTEN.findall(script.value)]
 
 
-_VARIABLES: Final = {
-    "name": ("MASTER_(?:SET|NAME)", "mymaster"),
-    "host": ("MASTER(?:_HOST(?:NAME)?|_IP|_ADDR)?", "redis"),
-    "port": ("MASTER_PORT(?:_NUMBER)?", "6379"),
-    "quorum": ("QUORUM", "2"),
-    "resolve-hostnames": ("RESOLVE_HOSTNAMES", "yes"),
-    "down-after-milliseconds": ("DOWN_AFTER(?:_MILLISECONDS|_MS)?", "60000"),
-    "failover-timeout": ("FAILOVER(?:_TIMEOUT)?", "180000"),
-}
-"""The end of the variable for each setting, and its default in Bitnami's image."""
-
-
-def _in_container(container: Container) -> Iterator[Directive]:
-    """The file that an image writes from variables, as Bitnami's ``redis-sentinel-env.sh`` does.
-
-    Other images use similar names; their defaults are unknown.
-    """
-    if "sentinel" not in f"{container.service.words[0]} {container.image}":
-        return
-    is_bitnami = re.fullmatch(r"bitnami\w*/(?:redis|valkey)-sentinel", container.image)
-    found: dict[str, Directive] = {}
-    for key, (ending, default) in _VARIABLES.items():
-        names = (name for name in container.variables if re.fullmatch(rf"(?:\w+_)?{ending}", name))
-        is_needed = is_bitnami or key in ("name", "port")
-        for line in container.setting(next(names, ""), key, default=default if is_needed else ""):
-            found[key] = line
-    name, port, host, quorum = (found.pop(key, None) for key in ("name", "port", "host", "quorum"))
-    lines = []
-    if name and port and host:
-        words = (name.value, host.value, port.value, quorum.value if quorum else "${QUORUM}")
-        lines.append(Directive(("sentinel", "monitor", *words), (quorum or host).mark))
-        for key, line in found.items():
-            of = () if key == "resolve-hostnames" else (name.value,)
-            lines.append(Directive(("sentinel", key, *of, line.value), line.mark))
-    yield Directive((), container.mark, tuple(lines))
-
-
-def _in_script(command: Command) -> Iterator[Directive]:
-    """``redis-cli SENTINEL MONITOR`` and ``SENTINEL SET``, as the lines that they write."""
-    words = command.arguments if command.name.endswith("-cli") else []
-    start = next((place for place, word in enumerate(words) if word.lower() == "sentinel"), None)
-    match words[start + 1 :] if start is not None else []:
-        case [action, *rest] if action.lower() == "monitor" and len(rest) == 4:
-            yield Directive(("sentinel", "monitor", *rest), command.mark)
-        case [action, name, *pairs] if action.lower() == "set":
-            for key, value in zip(pairs[::2], pairs[1::2], strict=False):
-                yield Directive(("sentinel", key.lower(), name, value), command.mark)
-
-
 SENTINEL_FILES: Final = ConfiguredProgram(
     "Redis Sentinel",
     read_lines,
     re.compile(r"^[ \t]*(sentinel[ \t]+[\w-]+)", re.MULTILINE | re.IGNORECASE),
     ("include",),
     images="sentinel|redis|valkey",
-    in_container=_in_container,
-    in_script=_in_script,
+    in_container=in_container,
+    in_script=in_script,
     started_as=("redis-sentinel", "valkey-sentinel"),
     log=r"\d+:X \d|sentinel\[| [+-](?:sdown|odown|switch-master) ",
     known_options=KnownOptions("sentinel"),
@@ -483,8 +343,8 @@ SENTINEL_FILES: Final = ConfiguredProgram(
     listens=_listens,
     groups=_groups,
     tuned=TUNED,
-    edits=_edits,
+    edits=edits,
     written=_written,
-    commands=_commands,
+    commands=commands,
     from_command=lambda container: servers_in(container, sentinel=True),
 )

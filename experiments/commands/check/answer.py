@@ -41,7 +41,9 @@ class Checked(Findings, Answer):
         strict: bool,
         typed: Sequence[str] = (),
     ) -> None:
-        super().__init__([*found, *(one for _, several in designs.values() for one in several)])
+        super().__init__(
+            [*found, *(finding for _, several in designs.values() for finding in several)]
+        )
         self._found, self.deployment, self.designs = found, deployment, designs
         self._clients, self.strict, self._typed = tuple(clients), strict, typed
 
@@ -55,7 +57,7 @@ class Checked(Findings, Answer):
 
     def for_github(self) -> Iterable[str]:
         """The lines that GitHub shows."""
-        return (Verbatim(as_workflow_command(one)) for one in self)
+        return (Verbatim(as_workflow_command(finding)) for finding in self)
 
     def json(self) -> object:
         if not self.deployment.configs:

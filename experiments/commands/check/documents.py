@@ -34,9 +34,9 @@ def described(word: str) -> tuple[str, Design | None]:
         return f"profile {profile.name}, {_profile_in_words(profile.spec)}", None
     design = Design(document).require_service()
     assumed = in_words(design.assumptions)
-    said = f"design {document.name}, {_design_in_words(design.spec)}"
-    said += f"\n    {design.read_as}" * bool(design.read_as)
-    return f"{said}\n    assumed: {assumed}" if assumed else said, design
+    summary = f"design {document.name}, {_design_in_words(design.spec)}"
+    summary += f"\n    {design.read_as}" * bool(design.read_as)
+    return f"{summary}\n    assumed: {assumed}" if assumed else summary, design
 
 
 def document_of(word: str) -> Document:
@@ -79,7 +79,7 @@ def kind_of(document: Document) -> Kind:
 def _design_in_words(design: DesignSpec) -> str:
     """Summarise a design: ``5 hosts at 2 sites, 2 Redis, 3 Sentinels``."""
 
-    there = Counter(one.system for one in design.programs() if one.text)
+    there = Counter(program.system for program in design.programs() if program.text)
     parts = [f"{pluralise(len(design.hosts), 'host')} at {pluralise(len(design.sites), 'site')}"]
     for system in SYSTEMS:
         if number := there[system]:

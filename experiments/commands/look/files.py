@@ -61,14 +61,16 @@ def written_design(
     with writing_to("out", place), atomic_write(place) as beside:
         beside.write_text(text, encoding="utf-8")
     print_status(
-        f"{place}: the design made of them; what no file says is assumed, and stands on top"
+        f"{place}: the design made from these files; its assumptions are listed at the top"
     )
     design = Design(document_of(str(place))).require_service()
     if out is None and place != first:
         print_status(_beside(first, design))
-    if told := sited(deployment):
-        print_status(told)
-    hosts = sorted({one.host for one in design.spec.programs() if one.system.stores_data})
+    if source := sited(deployment):
+        print_status(source)
+    hosts = sorted(
+        {program.host for program in design.spec.programs() if program.system.stores_data}
+    )
     if len(design.spec.sites) == 1 and len(hosts) > 1:
         example = f"--site east={hosts[0]} --site west={hosts[1]}"
         print_status(f"if hosts stand at several sites, say so: {example}")

@@ -98,7 +98,9 @@ class Deployment:
             if line := config.program.release(config.root):
                 found.append(Release(line.words[1], line.value, line))
         found += (
-            one.instance.release for one in self.configs if one.instance and one.instance.release
+            config.instance.release
+            for config in self.configs
+            if config.instance and config.instance.release
         )
         return {release.program: release for release in reversed(found)}
 
@@ -127,16 +129,21 @@ class Deployment:
         """The listen addresses of each kind of data store; by default at its usual port."""
         found: dict[str, set[Address]] = {store: set() for store in STORES}
         for program in (program for program in PROGRAMS if program.store):
-            for one in program.listens(self):
-                if one.port.isdecimal() or is_placeholder(one.port):
-                    found[program.store].add(one)
+            for address in program.listens(self):
+                if address.port.isdecimal() or is_placeholder(address.port):
+                    found[program.store].add(address)
         return found
 
     @cached_property
     def proxied(self) -> set[str]:
         """The ports of the proxies in front of data stores."""
-        found = (one for program in PROGRAMS if not program.store for one in program.listens(self))
-        return {one.port for one in found}
+        found = (
+            address
+            for program in PROGRAMS
+            if not program.store
+            for address in program.listens(self)
+        )
+        return {address.port for address in found}
 
     def groups_of(self, store: str | None) -> Iterator[Mapping[str, Address]]:
         """The candidates for primary in each replication group, as the files name them."""
@@ -161,9 +168,9 @@ def merge_parts(configs: Sequence[Config]) -> list[Config]:
     there: ``one.cnf`` and ``two.cnf`` are of two servers.
     """
     homes: dict[str, list[Config]] = {}
-    for place, one in enumerate(configs):
-        homes.setdefault(f"#{place}" if one.instance else _home(one.name), []).append(one)
-    return [one for together in homes.values() for one in _of_home(together)]
+    for place, config in enumerate(configs):
+        homes.setdefault(f"#{place}" if config.instance else _home(config.name), []).append(config)
+    return [config for together in homes.values() for config in _of_home(together)]
 
 
 def _home(name: str) -> str:
@@ -211,7 +218,7 @@ def minimum_releases(configs: Iterable[Config]) -> dict[str, MinimumRelease]:
         if config.program.new_words is not None:
             program, release, names = config.program.new_words
             lines = config.root.everywhere()
-            new = (one for one in lines if names.fullmatch(_name(one)))
+            new = (line for line in lines if names.fullmatch(_name(line)))
             if program not in found and (line := next(new, None)):
                 found[program] = MinimumRelease(release, line)
     return found

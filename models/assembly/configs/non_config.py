@@ -58,7 +58,7 @@ def describe_non_config(text: str, name: str) -> str:
             program: sum(words.search(line) is not None for line in lines)
             for program, words in _LOGS.items()
         }
-        program = max(counts, key=lambda one: counts[one])
+        program = max(counts, key=lambda name: counts[name])
         of = f" of {program}" if counts[program] else ""
         return f"this is a log{of}; {_INSTEAD}; {_SEE}"
     return ""

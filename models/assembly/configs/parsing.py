@@ -75,9 +75,9 @@ def parse_detected(program: ConfiguredProgram, text: str, name: str) -> list[Con
         raise
     if program in (SYSTEMD, MYSQLFAILOVER_FILES) and is_unit(text):
         further = APPLICATION_FILES if program is SYSTEMD else SYSTEMD  # what it starts, or itself
-        return [*found, *(one for one in parse_as(further, text, name) if one.root.inside)]
+        return [*found, *(config for config in parse_as(further, text, name) if config.root.inside)]
     if program is APPLICATION_FILES:  # many speak of databases without a way to one
-        return [one for one in found if (one.perhaps or one.root).inside]
+        return [config for config in found if (config.perhaps or config.root).inside]
     return found
 
 

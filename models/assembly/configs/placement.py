@@ -83,9 +83,9 @@ def _without(configs: list[Config], others: Mapping[str, str]) -> list[Config]:
 def _first_deployment(configs: list[Config]) -> list[Config]:
     """Of files that each declare the same data store, keep Ansible's or the main Compose file."""
     counts = Counter(
-        (_source_of(one), one.program)
-        for one in configs
-        if one.program.store and (one.hosts or not one.instance)
+        (_source_of(config), config.program)
+        for config in configs
+        if config.program.store and (config.hosts or not config.instance)
     )
     chosen: dict[object, str] = {}
     others: dict[str, str] = {}
@@ -131,15 +131,21 @@ def _adopt_files(configs: list[Config]) -> list[Config]:
     """Give an instance without a file the only loose file of its program: its image holds that."""
     for program in dict.fromkeys(config.program for config in configs if config.instance):
         own = [config for config in configs if config.program is program]
-        loose = [one for one in own if not one.instance and any(program.machines(one.root))]
-        bare = [one for one in own if one.instance and one.hosts and not _files_of(one)]
+        loose = [
+            config for config in own if not config.instance and any(program.machines(config.root))
+        ]
+        bare = [
+            config for config in own if config.instance and config.hosts and not _files_of(config)
+        ]
         if program.in_parts and loose and all(map(_is_template, loose)):  # alternatives
             loose = [max(loose, key=lambda config: len([*config.root.everywhere()]))]
         names = [name for file in loose for own in calls(file) for name in own.names]
         is_shared = len(bare) == 1 or all(map(is_placeholder, names))
         if program.images and bare and len(loose) == 1 and not loose[0].hosts and is_shared:
             adopted = {id(config): _with_file(config, loose[0]) for config in bare}
-            configs = [adopted.get(id(one), one) for one in configs if one is not loose[0]]
+            configs = [
+                adopted.get(id(config), config) for config in configs if config is not loose[0]
+            ]
     return configs
 
 

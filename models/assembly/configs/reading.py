@@ -122,7 +122,7 @@ def read_configs(path: str, text: str | None = None, patches: Sequence[Patch] = 
     ``patches``: those that Kustomize applies to its resources.
     """
     if "://" in path:
-        text, path = path, URL  # without its password in what is said of it
+        text, path = path, URL  # messages must not show its password
     elif text is None:
         text = read_text(Path(path))
     if (reason := describe_non_config(text, path)) and not is_yaml(path):

@@ -68,7 +68,9 @@ class Summary:
         guesses += self._version_guesses()
         if any(instance.is_container for instance in instances):
             guesses.append("that each container has a host of its own")
-        has_client = any(one.program.block == "applications" for one in draft.deployment.configs)
+        has_client = any(
+            config.program.block == "applications" for config in draft.deployment.configs
+        )
         guesses.append("the application's hosts" if has_client else "the application")
         self.uncertain, self.guesses = (*dict.fromkeys(uncertain),), (*dict.fromkeys(guesses),)
 

@@ -9,7 +9,7 @@ from sengu.models.assembly.configs.programs import PROGRAMS
 from sengu.models.base.files.directives import Directive
 
 _STARTED_AS: Final = {
-    **{name: one.started_as[0] for one in PROGRAMS for name in one.started_as},
+    **{name: program.started_as[0] for program in PROGRAMS for name in program.started_as},
     "dnsmasq": "dnsmasq",
 }
 """The canonical program name of each executable."""

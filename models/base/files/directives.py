@@ -33,7 +33,7 @@ class Directive:
     def last(self, *words: str) -> Directive | None:
         """The last of :meth:`each`, which is the one that counts where a setting is repeated."""
         return next(
-            (one for one in reversed(self.inside) if one.words[: len(words)] == words), None
+            (line for line in reversed(self.inside) if line.words[: len(words)] == words), None
         )
 
     def inside_of(self, name: str) -> tuple[Directive, ...]:

@@ -42,8 +42,10 @@ def other_value(words: Sequence[str], value: str) -> LineEdit:
     *names, old = words
     if is_placeholder(old):
         return by_hand
-    said = _BETWEEN.join(map(re.escape, names))
-    pattern = re.compile(rf"(?<![\w-])({said}{_BETWEEN}){re.escape(old)}(?![\w.-])", re.IGNORECASE)
+    option = _BETWEEN.join(map(re.escape, names))
+    pattern = re.compile(
+        rf"(?<![\w-])({option}{_BETWEEN}){re.escape(old)}(?![\w.-])", re.IGNORECASE
+    )
 
     def change(line: str) -> str | None:
         found = pattern.search(line)

@@ -92,8 +92,10 @@ def find(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")  # of lines that may not be there
             sure = _found(rules, _all(deployment))
-        still = {(one.rule.name, one.breach.mark.source) for one in sure}
-        found = [one for one in found if (one.rule.name, one.breach.mark.source) in still]
+        still = {(finding.rule.name, finding.breach.mark.source) for finding in sure}
+        found = [
+            finding for finding in found if (finding.rule.name, finding.breach.mark.source) in still
+        ]
     return sorted(found, key=place_of)
 
 

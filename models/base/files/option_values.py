@@ -34,10 +34,10 @@ _OFF: Final = ("no", "false", "off", "0")
 def is_single(annotation: Any) -> bool:
     """Whether a field holds a scalar: a number, a string or a Boolean."""
     shape = shape_of(annotation)
-    origins: list[Any] = [get_origin(one) for one in shape]
+    origins: list[Any] = [get_origin(part) for part in shape]
     return all(
-        one in (int, str, bool) or origin is Literal
-        for one, origin in zip(shape, origins, strict=True)
+        part in (int, str, bool) or origin is Literal
+        for part, origin in zip(shape, origins, strict=True)
     )
 
 
@@ -48,7 +48,7 @@ def reader(spec: type[StrictModel], name: str, unit: str) -> Callable[[Directive
     def read(found: Directive) -> Any:
         whole = " ".join(found.words[1:])
         meanings = [whole] if is_text else _meanings(found, unit)
-        return next((one for one in meanings if _takes(spec, name, one)), None)
+        return next((meaning for meaning in meanings if _takes(spec, name, meaning)), None)
 
     return read
 
@@ -81,6 +81,6 @@ def _takes(spec: type[StrictModel], name: str, value: Any) -> bool:
 def _type_of(spec: type[StrictModel], name: str) -> TypeAdapter[Any]:
     field = spec.model_fields[name]
     whole: Any = field.annotation
-    for one in field.metadata:
-        whole = Annotated[whole, one]
+    for constraint in field.metadata:
+        whole = Annotated[whole, constraint]
     return TypeAdapter(whole, config={"strict": True})

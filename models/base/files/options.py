@@ -91,18 +91,18 @@ class Options(Mapping[str, Option]):
             other = name
             for word, instead in self._also.items():
                 other = other.replace(word, instead)
-            for one in (name, other):
-                table[one.replace("_", self._sign)] = Option(file_key(name), read, unit)
+            for spelling in (name, other):
+                table[spelling.replace("_", self._sign)] = Option(file_key(name), read, unit)
         return table
 
 
 def file_options(options: Options, spec: StrictModel) -> Iterator[tuple[str, tuple[str, ...]]]:
     """Yield the options that a spec sets: the key in the design, and the words of the file."""
-    said = spec.model_dump(mode="json", by_alias=True, exclude_unset=True)
+    values = spec.model_dump(mode="json", by_alias=True, exclude_unset=True)
     names = {option.key: (name, option.unit) for name, option in reversed([*options.items()])}
     for key, (name, unit) in names.items():
-        if said.get(key) is not None:
-            value = _written(said[key], unit)
+        if values.get(key) is not None:
+            value = _written(values[key], unit)
             yield key, (name, value) if value else (name,)
 
 

@@ -57,17 +57,19 @@ class Roster:
         self.servers: list[Server] = []
         servers = [(server, self._declare(server)) for server in own]
         self.closed = sum(is_declared for _, is_declared in servers) > 1
-        for one, is_declared in servers:
+        for entry, is_declared in servers:
             if self.closed and not is_declared:
                 continue
-            known = self._same(one, self.servers) if inventory.machines.find(one.called) else None
-            if known is not None and self.closed and known.lines[0] != one.lines[0]:
+            known = (
+                self._same(entry, self.servers) if inventory.machines.find(entry.called) else None
+            )
+            if known is not None and self.closed and known.lines[0] != entry.lines[0]:
                 known = None  # two containers, whose files were copied with the same address
-            if known is not None and (known.port == one.port or "" in (known.port, one.port)):
-                known.lines += one.lines
-                known.port = known.port or one.port
+            if known is not None and (known.port == entry.port or "" in (known.port, entry.port)):
+                known.lines += entry.lines
+                known.port = known.port or entry.port
             else:
-                self.servers.append(one)
+                self.servers.append(entry)
 
     def _declare(self, server: Server) -> bool:
         """Whether it is a declared container or host; its name then counts as an address."""
@@ -77,16 +79,16 @@ class Roster:
             server.called = server.called._replace(addresses=(*server.addresses, *names))
         return bool(names)
 
-    def _same(self, one: Server, among: Iterable[Server]) -> Server | None:
+    def _same(self, server: Server, among: Iterable[Server]) -> Server | None:
         """The server that is certainly this one."""
-        name = self.inventory.machines.find(one.called)
+        name = self.inventory.machines.find(server.called)
         there = [
             other
             for other in among
             if self.inventory.machines.find(other.called) == name
-            and (name or _may_share(one, other))
+            and (name or _may_share(server, other))
         ]
-        at_port = (other for other in there if other.port == one.port != "")
+        at_port = (other for other in there if other.port == server.port != "")
         return next(at_port, next(iter(there), None) if name else None)
 
     def knows(self, listed: Iterable[Server]) -> bool:
@@ -100,57 +102,57 @@ class Roster:
         """Take over a list of servers; a line that comes again speaks of the same one."""
         met: list[Server] = []
         new: list[Server] = []
-        for one in listed:
+        for entry in listed:
             left = [other for other in self.servers if other not in met]
-            known, again = self._same(one, left), self._same(one, [*met, *new])
-            if again is not None and (known is None or again.port == one.port):
-                again.lines += one.lines
+            known, again = self._same(entry, left), self._same(entry, [*met, *new])
+            if again is not None and (known is None or again.port == entry.port):
+                again.lines += entry.lines
             elif known is None:
-                new.append(one)
+                new.append(entry)
             else:
-                self._join(known, one)
+                self._join(known, entry)
                 met.append(known)
-        for one in new:
+        for entry in new:
             left = [other for other in self.servers if other not in met]
-            alike = next((other for other in left if not _differ(one, other)), None)
+            alike = next((other for other in left if not _differ(entry, other)), None)
             if alike is None and self.closed:
-                self._report_unknown(one)
+                self._report_unknown(entry)
             elif alike is None:
-                self.servers.append(one)
+                self.servers.append(entry)
             else:
-                self._report_match(alike, one)
-                self._join(alike, one)
-            met.append(alike or one)
+                self._report_match(alike, entry)
+                self._join(alike, entry)
+            met.append(alike or entry)
 
     def _report_unknown(self, listed: Server) -> None:
         if listed.addresses and listed.lines:
             name, place = listed.addresses[0], self.inventory.place(listed.lines[0])
             self.inventory.guesses.append(f"that {name} ({place}) is no further server")
 
-    def _join(self, known: Server, one: Server) -> None:
+    def _join(self, known: Server, entry: Server) -> None:
         names = [
-            name for both in (one, known) if (name := self.inventory.machines.find(both.called))
+            name for both in (entry, known) if (name := self.inventory.machines.find(both.called))
         ]
         if not any(map(is_placeholder, names)):
             self.inventory.machines.join(*names)
-        elif one.addresses:  # an own file that leaves its address open takes the listed one
+        elif entry.addresses:  # an own file that leaves its address open takes the listed one
             known.called = known.called._replace(addresses=(), names=())
-        known.lines += one.lines
-        known.port = known.port or one.port
-        known.first = known.first if one.first is None else one.first
-        reached = (*known.addresses, *one.addresses) or one.called.addresses
+        known.lines += entry.lines
+        known.port = known.port or entry.port
+        known.first = known.first if entry.first is None else entry.first
+        reached = (*known.addresses, *entry.addresses) or entry.called.addresses
         known.called = HostAliases(
-            reached, (*known.called.names, *one.called.names), known.called.file
+            reached, (*known.called.names, *entry.called.names), known.called.file
         )
 
     def _report_match(self, own: Server, listed: Server) -> None:
         """Report two names that were taken for one server."""
-        names = [self.inventory.machines.find(one.called) for one in (own, listed)]
+        names = [self.inventory.machines.find(server.called) for server in (own, listed)]
         is_named = all(names) and not any(map(is_placeholder, names))
         if is_named and own.lines and listed.lines:
             first, second = (
-                f"{name} ({self.inventory.place(one.lines[0])})"
-                for name, one in zip(names, (own, listed), strict=True)
+                f"{name} ({self.inventory.place(server.lines[0])})"
+                for name, server in zip(names, (own, listed), strict=True)
             )
             self.inventory.guesses.append(f"that {names[0]} is {names[1]}")
             self.inventory.doubts.append(
@@ -172,9 +174,9 @@ class Roster:
                 "servers share a host, its loss takes them all. Here each has a host of its own"
             )
         named = {as_name(self.inventory.machine(server.called)) for server in self.servers}
-        for number, one in enumerate(sorted(self.servers, key=_place), 1):
-            origin = self.inventory.origin(*one.lines) or ASSUMED
-            name = self.inventory.machines.find(one.called)
+        for number, entry in enumerate(sorted(self.servers, key=_place), 1):
+            origin = self.inventory.origin(*entry.lines) or ASSUMED
+            name = self.inventory.machines.find(entry.called)
             if is_placeholder(name):
                 (own,) = self.inventory.further(prefix, named | used, 1, number)
                 self.inventory.machines.join(name, own)
@@ -190,8 +192,8 @@ class Roster:
             if not host or host in used:
                 (host,) = self.inventory.further(prefix, named | used, 1, number)
             used.add(host)
-            evidence = origin if one.lines else self.inventory.label(one.called.file)
-            yield Member(host, evidence.partition("; ")[0], one.settings)
+            evidence = origin if entry.lines else self.inventory.label(entry.called.file)
+            yield Member(host, evidence.partition("; ")[0], entry.settings)
 
 
 ROLE: Final = re.compile(
@@ -209,16 +211,20 @@ def server_configs(inventory: Inventory, configs: Sequence[Config]) -> Iterator[
             yield config
 
 
-def _place(one: Server) -> tuple[int, int]:
+def _place(server: Server) -> tuple[int, int]:
     """Sort key: the first primary, then unknown roles, then replicas; names break ties."""
-    roles = [*ROLE.finditer(" ".join((one.called.file, *one.called.addresses, *one.called.names)))]
+    roles = [
+        *ROLE.finditer(
+            " ".join((server.called.file, *server.called.addresses, *server.called.names))
+        )
+    ]
     hint = (0 if roles[-1][1] else 2) if roles else 1
-    return {True: 0, None: 1, False: 2}[one.first], hint
+    return {True: 0, None: 1, False: 2}[server.first], hint
 
 
-def _may_share(one: Server, other: Server) -> bool:
+def _may_share(server: Server, other: Server) -> bool:
     """Whether two servers without an address may be one: not with a name each."""
-    mine, its = one.called.names, other.called.names
+    mine, its = server.called.names, other.called.names
     return not (mine and its) or bool({*mine} & {*its})
 
 

@@ -54,7 +54,7 @@ def is_half_a_number(before: Any, key: Any, value: Any) -> bool:
     All three are events of the parser: `{log-sd: 0,8}` is the key `8`, with nothing behind it.
     """
     return (
-        all(isinstance(one, ScalarEvent) and not one.style for one in (before, key, value))
+        all(isinstance(event, ScalarEvent) and not event.style for event in (before, key, value))
         and value.value == ""
         and before.value.isdecimal()
         and key.value[:1].isdecimal()

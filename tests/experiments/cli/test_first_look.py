@@ -68,7 +68,7 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
     assert places == sorted(places)
     assert "app1" not in rest[: rest.index("\n2. ")]
     assert "\n  or: sengu tune sentinel.conf\n" in rest
-    assert "my-design.yaml: the design made of them" in err
+    assert "my-design.yaml: the design made from these files" in err
     first = Path("my-design.yaml").read_text()
     Path("my-design.yaml").write_text(f"{first}# mine\n")
     assert main(["sentinel.conf", "--workers", "1"]) == 0

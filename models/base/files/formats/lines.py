@@ -1,7 +1,7 @@
 """Parse line-based formats such as ``redis.conf`` and ``sentinel.conf``.
 
 Source: redis ``src/config.c`` (``loadServerConfigFromString``): a comment takes a whole line, names
-are told apart without regard to case, and quotes hold what has spaces in it.
+are case-insensitive, and a value with spaces is quoted.
 """
 
 from __future__ import annotations

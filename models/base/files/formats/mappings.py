@@ -79,8 +79,8 @@ class _Builder:
                 continue
             if key.value == "<<":
                 merged = value.value if value.id == "sequence" else [value]
-                for one in merged:
-                    yield from (line for line in self.entries(one) if line.words[0] not in own)
+                for mapping in merged:
+                    yield from (line for line in self.entries(mapping) if line.words[0] not in own)
             else:
                 yield from self.directives(str(key.value), value, self.mark(key))
 

@@ -1,0 +1,59 @@
+"""The settings of a Sentinel that are in no file: variables of its image, and commands."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import Final
+
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.shell.utilities import Command
+
+_VARIABLES: Final = {
+    "name": ("MASTER_(?:SET|NAME)", "mymaster"),
+    "host": ("MASTER(?:_HOST(?:NAME)?|_IP|_ADDR)?", "redis"),
+    "port": ("MASTER_PORT(?:_NUMBER)?", "6379"),
+    "quorum": ("QUORUM", "2"),
+    "resolve-hostnames": ("RESOLVE_HOSTNAMES", "yes"),
+    "down-after-milliseconds": ("DOWN_AFTER(?:_MILLISECONDS|_MS)?", "60000"),
+    "failover-timeout": ("FAILOVER(?:_TIMEOUT)?", "180000"),
+}
+"""The end of the variable for each setting, and its default in Bitnami's image."""
+
+
+def in_container(container: Container) -> Iterator[Directive]:
+    """The file that an image writes from variables, as Bitnami's ``redis-sentinel-env.sh`` does.
+
+    Other images use similar names; their defaults are unknown.
+    """
+    if "sentinel" not in f"{container.service.words[0]} {container.image}":
+        return
+    is_bitnami = re.fullmatch(r"bitnami\w*/(?:redis|valkey)-sentinel", container.image)
+    found: dict[str, Directive] = {}
+    for key, (ending, default) in _VARIABLES.items():
+        names = (name for name in container.variables if re.fullmatch(rf"(?:\w+_)?{ending}", name))
+        is_needed = is_bitnami or key in ("name", "port")
+        for line in container.setting(next(names, ""), key, default=default if is_needed else ""):
+            found[key] = line
+    name, port, host, quorum = (found.pop(key, None) for key in ("name", "port", "host", "quorum"))
+    lines = []
+    if name and port and host:
+        words = (name.value, host.value, port.value, quorum.value if quorum else "${QUORUM}")
+        lines.append(Directive(("sentinel", "monitor", *words), (quorum or host).mark))
+        for key, line in found.items():
+            of = () if key == "resolve-hostnames" else (name.value,)
+            lines.append(Directive(("sentinel", key, *of, line.value), line.mark))
+    yield Directive((), container.mark, tuple(lines))
+
+
+def in_script(command: Command) -> Iterator[Directive]:
+    """``redis-cli SENTINEL MONITOR`` and ``SENTINEL SET``, as the lines that they write."""
+    words = command.arguments if command.name.endswith("-cli") else []
+    start = next((place for place, word in enumerate(words) if word.lower() == "sentinel"), None)
+    match words[start + 1 :] if start is not None else []:
+        case [action, *rest] if action.lower() == "monitor" and len(rest) == 4:
+            yield Directive(("sentinel", "monitor", *rest), command.mark)
+        case [action, name, *pairs] if action.lower() == "set":
+            for key, value in zip(pairs[::2], pairs[1::2], strict=False):
+                yield Directive(("sentinel", key.lower(), name, value), command.mark)
