@@ -18,13 +18,13 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit, by_hand, line_after
 from sengu.models.base.files.formats.persisted import read_persisted
 from sengu.models.base.files.formats.sections import read_ini
-from sengu.models.base.files.hosts import HostAliases, calls, names_nobody
+from sengu.models.base.files.hosts import HostAliases, calls
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers
-from sengu.models.base.files.values import on
-from sengu.models.mysql.images import OF_REPLICATION, in_container
+from sengu.models.base.files.values import duration, on
+from sengu.models.mysql.images import in_container
 from sengu.models.mysql.listed import lines_of
 from sengu.models.mysql.sql import ALL
 
@@ -40,6 +40,9 @@ SERVER: Final = Options(
     "mysql.MySqlSpec",
     also={"slave": "replica", "master": "source"},
     but=("master", "rpl_user"),
+    rpl_semi_sync_master_timeout=lambda line: (
+        "infinite" if re.fullmatch(r"\d{13,}", line.value) else duration(line.value, "ms")
+    ),
 )
 """Names of MySQL 5.6 to 8."""
 
@@ -70,9 +73,7 @@ def server_files(deployment: Deployment) -> list[Config]:
     """The option files, each with the ``mysqld-auto.cnf`` that lies nearest to it, read last."""
     settings, files = lines_of(deployment, "set"), deployment.of(MYSQL_FILES)
     hosts = {ALL, *(host for config in files for host in config.hosts)} if settings else set()
-    backends = {*_backends(deployment)}
-    own = [file for file in files if backends.isdisjoint(file.hosts) or _replicates(file)]
-    found = [_completed(config, settings, hosts) for config in (own if len(own) > 1 else files)]
+    found = [_completed(config, settings, hosts) for config in files]
     persisted = [config for config in found if _is_persisted(config.name)]
     whole = [config for config in found if not _is_persisted(config.name)]
     if len(whole) < len(persisted):
@@ -85,20 +86,6 @@ def server_files(deployment: Deployment) -> list[Config]:
         place = near.index(max(near))
         whole[place] = _extended(whole[place], *auto.root.inside)
     return whole
-
-
-def _backends(deployment: Deployment) -> Iterator[str]:
-    """The hosts on which Orchestrator has its own database."""
-    for config in deployment.configs:
-        if config.program.block == "orchestrator":
-            host = config.root.text("mysqlorchestratorhost")
-            yield from config.hosts if names_nobody(host) else (host,)
-
-
-def _replicates(config: Config) -> bool:
-    return any(
-        OF_REPLICATION.search(line.words[0]) for line in config.root.everywhere() if line.words
-    )
 
 
 def _completed(config: Config, settings: Sequence[Directive], hosts: set[str]) -> Config:
@@ -195,14 +182,9 @@ def group_servers(deployment: Deployment) -> list[Directive]:
 def routed_groups(deployment: Deployment) -> list[Directive]:
     """The ``[metadata_cache]`` sections of MySQL Router, unless they are for a ReplicaSet."""
     files = [config.root for config in deployment.configs if config.program.block == "mysql-router"]
-    return [
-        section
-        for root in files
-        for section in root.inside
-        if section.words[0].startswith("metadata_cache")
-        and ((kind := section.last("cluster-type")) is None or kind.value == "gr")
-        and not lines_of(deployment, "creates", "replicaset")
-    ]
+    caches = [own for root in files for own in root.inside if "metadata_cache" in own.words[0]]
+    is_set = caches and lines_of(deployment, "creates", "replicaset")
+    return [cache for cache in caches if cache.text("cluster-type") in ("", "gr") and not is_set]
 
 
 def is_managed(deployment: Deployment) -> bool:
@@ -237,9 +219,8 @@ def group_members(deployment: Deployment) -> list[Directive]:
 
 def _listens(deployment: Deployment) -> Iterator[Address]:
     for server in mysql_servers(deployment):
-        port = server.last("port")
-        host = server.last("report-host") or server.last("wsrep-node-address")
-        yield Address(host.value if host else "", port.value if port else "3306")
+        host = server.text("report-host") or server.text("wsrep-node-address")
+        yield Address(host, server.text("port") or "3306")
 
 
 def is_on(found: Directive) -> bool:

@@ -30,6 +30,7 @@ from sengu.models.mysql.config import (
     routed_groups,
     time_out_edit,
 )
+from sengu.models.mysql.images import replicates
 from sengu.models.mysql.listed import lines_of
 from sengu.models.mysql.versions import Version, in_words_of
 
@@ -86,10 +87,14 @@ def _locate(inventory: Inventory) -> None:
 
 
 def _drop_strays(roster: Roster) -> None:
-    """Leave out declared servers that have no option and are in no list, such as a tool's own."""
-    strays = [s for s in roster.servers if s.settings and not s.settings.inside and not s.lines[1:]]
+    """Leave out servers that no option and no list ties to the others, such as Orchestrator's."""
+    unlisted = (
+        server for server in roster.servers if not server.lines[1:] and server.first is None
+    )
+    strays = [server for server in unlisted if server.settings and not replicates(server.settings)]
     others = [server for server in roster.servers if server not in strays]
-    if strays and len(others) > 1 and any(server.first for server in others):
+    is_known = is_managed(roster.inventory.deployment) or any(server.first for server in others)
+    if roster.closed and is_known and strays and len(others) > 1:
         roster.servers = others
         names = ", ".join(roster.inventory.machine(server.called) for server in strays)
         roster.inventory.guesses.append(f"that MySQL on {names} does not replicate")

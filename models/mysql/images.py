@@ -9,13 +9,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final
 
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.sections import option_name
 
-OF_REPLICATION: Final = re.compile(r"server-id|wsrep|replica|slave|master|gtid|log-bin|report-host")
+_REPLICATION: Final = re.compile(r"server-id|wsrep|replica|slave|master|gtid|log-bin|report-host")
 
 _VARIABLE: Final = re.compile(
     r"(?:MYSQL|MARIADB)_(REPLICATION_MODE|MASTER_HOST|SERVER_ID)"
@@ -26,11 +27,14 @@ _VARIABLE: Final = re.compile(
 def in_container(container: Container) -> Iterator[Directive]:
     """Yield the options of a server; nothing if none is about replication."""
     flags = (*_derived(container), *container.flags("mysqld|mariadbd|mysqld_safe"))
-    options = [
-        Directive((option_name(flag.words[0]), *flag.words[1:]), flag.mark) for flag in flags
-    ]
-    if any(OF_REPLICATION.search(option.words[0]) for option in options):
-        yield Directive((), container.mark, (Directive(("mysqld",), container.mark, (*options,)),))
+    options = (replace(flag, words=(option_name(flag.words[0]), *flag.words[1:])) for flag in flags)
+    if replicates(server := Directive(("mysqld",), container.mark, (*options,))):
+        yield Directive((), container.mark, (server,))
+
+
+def replicates(server: Directive) -> bool:
+    """Whether any option of a server is about replication."""
+    return any(_REPLICATION.search(option.words[0]) for option in server.inside)
 
 
 def _derived(container: Container) -> Iterator[Directive]:

@@ -102,8 +102,8 @@ LISTED_FILES: Final = ConfiguredProgram(
     re.compile(
         r'^[|\s]{0,9}(?:CHANNEL_NAME|MEMBER_ID|MEMBER_HOST)(?=[\s|]+MEMBER_)|"memberRole"'
         r'|"defaultReplicaSet"|"cluster-metadata-servers"|"metadata-cache"'
-        r"|^\S{1,260}:\d+\s+\[\w+,ok,|^\s*(?i:CHANGE (?:MASTER|REPLICATION SOURCE) TO)\b"
-        r"|^\s*(?i:START GROUP_REPLICATION|SET PERSIST|SET GLOBAL rpl_semi_sync)"
+        r"|^\S{1,260}:\d+\s+\[\w+,ok,|^[ \t]*(?i:CHANGE (?:MASTER|REPLICATION SOURCE) TO)\b"
+        r"|^[ \t]*(?i:START GROUP_REPLICATION|SET PERSIST|SET GLOBAL rpl_semi_sync)"
         rf"|(?i:{CREATES.replace('(cluster', '(?:cluster')})",
         re.MULTILINE,
     ),

@@ -40,8 +40,8 @@ _OF_SHELL: Final = {
 
 
 def matches(pattern: str, lines: Text) -> Iterator[tuple[re.Match[str], Mark]]:
-    """Yield each match outside of comment lines, in any case, with its place."""
-    text = re.sub(r"(?m)^[ \t]*(?:--|#|//).*", "", joined(lines))
+    """Yield each match outside of comments, in any case, with its place."""
+    text = re.sub(r"(?m)(?:^[ \t]*(?:--|#|//)|[ \t](?:--|#) ).*", "", joined(lines))
     row = start = 0
     for found in re.finditer(pattern, text, re.IGNORECASE | re.MULTILINE):
         row, start = row + text.count("\n", start, found.start()), found.start()
@@ -53,7 +53,8 @@ def client_input(command: Command) -> Text:
     if command.name not in ("mysql", "mariadb", "mysqlsh"):
         return ()
     words = ((re.sub(r"^(?:--execute=|--|-e)", "", text), mark) for text, mark in command.spans[1:])
-    return (*(line for word in words for line in lines_at(*word)), *command.stdin)
+    statements = (line for line in command.stdin if len(line.text) < 2000)  # not a dump's rows
+    return (*(line for word in words for line in lines_at(*word)), *statements)
 
 
 def in_script(command: Command) -> Iterator[Directive]:
@@ -77,7 +78,7 @@ def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
     )
     for found, mark in matches(options, lines):
         yield Directive((option_name(f"master_{found[1]}"), found[2]), mark)
-    for _, mark in matches(r"(?:^|;)\s*START GROUP_REPLICATION\b", lines):
+    for _, mark in matches(r"(?:^|;)[ \t]*START GROUP_REPLICATION\b", lines):
         yield Directive(("creates", "cluster"), mark)
     for found, mark in matches(_SET, lines):
         scope, name, value = found[1].lower(), option_name(found[2]), found[3].strip()

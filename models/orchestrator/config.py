@@ -6,7 +6,6 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit, entry_before, in_style, other_value
 from sengu.models.base.files.formats.hcl import read_hcl
@@ -38,9 +37,7 @@ OPTIONS: Final = Options(
 )
 """By their names in small letters: Go's reader of JSON takes any case."""
 
-_TEXTS: Final = re.compile(
-    r".*(?:filters|processes|nodes|seeds|bind|advertise|pattern|query|torhost)"
-)
+_TEXTS: Final = re.compile(r".*(?:filters|processes|nodes|seeds|bind|advertise|pattern|query)")
 """Texts that are looked at; others may be passwords."""
 
 _ONLY_LOGS: Final = re.compile(r"\s*(?:echo|logger)\b[^|;&]*")
@@ -60,13 +57,6 @@ def _read(text: str, name: str) -> Directive:
 def _is_read(key: str, value: str) -> bool:
     is_plain = value in ("true", "false") or value.replace(".", "", 1).isdecimal()
     return bool(_TEXTS.fullmatch(key)) or (is_plain and not key.endswith(("password", "token")))
-
-
-def _in_container(container: Container) -> Iterator[Directive]:
-    """Without a file, ``entrypoint.sh`` of its image writes one that recovers no cluster."""
-    if any(name.startswith("ORC_") for name in container.variables):
-        host = container.setting("ORC_DB_HOST", "mysqlorchestratorhost", default="db")
-        yield Directive((), container.mark, (*host,))
 
 
 def recovers(root: Directive) -> bool:
@@ -189,7 +179,6 @@ ORCHESTRATOR_FILES: Final = ConfiguredProgram(
         r"|Raft(?:Enabled|Nodes|Bind)|BackendDB|\w+Failover(?:Processes)?"
     ),
     images="orchestrator",
-    in_container=_in_container,
     manages=STORE,
     started_as=("orchestrator",),
     known_options=KnownOptions("orchestrator"),

@@ -115,7 +115,8 @@ def test_a_replica_set_is_no_group(tmp_path: Path) -> None:
 def test_sql_configures_a_declared_proxysql(tmp_path: Path, name: str) -> None:
     """Backends, weights and monitor settings would be the defaults."""
     sql = """INSERT INTO mysql_servers (hostgroup_id, hostname, weight)
-  VALUES (1, 'a', 5), (1, 'b', 9), (1, 'c', 1);
+  VALUES (1, 'a', 5), -- the first
+  (1, 'b', 9), (1, 'c', 1);
 INSERT INTO mysql_galera_hostgroups VALUES (1, 2, 3, 4, 1, 2, 0, 0, '');
 SET mysql-monitor_galera_healthcheck_max_timeout_count = 7;
 INSERT INTO scheduler (id, filename) VALUES (1, 'check');
@@ -140,7 +141,7 @@ def test_proxysql_without_settings_is_simulated_with_guesses(tmp_path: Path) -> 
 
 def test_the_backend_of_orchestrator_is_no_replica(tmp_path: Path) -> None:
     """Orchestrator would promote its own database."""
-    manager = "o: {image: openarkcode/orchestrator, environment: {ORC_DB_HOST: meta}}"
+    manager = "o: {image: openarkcode/orchestrator}"
     write(tmp_path, {"compose.yaml": compose(manager, "meta: {image: 'mysql:8.0'}")})
     assert programs(tmp_path)["MySQL replication"] == "a b c"
 
