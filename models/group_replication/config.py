@@ -18,6 +18,7 @@ from sengu.models.mysql.config import (
     STORE,
     group_members,
     group_servers,
+    implies_group,
     is_on,
     own_servers,
     routed_groups,
@@ -43,7 +44,7 @@ _PORT: Final = 33061
 def _locate(inventory: Inventory) -> None:
     """Add the members: those with a file, then the seeds, then the servers of proxies."""
     servers, routed = group_servers(inventory.deployment), routed_groups(inventory.deployment)
-    if not servers and not routed:
+    if not servers and not implies_group(inventory.deployment):
         return
     roster = Roster(inventory, _own(inventory))
     seeds = [line for server in servers if (line := server.last(SEEDS))]
@@ -55,6 +56,10 @@ def _locate(inventory: Inventory) -> None:
     if len(group.known) < 2 and routed:
         doubt = "leads to a group whose members no file names; `cluster.status()` in mysqlsh does"
         inventory.doubts.append(f"{inventory.place(routed[0])}: {doubt}")
+    added = {line.words[2] for line in lines_of(inventory.deployment, "server", "added")}
+    is_partial = lines_of(inventory.deployment, "unnamed") or len(added) == len(group.hosts)
+    if is_partial and not (roster.closed or seeds or servers[1:]):
+        inventory.uncertain.append("the number of servers (the script does not name all members)")
     addresses = [host for line in seeds for host in host_aliases(_listed(line)).addresses]
     if servers and is_complete(inventory, group, addresses):
         line = (*seeds, *servers)[0]

@@ -173,10 +173,16 @@ def _read(text: str, name: str) -> Directive:
 
 
 def group_servers(deployment: Deployment) -> list[Directive]:
-    """The members of a group: by their options, or else all if a script or a Router implies one."""
+    """The members of a group: by their options, or else all servers if one is implied."""
     members = group_members(deployment)
-    is_implied = routed_groups(deployment) or lines_of(deployment, "creates", "cluster")
-    return [*mysql_servers(deployment)] if is_implied and len(members) < 2 else members
+    return (
+        [*mysql_servers(deployment)] if len(members) < 2 and implies_group(deployment) else members
+    )
+
+
+def implies_group(deployment: Deployment) -> bool:
+    """Whether a script creates a group, or a Router leads to one."""
+    return bool(routed_groups(deployment) or lines_of(deployment, "creates", "cluster"))
 
 
 def routed_groups(deployment: Deployment) -> list[Directive]:

@@ -20,6 +20,7 @@ from sengu.models.mysql.config import (
     SERVER,
     STORE,
     group_servers,
+    implies_group,
     is_galera,
     is_managed,
     is_mariadb,
@@ -27,7 +28,6 @@ from sengu.models.mysql.config import (
     lacks_plugin,
     mysql_servers,
     own_servers,
-    routed_groups,
     time_out_edit,
 )
 from sengu.models.mysql.images import replicates
@@ -61,9 +61,10 @@ def _locate(inventory: Inventory) -> None:
     """
     deployment = inventory.deployment
     sections = [*mysql_servers(deployment)]
-    if group_servers(deployment) or routed_groups(deployment) or any(map(is_galera, sections)):
+    if group_servers(deployment) or implies_group(deployment) or any(map(is_galera, sections)):
         return
-    if not (sections or is_managed(deployment) or inventory.assumes("mysql")):
+    is_set_up = sections or is_managed(deployment) or lines_of(deployment, "creates")
+    if not (is_set_up or inventory.assumes("mysql")):
         return
     own = [*_own(inventory)]
     if len(own) > 1 and all(server.first is False for server in own):

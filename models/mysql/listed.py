@@ -73,7 +73,7 @@ def _read(text: str, name: str) -> Directive:
 def lines_of(deployment: Deployment, *words: str) -> list[Directive]:
     """Return the lines that begin with these words, without those of tests and failover scripts.
 
-    Of a file that a script runs, only the options with the host that they are set on count.
+    Of a file that a script runs, the evaluated options and members count.
     """
     configs = deployment.of(LISTED_FILES)
     run = {line.mark.source for file in configs if file.instance for line in file.root.inside}
@@ -81,7 +81,7 @@ def lines_of(deployment: Deployment, *words: str) -> list[Directive]:
         line
         for config in configs
         for line in config.root.each(*words)
-        if line.words[0] != "set" or config.instance or line.mark.source not in run
+        if line.words[0] not in ("set", "unnamed") or config.instance or line.mark.source not in run
         if not (line.mark.source.endswith(".sh") and _DRILL.match(PurePath(line.mark.source).name))
     ]
 

@@ -30,6 +30,10 @@ _SET: Final = (
 _FOR_FAILOVER: Final = re.compile(
     r"semi-sync|group-replication-(?!boot)|net-timeout|gtid-mode|-id$"
 )
+_ADDED: Final = (
+    r"(?:\s*['\"]|\s*[^\s,()]*@|[^()]{0,200}\bhost\W+(?<=['\"]))"  # 'db2', user@db2, {host: 'db2'}
+    rf"({HOST})(?:[:'\"]|$)(?![^\s,)]*@)"
+)
 _OF_SHELL: Final = {
     "expeltimeout": "group-replication-member-expel-timeout",
     "autorejointries": "group-replication-autorejoin-tries",
@@ -86,18 +90,22 @@ def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
             yield _setting(scope, host, name, value, mark)
         elif name.endswith("read-only") and value.lower() in ("1", "on", "true"):
             yield _setting(scope, host, "read-only", value, mark)
-    yield from _admin_api(lines)
+    yield from _admin_api(lines, host)
 
 
-def _admin_api(lines: Text) -> Iterator[Directive]:
+def _admin_api(lines: Text, host: str) -> Iterator[Directive]:
     """``dba.createCluster`` and ``addInstance`` of MySQL Shell, with the options they persist."""
-    for found, mark in matches(rf"\.add_?instance\(\s*['\"](?:\S*@)?({HOST})[:'\"]", lines):
-        yield Directive(("server", "member", found[1], "unknown"), mark)
+    for found, mark in matches(rf"\badd[-_]?instance(?:\(|$)(?:{_ADDED})?", lines):
+        words = ("server", "added", found[1], "unknown") if found[1] else ("unnamed",)
+        yield Directive(words, mark)
     for _, mark in matches(r"\.create_?cluster_?set\(", lines):
         yield Directive(("creates", "clusterset"), mark)
     for found, mark in matches(CREATES, lines):
         is_group = found[1].lower() == "cluster"
         yield Directive(("creates", "cluster" if is_group else "replicaset"), mark)
+        uris = matches(rf"(?:connect\(\s*['\"]|^)[\w=]+(?::\S*)?@({HOST})(?![\w.$-])", lines)
+        for seed in host_aliases((*(uri[1] for uri, _ in uris), host)).addresses[:1]:
+            yield Directive(("server", "seed", seed, "first"), mark)
         if is_group and not any(matches(r"(?:adoptFromGR|manualStartOnBoot)\W+true", lines)):
             for name in ("group-replication-start-on-boot", "super-read-only"):
                 yield _setting("persist", ALL, name, "ON", mark)

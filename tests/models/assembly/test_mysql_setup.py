@@ -182,3 +182,23 @@ def test_two_shards_are_inconclusive(tmp_path: Path) -> None:
     servers = compose("d: {image: mysql, command: --server-id=4}")
     write(tmp_path, {"compose.yaml": servers, "up.sh": follow("b", "a") + follow("d", "c")})
     assert summarise(deployment_of([tmp_path])).uncertain
+
+
+@pytest.mark.parametrize("connect", ["shell.connect('u:p@a:3306')", "shell.connect(uri)"])
+def test_a_script_alone_shows_the_members(tmp_path: Path, connect: str) -> None:
+    """The server that creates the group would be missing without a warning."""
+    script = "c = dba.createCluster('x')\nc.addInstance('u@b')\nc.addInstance('u@c')"
+    write(tmp_path, {"up.js": f"{connect}\n{script}"})
+    is_right = programs(tmp_path) == {"Group Replication": "a b c"}
+    assert is_right == ("@a" in connect) != bool(summarise(deployment_of([tmp_path])).uncertain)
+
+
+@pytest.mark.parametrize(
+    "member", ["'c:3306'", "'u:p@c'", "{user: 'u', host: 'c'}", "'u@' + name", "f'u@{name}'"]
+)
+def test_a_member_is_found_or_reported(tmp_path: Path, member: str) -> None:
+    """A group of three would be simulated with two members."""
+    script = "shell.connect('u@a')\nc = dba.create_cluster('x')\nc.add_instance('u@b')"
+    write(tmp_path, {"up.py": f"{script}\nc.add_instance({member})"})
+    assert programs(tmp_path)["Group Replication"] == ("a b" if "name" in member else "a b c")
+    assert bool(summarise(deployment_of([tmp_path])).uncertain) == ("name" in member)
