@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.directives import Directive, placed
 from sengu.models.base.files.edits import Edit, by_hand, in_style, other_value
-from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.hcl import read_hcl
 from sengu.models.base.files.formats.lines import numbered
 from sengu.models.base.files.groups import Group, Member
 from sengu.models.base.files.hosts import calls, host_aliases
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
+from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram, names
 from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
 from sengu.models.base.files.values import number, on
@@ -71,6 +74,7 @@ def _locate(inventory: Inventory) -> None:
         return
     hosts: dict[str, Directive] = {}
     named: dict[str, Directive] = {}
+    declared: dict[str, Directive] = {}
     expected = files = 0
     for config in configs:
         agent = config.root
@@ -85,11 +89,15 @@ def _locate(inventory: Inventory) -> None:
             files += 1
             own = next(calls(config))
             lines = map(agent.last, ("advertise_addr", "bind_addr", "node_name"))
-            if name := inventory.machine(own):
-                known = hosts if own.addresses else named
+            if config.instance and config.hosts:
+                declared[config.hosts[0]] = Directive((), config.instance.mark)
+            elif name := inventory.machine(own):
+                known = named if all(map(is_placeholder, own.addresses)) else hosts
                 known.setdefault(name, next(filter(None, lines), agent))
     for name in [name for name in named if name not in hosts][: max(0, files - len(hosts))]:
         hosts[name] = named[name]
+    if len(declared) >= max(expected, 1):  # clients may be among those that an agent joins
+        hosts, expected, files = declared, len(declared), 0
     members = [
         Member(inventory.host(host, inventory.origin(line)), inventory.place(line))
         for host, line in hosts.items()
@@ -99,13 +107,11 @@ def _locate(inventory: Inventory) -> None:
     origin = inventory.origin(*hosts.values()) or ASSUMED
     origin += f"; {len(assumed)} {ASSUMED}" * bool(assumed and hosts)
     sizes = filter(None, (config.root.last("bootstrap_expect") for config in configs))
-    size = next(sizes, None) if expected > 1 else None
+    size = next(sizes if expected > 1 else iter(()), None) or next(iter(declared.values()), None)
     members += map(Member, assumed)
     inventory.add(Group("consul", members, "", size, [*voters, *assumed], "Consul", origin))
     for config in configs if inventory.deployment.copies else ():
-        for name in inventory.deployment.host_in(
-            config.name
-        ):  # also those with nothing but a client
+        for name in inventory.deployment.host_in(config.name):  # also a host with only a client
             inventory.host(name, inventory.label(config.name))
 
 
@@ -171,6 +177,30 @@ def _read_script(text: str, name: str) -> Directive:
     return Directive((), Mark(name, 1, 1), keys)
 
 
+_FLAGS: Final = {"node": "node_name", "bind": "bind_addr", "join": "start_join", "dev": "server"}
+_FLAG: Final = re.compile(
+    r"(?:^| )--?(server|dev|bootstrap(?:-expect)?|(?:retry-)?join|node|bind)"
+    r"(?:[= ]([^-\s]\S*)|(?= |$))"
+)
+
+
+def _from_command(container: Container) -> Iterator[Directive]:
+    """``CONSUL_LOCAL_CONFIG`` and the flags of an agent; the image's default is ``agent -dev``."""
+    is_image = container.image.rpartition("/")[2] == "consul"
+    commands = [*container.started("consul"), *(container.commands if is_image else ())]
+    texts = [" ".join(span.text for span in command.spans) for command in commands]
+    if not any(re.search(r"\bagent\b|-server", text) for text in texts) and (texts or not is_image):
+        return
+    lines = [
+        Directive((_FLAGS.get(name, name.replace("-", "_")), value or "true"), container.mark)
+        for name, value in _FLAG.findall(" ".join(texts) or "-dev")
+    ]
+    with contextlib.suppress(SpecError, KeyError):
+        local = container.variables["CONSUL_LOCAL_CONFIG"]
+        lines[:0] = placed(read_hcl(local.value, ""), local.mark).inside
+    yield Directive((), container.mark, tuple(lines))
+
+
 CONSUL_SCRIPTS: Final = ConfiguredProgram(
     "script for Consul", _read_script, _PUT, known_options=KnownOptions("consul")
 )
@@ -183,6 +213,8 @@ CONSUL_FILES: Final = ConfiguredProgram(
         "|checks?|client_addr|bind_addr|advertise_addr|raft_protocol|performance|encrypt"
         "|bootstrap|server|dns_config|ui|ui_dir|ui_config|leave_on_terminate"
     ),
+    images="consul(?!.?templ)",
+    from_command=_from_command,
     started_as=("consul",),
     log=r"consul\[|\[(?:INFO|WARN|ERROR|DEBUG)\] +(?:agent|consul|raft|serf)\b",
     known_options=KnownOptions("consul"),

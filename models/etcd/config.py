@@ -1,75 +1,92 @@
-"""The configuration of etcd: how it is read, and what tells it from other files."""
+"""etcd, from its YAML or environment file, its systemd unit, or its command line."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.formats.lines import numbered
 from sengu.models.base.files.groups import Group
-from sengu.models.base.files.hosts import host_aliases
+from sengu.models.base.files.hosts import host_aliases, host_of
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 
 if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.inventory import Inventory
 
-_SETTING: Final = re.compile(r"(?:export\s+)?(?:ETCD_)?([A-Za-z][\w-]*)\s*[:=]\s*(.*)")
+_SETTING: Final = re.compile(
+    r"(?m)^[ \t]*(?:export )?([A-Za-z][\w-]*) *[:=] *(?:[>|]-?\s+)?((?:,[ \\]*\n(?=.*=http)|.)*)"
+)
+"""An option in YAML or an environment file; a list of members may go on after a comma."""
+
+_FLAG: Final = re.compile(r"(?:(?<!\S)--?|\bETCD_)(\w[\w-]*)[= ]+((?:,[ \\]*\n *|\S)+)")
 
 
 def read_etcd(text: str, name: str) -> Directive:
-    """The settings of etcd, in YAML or as variables of its environment.
+    """Parse YAML, an environment file, or the flags and variables in a systemd unit."""
+    lines = (
+        _setting(found[1], found[2], Mark(name, text.count("\n", 0, found.start()) + 1, 1))
+        for found in (_FLAG if "[Service]" in text else _SETTING).finditer(text)
+    )
+    return Directive((), Mark(name, 1, 1), tuple(lines))
 
-    Both have the same names: ``initial-cluster`` is ``ETCD_INITIAL_CLUSTER`` (etcd's documentation,
-    "Configuration options").
-    """
-    found = []
-    for mark, line in numbered(text, name):
-        if setting := _SETTING.fullmatch(line):
-            value = setting[2].partition(" #")[0].strip().strip("'\"")
-            key = setting[1].lower().replace("_", "-")
-            found.append(Directive((key, *filter(None, value.split(","))), mark))
-    return Directive((), Mark(name, 1, 1), tuple(found))
+
+def _setting(name: str, value: str, mark: Mark) -> Directive:
+    """``ETCD_INITIAL_CLUSTER`` is ``initial-cluster`` (etcd's manual, "Configuration options")."""
+    words = (word.strip(" \t\r\n\\'\"") for word in value.partition(" #")[0].split(","))
+    key = name.removeprefix("ETCD_").lower().replace("_", "-")
+    return Directive((key, *filter(None, words)), mark)
 
 
 ETCD_MEMBER: Final = Options("etcd.EtcdSpec")
 
 
 def locate_etcd(inventory: Inventory) -> None:
-    """Add the members as the files of etcd itself name them: ``name=http://address:2380``."""
-    lines = [
-        line
-        for config in inventory.deployment.of(ETCD_FILES)
-        if (line := config.root.last("initial-cluster")) and not is_placeholder("".join(line.words))
-    ]
+    """Add the members of ``initial-cluster``, or else several declared containers or hosts."""
+    configs = inventory.deployment.of(ETCD_FILES)
+    declared = [config.instance.mark for config in configs if config.instance and config.hosts]
+    lines = _member_lists(configs)
+    entries = (word.partition("=") for line in lines for word in line.words[1:])
+    names = [*{url: _host(inventory, name, url) for name, _, url in entries}.values()]
+    if len(declared) > 1 and (len(declared) > len(names) or not all(names)):
+        lines, members = (
+            [Directive((), declared[0])],
+            inventory.locate_copies(ETCD_FILES, "").members,
+        )
+    elif len(names) > 1 or (names and inventory.machine(host_aliases(lines[0].words[1:]))):
+        members = inventory.name_members(names, "etcd", inventory.origin(*lines))
+    else:
+        return
+    hosts = [member.host for member in members]
+    inventory.add(Group("etcd", members, line=lines[0], voters=hosts, title="etcd"))
+
+
+def _member_lists(configs: Sequence[Config]) -> list[Directive]:
+    """The ``initial-cluster`` lines of the largest cluster; of templates, only one."""
+    every = [line for config in configs if (line := config.root.last("initial-cluster"))]
+    lines = [line for line in every if not is_placeholder("".join(line.words))] or every[:1]
     longest = max((line.words[1:] for line in lines), key=len, default=())
     if len(longest) == 1 and len({line.words for line in lines}) > 1:
-        return  # each names only itself; Patroni's files show which belong together
-    lines = [line for line in lines if {*longest} & {*line.words}]  # not of another cluster
-    urls = [word.partition("=")[2] for line in lines for word in line.words[1:]]
-    if members := inventory.members(host_aliases(urls).addresses, inventory.origin(*lines)):
-        hosts = [member.host for member in members]
-        inventory.add(Group("etcd", members, line=lines[0], voters=hosts, title="etcd"))
+        return []  # each names only itself; Patroni's files show which belong together
+    return [line for line in lines if {*longest} & {*line.words}]
+
+
+def _host(inventory: Inventory, name: str, url: str) -> str:
+    """The host of a member's peer URL; the member's name if that is a placeholder."""
+    is_open = is_placeholder(host_of(url)) and not is_placeholder(name)
+    return inventory.machine(host_aliases([url])) or name * is_open
 
 
 def _in_container(container: Container) -> Iterator[Directive]:
-    """The flags and ``ETCD_`` variables of a member of a cluster of several."""
-    settings = [
-        Directive((name.removeprefix("ETCD_").lower().replace("_", "-"), line.value), line.mark)
-        for name, line in container.variables.items()
-        if name.startswith("ETCD_")
-    ]
-    lines = tuple(
-        Directive((line.words[0], *filter(None, line.value.split(","))), line.mark)
-        for line in (*settings, *container.flags("etcd"))
-    )
-    if any(line.words[0] == "initial-cluster" and len(line.words) > 2 for line in lines):
+    variables = (line for name, line in container.variables.items() if name.startswith("ETCD_"))
+    given = (*variables, *container.flags("etcd"))
+    if lines := tuple(_setting(line.words[0], line.value, line.mark) for line in given):
         yield Directive((), container.mark, lines)
 
 
@@ -82,7 +99,7 @@ ETCD_FILES: Final = ConfiguredProgram(
         re.MULTILINE | re.IGNORECASE,
     ),
     in_yaml=True,
-    images="etcd",
+    images="etcd(?!.?(?:keeper|browser|manager|viewer))",
     in_container=_in_container,
     started_as=("etcd",),
     log=r"etcd(?:\[|server/)|raft/\w+\.go|became leader at term",

@@ -161,11 +161,13 @@ class Backend:
 
     Attributes:
         store: the data store whose servers are behind it; None if it is of something else.
+        proxy: the proxy or pooler whose instances are behind it instead.
     """
 
     section: Directive
     defaults: Directive | None
     store: str | None = None
+    proxy: str = ""
 
     @property
     def name(self) -> str:
@@ -318,6 +320,32 @@ def sections_of(config: Config) -> Iterator[Backend]:
 def _leads(reached: set[str], name: str) -> bool:
     """Whether a frontend names this backend, or one that it finds out when a client comes."""
     return name in reached or any("%[" in one for one in reached)
+
+
+_PROXIES: Final = {
+    "ProxySQL": "proxy.?sql|:6033$",
+    "MySQL Router": "mysql.?router|:644[67]$",
+    "MaxScale": "maxscale",
+    "PgBouncer": "bouncer",
+    "Pgpool": "pgpool",
+}
+"""Patterns of the servers that are other proxies: their names, or their default ports."""
+
+
+def proxy_of(backend: Backend, deployment: Deployment) -> str:
+    """Return the proxy that all servers are; not one that leads to the database on its own host."""
+    own = (address for addresses in deployment.listening.values() for address in addresses)
+    is_local = any(
+        server.address.is_host_of(address, deployment.machines)
+        for address in own
+        for server in backend.servers
+    )
+    words = [" ".join(server.line.words[1:3]).lower() for server in backend.servers]
+    for name, pattern in _PROXIES.items():
+        is_pooler = name == "PgBouncer" and (is_local or backend.check.passes != "anyone")
+        if not is_pooler and all(re.search(pattern, word) for word in words):
+            return name
+    return ""
 
 
 def store_of(backend: Backend, apis: set[str], deployment: Deployment) -> str | None:

@@ -10,7 +10,8 @@ from itertools import islice
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.addresses import Address, address_of
-from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.directives import Directive, placed
 from sengu.models.base.files.edits import Edit, behind, in_style, line_before, other_value
 from sengu.models.base.files.formats.lines import numbered, words_of
 from sengu.models.base.files.formats.sections import build_sections
@@ -22,7 +23,7 @@ from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.sourced import ASSUMED, MOST_HOSTS, Sourced, as_name
 from sengu.models.base.spec.assumed import PROXY_TIMEOUTS
-from sengu.models.haproxy.backends import Backend, ServerLine, sections_of, store_of
+from sengu.models.haproxy.backends import Backend, ServerLine, proxy_of, sections_of, store_of
 from sengu.models.mysql.config import is_managed
 from sengu.models.patroni.config import PATRONI_FILES, rest_apis
 from sengu.sim.clock import to_seconds
@@ -32,6 +33,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
     from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.inventory import Inventory
 
 _CHECKS: Final = ("redis-check", "mysql-check", "pgsql-check")
 
@@ -90,9 +92,9 @@ def _backends(deployment: Deployment) -> Iterator[Backend]:
         for backend in found:
             own = {server.address.port for server in backend.servers}
             is_interface = backend.check.kind == "httpchk" and own <= apis | asked
-            yield replace(
-                backend, store=None if is_interface else store_of(backend, apis, deployment)
-            )
+            proxy = proxy_of(backend, deployment)
+            store = None if is_interface or proxy else store_of(backend, apis, deployment)
+            yield replace(backend, store=store, proxy=proxy)
 
 
 def _before(deployment: Deployment, store: str) -> Iterator[Iterator[Server]]:
@@ -131,8 +133,16 @@ _BLOCKS: Final = {"mysql": ("mysql", "group-replication", "galera")}
 """The blocks of a design whose servers are of one program, where there are several."""
 
 
+def _locate(inventory: Inventory) -> None:
+    """Add the instances that lead to a data store, or else all."""
+    wanted = [own.section for own in backends(inventory.deployment) if own.store or own.proxy]
+    if files := inventory.deployment.of(HAPROXY_FILES):
+        leading = [config for config in files if any(map(config.root.inside.count, wanted))]
+        inventory.locate_copies(HAPROXY_FILES, "proxy", files=leading)
+
+
 def _add(draft: Draft) -> None:
-    """Add a proxy beside each instance of the application, which reaches its stores through it."""
+    """Add the sections through which the application reaches its stores."""
     listen: dict[str, Any] = {}
     block: dict[str, Any] = {}
     for_leader: set[str] = set()
@@ -156,7 +166,8 @@ def _add(draft: Draft) -> None:
             for_leader |= {store} if backend.check.passes == "leader" else set()
     for backend in backends(draft.deployment) if not listen else ():
         ports = {server.address.port for server in backend.servers}
-        if draft.stores and (backend.store or ports <= _proxy_ports(draft.deployment)):
+        is_inner = backend.store or backend.proxy or ports <= _proxy_ports(draft.deployment)
+        if draft.stores and is_inner:
             place = draft.place(backend.section)
             draft.omitted.append(f"{place}: HAProxy's {backend.name}; clients bypass it here")
         elif (name := as_name(backend.section.words[1])) not in listen:
@@ -164,12 +175,17 @@ def _add(draft: Draft) -> None:
             block = block or _timeouts(draft, backend)
     files = draft.deployment.of(HAPROXY_FILES)
     if files and draft.stores and not any("haproxy" in use for use in draft.stores.values()):
-        names = ", ".join(dict.fromkeys(draft.label(config.name) for config in files))
-        draft.guesses.append(f"that clients bypass HAProxy ({names} leads to no server above)")
+        draft.guesses.append(f"that clients bypass HAProxy ({_why_bypassed(draft, files)})")
     if listen:
-        hosts = draft.locate_copies(HAPROXY_FILES, "proxy").listed
-        proxy = {"hosts": hosts, **block, "listen": listen}
+        proxy = {"hosts": draft.groups["haproxy", "proxy"].listed, **block, "listen": listen}
         draft.blocks["haproxy"] = {"proxy": {**proxy, **draft.restart("haproxy")}}
+
+
+def _why_bypassed(draft: Draft, files: Sequence[Config]) -> str:
+    if proxy := max((backend.proxy for backend in backends(draft.deployment)), default=""):
+        return f"it is not simulated in front of {proxy}"
+    names = ", ".join({draft.label(config.name): None for config in files if config.root.inside})
+    return f"{names} leads to no server above" if names else "its configuration is not here"
 
 
 def _proxy_ports(deployment: Deployment) -> set[str]:
@@ -326,6 +342,23 @@ def _listens(deployment: Deployment) -> Iterator[Address]:
             yield from (address_of(line.words[1]) for line in section.each("bind") if line.value)
 
 
+_OF_PATRONI_IMAGE: Final = """defaults
+timeout connect 4s
+timeout server 30m
+timeout check 5s
+retries 2
+listen primary
+option httpchk OPTIONS /primary
+default-server inter 3s fall 3 rise 2 on-marked-down shutdown-sessions
+server <member> <address>:5432 check port 8008"""
+"""What confd writes in Patroni's image (``extras/confd/templates/haproxy.tmpl``)."""
+
+
+def _in_container(container: Container) -> Iterator[Directive]:
+    if "PATRONI_SCOPE" in container.variables:
+        yield placed(_read(_OF_PATRONI_IMAGE, ""), container.mark)
+
+
 HAPROXY_FILES: Final = ConfiguredProgram(
     "HAProxy",
     _read,
@@ -337,7 +370,9 @@ HAPROXY_FILES: Final = ConfiguredProgram(
     known_options=KnownOptions("haproxy"),
     lists=_listed,
     block="haproxy",
+    locate=_locate,
     add=_add,
+    in_container=_in_container,
     before=_before,
     tuned=("inter", "fastinter", "downinter", "fall", "rise"),
     edits=_edits,

@@ -5,8 +5,9 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
+from itertools import zip_longest
 from pathlib import Path, PurePath
 from typing import TYPE_CHECKING, Any, Final
 
@@ -22,7 +23,6 @@ from sengu.models.base.files.programs import ConfiguredProgram, lines
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.sourced import ASSUMED, Sourced, Values, as_name
 from sengu.models.base.files.values import number
-from sengu.models.haproxy.config import HAPROXY_FILES, backends
 from sengu.models.keepalived.braces import read_braces
 
 if TYPE_CHECKING:
@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
     from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.inventory import Inventory
 
 INSTANCE: Final = Options("keepalived.VrrpInstanceSpec", sign="_", but=("nopreempt",))
 SCRIPT: Final = Options("keepalived.TrackScriptSpec", sign="_", but=("of", "asks"))
@@ -46,15 +47,18 @@ TRACKED: Final = {"vrrp_script": "track_script", "vrrp_track_process": "track_pr
 
 TRACKS: Final = (*TRACKED.values(), "track_file")
 
+_OTHER_PROXY: Final = re.compile("nginx|proxysql|router|maxscale|pgpool|envoy", re.IGNORECASE)
+
 _OWNER: Final = 255
 
 
 @dataclass(frozen=True)
 class Instance:
-    """A ``vrrp_instance``, and the file that it stands in."""
+    """A ``vrrp_instance``, its file, and the names of the container or host that reads this."""
 
     line: Directive
     root: Directive
+    hosts: tuple[str, ...] = ()
 
     @property
     def name(self) -> str:
@@ -133,35 +137,85 @@ class Instance:
 def instances(deployment: Deployment) -> list[Instance]:
     """Those of all files; each host has its own file."""
     return [
-        Instance(line, config.root)
+        Instance(line, config.root, config.hosts)
         for config in deployment.of(KEEPALIVED_FILES)
         for line in config.root.each("vrrp_instance")
     ]
 
 
+def _fronts(deployment: Deployment) -> str:
+    """What the address leads to: ``haproxy``, a data ``store``, or an ``other`` program."""
+    sharing = one_address(deployment)
+    scripts = (line for found in sharing for kind in TRACKED for line in found.root.each(kind))
+    tracked = " ".join(
+        word for line in scripts for inner in line.everywhere() for word in inner.words
+    )
+    blocks = {config.program.block for config in deployment.configs}
+    if "haproxy" not in tracked.lower() and _OTHER_PROXY.search(tracked):
+        return "other"
+    if "haproxy" in blocks or "haproxy" in tracked.lower():
+        return "haproxy"
+    return "other" if blocks & {"proxysql", "mysql-router"} else "store"
+
+
+def _locate(inventory: Inventory) -> None:
+    """Add it on the hosts of what it fronts; an HAProxy that nothing declares is where it is."""
+    sharing, fronts = one_address(inventory.deployment), _fronts(inventory.deployment)
+    if not sharing:
+        return
+    proxy = inventory.groups.get(("haproxy", "proxy")) if fronts == "haproxy" else None
+    stores = inventory.groups_of("redis", "postgresql", "mysql", "galera", "group-replication")
+    places = hosts_of(sharing)
+    if proxy and (proxy.hosts[0] in inventory.instances or len(proxy.known) > 1):
+        members = _beside(inventory, places, proxy, is_on_each=len(sharing) == 1)
+    elif fronts == "store" and len(stores) == 1:
+        members = _beside(inventory, places, stores[0], is_on_each=False)
+    else:
+        members = [*_on_own_hosts(inventory, sharing, places)]
+        if proxy:
+            inventory.add(replace(proxy, members=members))
+    inventory.add(Group("keepalived", members, "address", title="keepalived"))
+
+
+def _beside(
+    inventory: Inventory, places: list[Server], group: Group, *, is_on_each: bool
+) -> list[Member]:
+    """Match each instance with a member of the group; ``is_on_each``: one file is for all."""
+    names = [as_name(inventory.machine(place.called)) for place in places]
+    if not {*names} <= {*group.hosts} and group.block != "haproxy":
+        inventory.guesses.append("that keepalived runs on the database servers")
+    members = {member.host: member._replace(settings=None) for member in group.members}
+    free = (host for host in members if host not in names)
+    hosts = [name if name in members else next(free, "") for name in names]
+    is_open = is_on_each and not places[1].lines and not places[0].called.names
+    return [members[host] for host in (*hosts, *(free if is_open else ())) if host]
+
+
+def _on_own_hosts(
+    inventory: Inventory, sharing: list[Instance], places: list[Server]
+) -> Iterator[Member]:
+    """Each of several files shows one host, also if it does not name that."""
+    files = [instance.line.mark.source for instance in sharing]
+    configs = inventory.deployment.of(KEEPALIVED_FILES)
+    homes = inventory.hosts_by_path(configs) if len(configs) == len(files) else []
+    homes = homes if any(homes) else _folders(files)
+    names = [inventory.machine(place.called) for place in places]
+    for nth, (name, place, home, own) in enumerate(zip_longest(names, places, homes, sharing), 1):
+        origin = inventory.origin(*(place.lines or ([own.line] if files[1:] else []))) or ASSUMED
+        (host,) = [name or home] if name or home else inventory.further("proxy", names, 1, nth)
+        inventory.files |= {as_name(host): own.line.mark.source} if own else {}
+        yield Member(inventory.host(host, origin), origin)
+
+
 def _add(draft: Draft) -> None:
     """Add the address that leads to the proxies, or to the servers of the only data store."""
-    sharing = one_address(draft.deployment)
-    proxy = draft.blocks.get("haproxy", {}).get("proxy")
-    # An address before a proxy that leads elsewhere is not that of a data store.
-    proxies = draft.groups_of("proxysql", "mysql-router") or draft.deployment.of(HAPROXY_FILES)
-    is_direct = len(draft.stores) == 1 and not proxies
-    store = next(iter(draft.stores)) if is_direct else ""
-    if not sharing or not (proxy or store):
+    sharing, fronts = one_address(draft.deployment), _fronts(draft.deployment)
+    hosts = [host for group in draft.groups_of("keepalived") for host in group.hosts]
+    proxy = fronts == "haproxy" and "haproxy" in draft.blocks
+    store = next(iter(draft.stores)) if fronts == "store" and len(draft.stores) == 1 else ""
+    if len(hosts) < max(2, len(sharing)) or not (proxy or store):
         return
-    if proxy is not None:
-        hosts = _place_proxies(draft, sharing)
-        proxy["hosts"] = draft.groups["haproxy", "proxy"].listed
-    else:
-        servers = draft.servers_of(store)
-        known = (draft.machine(place.called) for place in hosts_of(sharing))
-        hosts = [as_name(name) if name else "" for name in known]
-        free = iter([server for server in servers if server not in hosts])
-        if not {*hosts} <= {*servers}:
-            draft.guesses.append("that keepalived runs on the database servers")
-        hosts = [host if host in servers else next(free, "") for host in hosts]
-        if "" in hosts:
-            return
+    if store:
         draft.stores[store] = {"resolver": "keepalived"}
     block: dict[str, Any] = {
         "priority": _priorities(draft, sharing, hosts),
@@ -182,34 +236,15 @@ def _add(draft: Draft) -> None:
             f"Only the first vrrp_instance is simulated. Users of {', '.join(sorted(further))} "
             "notice about as much, when the host that has it stops or comes back"
         )
-    draft.add(Group("keepalived", [Member(host, draft.hosts[host]) for host in hosts], "address"))
     draft.blocks["keepalived"] = {"address": {**block, **draft.restart("keepalived")}}
     for use in (*draft.stores.values(), *draft.ways.values()):
         if "haproxy" in use:
             use["resolver"] = "keepalived"
 
 
-def _place_proxies(draft: Draft, sharing: list[Instance]) -> list[str]:
-    """Move HAProxy to the hosts that share the address, and return these."""
-    declared = [host for host in draft.groups["haproxy", "proxy"].hosts if host in draft.instances]
-    places, folders = hosts_of(sharing), declared or _folders(sharing)
-    known = [draft.machine(place.called) for place in places]
-    hosts = []
-    for index, (name, place) in enumerate(zip(known, places, strict=True)):
-        if name:
-            hosts.append(draft.host(name, draft.origin(*place.lines)))
-        elif index < len(folders):
-            hosts.append(draft.host(folders[index]))
-        else:
-            hosts += draft.further("proxy", known, 1, index + 1)
-    draft.add(Group("haproxy", [Member(host, draft.hosts[host]) for host in hosts], "proxy"))
-    draft.files |= zip(hosts, (instance.line.mark.source for instance in sharing), strict=False)
-    return hosts
-
-
-def _folders(sharing: Sequence[Instance]) -> list[str]:
-    """What the folders are called if each file has one of its own: ``lb1/keepalived.conf``."""
-    names = [PurePath(instance.line.mark.source).parent.name for instance in sharing]
+def _folders(files: Sequence[str]) -> list[str]:
+    """The names of the folders, if each file has its own: ``lb1/keepalived.conf``."""
+    names = [PurePath(file).parent.name for file in files]
     if len({*names}) < max(2, len(names)) or any(not word or names_site(word) for word in names):
         return []
     return names
@@ -219,7 +254,8 @@ def one_address(deployment: Deployment) -> list[Instance]:
     """The instances of all hosts that share the first address."""
     found: list[Instance] = []
     for instance in instances(deployment):
-        if all(instance.root is not other.root and instance.shares(other) for other in found):
+        is_new = all(instance.root is not old.root or instance.hosts != old.hosts for old in found)
+        if is_new and all(map(instance.shares, found)):
             found.append(instance)
     return found
 
@@ -231,9 +267,9 @@ def hosts_of(sharing: Iterable[Instance]) -> list[Server]:
     for instance in sharing:
         own = [instance.line.last(key) for key in ("unicast_src_ip", "mcast_src_ip")]
         lines = [line for line in own if line is not None]
-        names = host_in_path(instance.line.mark.source)
-        told = lines[:1] or ([instance.line] if names else [])
-        places.append(Server(host_aliases((line.value for line in lines), names), told))
+        names = instance.hosts or host_in_path(instance.line.mark.source)
+        evidence = lines[:1] or ([instance.line] if names else [])
+        places.append(Server(host_aliases((line.value for line in lines), names), evidence))
         peers |= {line.words[0]: line for line in instance.line.inside_of("unicast_peer")}
     known = {address for server in places for address in server.called.addresses}
     if len(places) in (1, len(known)):
@@ -309,8 +345,8 @@ def _script_of(command: Directive) -> tuple[str, str]:
 
 def _before(deployment: Deployment, store: str) -> Iterator[Iterable[Server]]:
     """The servers of MySQL, whose files do not say where they are; no others than its hosts."""
-    if store == "mysql" and not any(one.store == store for one in backends(deployment)):
-        yield (one for one in hosts_of(one_address(deployment)) if one.called.addresses)
+    if store == "mysql" and _fronts(deployment) == "store":
+        yield (place for place in hosts_of(one_address(deployment)) if place.called.addresses)
 
 
 def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
@@ -387,6 +423,8 @@ KEEPALIVED_FILES: Final = ConfiguredProgram(
     machines=lambda root: root.each("vrrp_instance"),
     addresses=(("unicast_src_ip",), ("mcast_src_ip",)),
     block="keepalived",
+    images="keepalived",
+    locate=_locate,
     add=_add,
     before=_before,
     written=_written,

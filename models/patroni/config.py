@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from pathlib import PurePath
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.addresses import Address, address_of
 from sengu.models.base.files.containers import Container
-from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.directives import Directive, placed
 from sengu.models.base.files.edits import Edit, entry_before, entry_within, in_style, other_value
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.mappings import read_yaml
-from sengu.models.base.files.groups import Group
+from sengu.models.base.files.groups import Group, Member
 from sengu.models.base.files.hosts import calls, host_aliases
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
@@ -43,18 +44,16 @@ TAGS: Final = Options("patroni.TagsSpec", sign="_")
 TUNED: Final = ("ttl", "loop-wait", "retry-timeout")
 """What ``patronictl edit-config`` takes by the name of the design."""
 
-_OTHERWISE: Final = (
-    (("zookeeper",), "ZooKeeper"),
-    (("exhibitor",), "ZooKeeper"),
-    (("raft",), "Raft"),
+_UNSUPPORTED: Final = (
     (("citus",), "Citus"),
     (("standby_cluster",), "a standby cluster"),
     (("bootstrap", "dcs", "standby_cluster"), "a standby cluster"),
 )
-"""What Patroni can do and sengu does not: where it stands, and what it is called."""
+"""Modes of Patroni that are not simulated: the path of the section, and its name."""
 
-_STORES: Final = ("exhibitor", "raft", "zookeeper")
-"""Those of them that keep the leader's key."""
+_LIKE_ETCD: Final = {"zookeeper": "ZooKeeper", "raft": "Patroni's Raft"}
+"""Stores that are simulated as etcd. Like it, they need a majority and expire the leader key
+after ``ttl``; Patroni's loop (``ha.py``) is the same for all stores."""
 
 
 def dynamic(config: Config, name: str) -> Directive | None:
@@ -88,8 +87,8 @@ def _locate(inventory: Inventory) -> None:
     if not configs and not inventory.assumes("postgresql"):
         return
     name = as_name(next(filter(None, map(_scope, configs)), "postgresql"))
-    members = [*_servers(inventory, configs).members("db")] or inventory.members(["db1"])
-    if len(members) == 1 and members[0].host not in inventory.pods:
+    members = _on_each_host(inventory, configs) or [*_servers(inventory, configs).members("db")]
+    if len(members) < 2 and not any(member.host in inventory.pods for member in members):
         members = inventory.pad(members, "db", 3)  # no failover without a replica
     hosts = inventory.add(Group("postgresql", members, name, title="Patroni")).hosts
     store = _lease_store(configs)
@@ -100,13 +99,31 @@ def _locate(inventory: Inventory) -> None:
     )
     if store != "kubernetes" and not is_described:
         _locate_members(inventory, configs, hosts, store)
+    if title := _LIKE_ETCD.get(store):
+        inventory.uncertain.append(f"that {title} fails like etcd, which is simulated instead")
+
+
+def _on_each_host(inventory: Inventory, configs: Sequence[Config]) -> list[Member]:
+    """A Compose file with one Patroni and one of several members of etcd runs on each of these."""
+    instances = [config.instance for config in inventory.deployment.of(ETCD_FILES)]
+    files = [own.mark.source for own in instances if own and own.is_container]
+    is_share = len(configs) == len(files) == 1
+    if not is_share or not PurePath(configs[0].name).is_relative_to(PurePath(files[0]).parent):
+        return []
+    locate_etcd(inventory)
+    members = [member for group in inventory.groups_of("etcd") for member in group.members]
+    if len(members) < 2:
+        return []
+    inventory.shared[files[0]] = [member.host for member in members]
+    inventory.guesses.append(f"that each host of etcd runs {inventory.label(files[0])}")
+    return members
 
 
 def _lease_store(configs: Sequence[Config]) -> str:
     """Of several stores, Patroni takes the first by name (``patroni/dcs/__init__.py``)."""
-    stores = ("consul", "etcd", "etcd3", "kubernetes", "zookeeper")
+    stores = ("consul", "etcd", "etcd3", "exhibitor", "kubernetes", "raft", "zookeeper")
     named = (store for store in stores for config in configs if config.root.at(store))
-    return next(named, "etcd").removesuffix("3")
+    return next(named, "etcd").removesuffix("3").replace("exhibitor", "zookeeper")
 
 
 def _add(draft: Draft) -> None:
@@ -125,9 +142,9 @@ def _add(draft: Draft) -> None:
     draft.blocks["patroni"] = {group.name: _patroni(draft, files, tags)}
     draft.stores[group.name] = {"resolver": "hosts"}
     store = _lease_store(configs)
-    if store == "etcd":
+    if store in ("etcd", *_LIKE_ETCD):
         own = [line for config in draft.deployment.of(ETCD_FILES) for line in config.root.inside]
-        members, times = draft.groups["etcd", ""].listed, draft.options(ETCD_MEMBER, own)
+        members, times = draft.groups[store, ""].listed, draft.options(ETCD_MEMBER, own)
         draft.blocks["etcd"] = {"members": members, **times, **draft.restart("etcd")}
     elif store == "kubernetes":
         section = next(filter(None, (root.at(store) for root in files)))
@@ -162,12 +179,9 @@ def _scope(config: Config) -> str:
 
 def _refuse(files: Iterable[Directive]) -> None:
     for root in files:
-        # Of several stores, the first by its name counts (``patroni/dcs/__init__.py``, get_dcs).
-        known = any(map(root.at, ("consul", "etcd", "etcd3", "kubernetes")))
-        for path, what in _OTHERWISE:
-            if (found := root.at(*path)) and not (known and path[0] in _STORES):
-                reason = f"{what} is not simulated. Patroni with etcd, Consul or Kubernetes is"
-                raise found.mark.error(reason)
+        for path, what in _UNSUPPORTED:
+            if found := root.at(*path):
+                raise found.mark.error(f"Patroni with {what} is not simulated")
 
 
 def _sections(files: Iterable[Directive], name: str) -> Iterator[Directive]:
@@ -237,14 +251,18 @@ def _patroni(
     return {**block, **draft.restart("patroni")}
 
 
-_NAMED: Final = ("hosts", "host", "url", "endpoints")
-"""Where members stand. Patroni does not know the last one, but it is clear what is meant."""
+_NAMED: Final = ("hosts", "host", "url", "endpoints", "partner_addrs")
+"""Keys that list members. Patroni does not know ``endpoints``, but it is clear what is meant."""
 
 
 def member_lines(root: Directive, store: str) -> list[tuple[Directive, str]]:
     """Return each address of a member of the lease store, with its line."""
-    sections = filter(None, map(root.at, (f"{store}3", store)))
-    lines = [line for section in sections for key in _NAMED for line in section.each(key)]
+    sections = [*filter(None, map(root.at, (f"{store}3", store)))]
+    lists = ([*section.each(key)] for key in _NAMED for section in sections)
+    lines = next(filter(None, lists), [])
+    # A variable replaces the list in a file.
+    lines = [line for line in lines if line.mark.source == lines[-1].mark.source]
+    lines = lines[-1:] if lines and "," in lines[-1].value else lines
     words = ((line, word) for line in lines for word in ",".join(line.words[1:]).split(","))
     return [(line, word.strip(" '\"[]").split("://")[-1]) for line, word in words]
 
@@ -271,17 +289,29 @@ def _locate_members(
     filled = [pairs for pairs in lists if not all(is_placeholder(host) for _, host in pairs)]
     lines = [line for pairs in filled or lists for line, _ in pairs]
     addresses = {host: None for pairs in filled or lists for _, host in pairs}
-    if not lines or (is_local and len(addresses) == 1):
+    title = "etcd3" if store == "etcd" and any(own.root.at("etcd3") for own in configs) else store
+    title = _LIKE_ETCD.get(store, title)
+    origin, is_open = inventory.origin(*lines), any(map(is_placeholder, addresses))
+    names = [inventory.machine(host_aliases([address])) for address in addresses]
+    if store == "raft":  # each Patroni is a member, and a further partner is a witness
+        origin = origin or inventory.hosts[hosts[0]]
+        names = [*hosts, *filter(None, names)]
+    elif (
+        store == "etcd"
+        and not lines
+        and any(own.hosts for own in inventory.deployment.of(ETCD_FILES))
+    ):
+        inventory.locate_copies(ETCD_FILES, "")
+        return
+    elif not lines or (is_local and len(addresses) == 1):
         wanted = max(3, unnamed)
         beyond = inventory.further(store, hosts, wanted - len(hosts), first=1)
-        inventory.add(Group(store, inventory.members([*hosts[:wanted], *beyond])))
+        inventory.add(Group(store, inventory.members([*hosts[:wanted], *beyond]), title=title))
         return
-    origin, is_open = inventory.origin(*lines), any(map(is_placeholder, addresses))
-    if is_open:
+    elif is_open:
         origin = f"{ASSUMED}, as there are placeholders in {origin}"
-    members = inventory.members(addresses, origin)
-    line = None if is_open and len(members) == 1 else lines[0]
-    title = "etcd3" if store == "etcd" and any(one.root.at("etcd3") for one in configs) else store
+    members = inventory.name_members(names, store, origin)
+    line = None if not lines or (is_open and len(members) == 1) else lines[0]
     inventory.add(Group(store, members, "", line, [member.host for member in members], title))
 
 
@@ -420,8 +450,30 @@ def _contained(container: Container) -> Iterator[Directive]:
     runs_other = any(container.started(_OTHER)) or re.match(_OTHER, container.image.split("/")[-1])
     if _WHOLE[0] in variables or (runs_other and not any(container.started(r"patroni(?:\.py)?"))):
         return
+    for command in container.started(r"patroni(?:\.py)?"):  # its entrypoint may export more
+        variables = {
+            name: Directive((name, value), variables.get(name, command).mark)
+            for name, value in command.variables.items()
+        }
     if root := _of_variables(variables, about.mark):
         yield root
+
+
+_SPILO: Final = """bootstrap:
+  dcs: {maximum_lag_on_failover: 33554432, postgresql: {use_pg_rewind: true}}
+restapi: {listen: ':8008'}"""
+_OF_SPILO: Final = re.compile("SCOPE|(?:ETCD3?|CONSUL|ZOOKEEPER|EXHIBITOR)_(?:HOSTS?|URL)")
+
+
+def _of_spilo(container: Container) -> Iterator[Directive]:
+    """Spilo's defaults and variables (``TEMPLATE``, ``get_dcs_config`` in configure_spilo.py)."""
+    if "spilo" in container.image:
+        yield placed(read_yaml(_SPILO, ""), container.mark)
+        variables = container.variables.items()
+        own = {f"PATRONI_{name}": line for name, line in variables if _OF_SPILO.fullmatch(name)}
+        if found := container.variables.get("DCS_ENABLE_KUBERNETES_API"):
+            own["PATRONI_KUBERNETES_USE_ENDPOINTS"] = found
+        yield from filter(None, [_of_variables(own, container.mark)])
 
 
 def _of_variables(variables: Mapping[str, Directive], mark: Mark) -> Directive | None:
@@ -472,4 +524,5 @@ PATRONI_FILES: Final = ConfiguredProgram(
     written=_written,
     commands=_commands,
     from_command=_contained,
+    in_container=_of_spilo,
 )

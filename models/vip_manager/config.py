@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.mappings import read_yaml
 from sengu.models.base.files.groups import Group, Member
@@ -84,11 +86,20 @@ def _key(draft: Draft, roots: list[Directive], store: str) -> Sourced:
     return Sourced(wanted, draft.origin(*lines) if lines else ASSUMED)
 
 
+def _in_container(container: Container) -> Iterator[Directive]:
+    """Each option is also a variable: ``VIP_TRIGGER_KEY``."""
+    names = [name for name in container.variables if name.startswith("VIP_")]
+    lines = (container.setting(name, name[4:].lower().replace("_", "-")) for name in names)
+    yield Directive((), container.mark, tuple(line for found in lines for line in found))
+
+
 VIP_MANAGER_FILES: Final = ConfiguredProgram(
     "vip-manager",
     read_yaml,
     keys("trigger-key|trigger-value|dcs-type|dcs-endpoints|manager-type|hosting-type"),
     in_yaml=True,
+    images="vip.?manager",
+    in_container=_in_container,
     started_as=("vip-manager",),
     log=r"vip-manager\[",
     versions=("vip-manager",),

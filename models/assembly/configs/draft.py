@@ -25,8 +25,6 @@ if TYPE_CHECKING:
 class Draft(Inventory):
     """An inventory, extended with the blocks of a design.
 
-    Proxies join its groups here, because only those that lead to a data store are simulated.
-
     Attributes:
         outline: no option is converted, so no spec is loaded; enough for ``sengu check``.
         blocks: the design's blocks, such as ``redis``, by their keys in the file.
@@ -35,7 +33,6 @@ class Draft(Inventory):
         ways: how it finds those that Consul does not name.
         left_out: by file, settings that are not simulated, with the reason.
         unfilled: options whose values are placeholders, or are not understood.
-        files: the own file of a host that it does not name.
         zones: the zone of each host that a manifest pins or spreads.
         sited: the source of the sites, if the user did not give them.
     """
@@ -49,7 +46,6 @@ class Draft(Inventory):
         self.ways: dict[str, dict[str, Any]] = {}
         self.left_out: dict[str, list[str]] = {}
         self.unfilled: list[str] = []
-        self.files: dict[str, str] = {}
         self.zones: dict[str, str] = {}
         self.sited = ""
         for program, version in deployment.versions.items():
@@ -63,15 +59,27 @@ class Draft(Inventory):
             self._drop_unused_groups()
 
     def _drop_unused_groups(self) -> None:
-        """Remove programs that got no block, such as a stray etcd, and the hosts of only these."""
-        located = {host for group in self.groups.values() for host in group.hosts}
-        self.groups = {
+        """Remove programs that got no block, such as a stray etcd, and the hosts of only these.
+
+        A proxy whose hosts are known stays in the summary, with the guess that nobody uses it.
+        """
+        simulated = {
             (block, name): group
             for (block, name), group in self.groups.items()
             if (block in self.blocks and name in ("", *self.blocks[block]))
             or (block == "sentinel" and name in self.stores)  # too few for their quorum
+            or block in ("zookeeper", "raft")  # simulated as etcd
         }
-        for host in located - {host for group in self.groups.values() for host in group.hosts}:
+        fronts = [group for group in self.groups_of("haproxy", "keepalived") if group.known]
+        used = {word for use in self.stores.values() for word in (*use, use["resolver"])}
+        for group in fronts if self.stores else ():
+            if group.block not in used and f"bypass {group.title}" not in "".join(self.guesses):
+                self.guesses.append(f"that clients bypass {group.title}")
+        self.groups = {
+            key: group for key, group in self.groups.items() if key in simulated or group in fronts
+        }
+        needed = (*(group.hosts for group in simulated.values()), *self.called.values())
+        for host in self._located.difference(*needed):
             del self.hosts[host]
 
     @property

@@ -7,6 +7,7 @@ declare, then each server's own file, then member lists, and last the server lis
 
 from __future__ import annotations
 
+import re
 import warnings
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
@@ -16,13 +17,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self
 
 from sengu.models.application.config import Connection, connections
-from sengu.models.assembly.configs.machines import Machines
+from sengu.models.assembly.configs.machines import Machines, hosts_by_path
 from sengu.models.assembly.configs.programs import IN_DESIGN_ORDER, OF_STORES, PROGRAMS
 from sengu.models.assembly.configs.workloads import first_clusters
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.groups import Group, Member
-from sengu.models.base.files.hosts import HostAliases, host_aliases, names_nobody
+from sengu.models.base.files.hosts import HostAliases, names_nobody
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
@@ -32,6 +33,7 @@ from sengu.models.kubernetes.config import pod_sets, running_pods
 from sengu.models.kubernetes.pods import PodSet
 
 if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
 
 _LOCATORS: Final = tuple(program.locate for program in IN_DESIGN_ORDER)
@@ -47,6 +49,8 @@ class Inventory:
         machines: the names and addresses of each host.
         instances: the containers and hosts that Compose or Ansible declares, by each name.
         pods: the hosts that are Kubernetes pods, and how each hands over before it stops.
+        shared: the hosts that each run a copy of one Compose file, by that file.
+        files: the own file of a host that it does not name.
         used: the places of the directives that were taken into account.
         uncertain: guesses of the kind or size of a data store; ``guesses``: lesser ones.
         doubts: what the files leave open, and how to settle it.
@@ -67,6 +71,9 @@ class Inventory:
         self.groups: dict[tuple[str, str], Group] = {}
         self.hosts: dict[str, str] = {}
         self.machines = Machines(self.deployment)
+        self.shared: dict[str, Sequence[str]] = {}
+        self.files: dict[str, str] = {}
+        self._located: set[str] = set()
         self.used: set[Mark] = set()
         self.errors: list[SpecError] = []
         self.guesses: list[str] = []
@@ -111,6 +118,7 @@ class Inventory:
     def add(self, group: Group) -> Group:
         """Record the instances of a program."""
         self.groups[group.block, group.name] = group
+        self._located.update(group.hosts)
         return group
 
     def groups_of(self, *blocks: str) -> list[Group]:
@@ -166,6 +174,12 @@ class Inventory:
         free = (name for name in names if name not in known and self.machines.words(name) == [name])
         return [self.host(name) for name in islice(free, max(wanted, 0))]
 
+    def name_members(self, names: Sequence[str], prefix: str, origin: str) -> list[Member]:
+        """Register a member for each name; an empty one gets a host of an assumed name."""
+        free = iter(self.further(prefix, names, names.count(""), first=1))
+        hosts = dict.fromkeys(self.host(name, origin) if name else next(free) for name in names)
+        return [Member(host, origin) for host in hosts]
+
     def pad(self, members: Sequence[Member], prefix: str, size: int) -> list[Member]:
         """Return the members, and assumed ones up to this number."""
         hosts = [member.host for member in members]
@@ -185,27 +199,35 @@ class Inventory:
         """Return the site that the user gave for any alias of a host; empty if none."""
         return next(filter(None, map(self.deployment.site_of, self.aliases(host))), "")
 
+    hosts_by_path = hosts_by_path
+
     def locate_copies(
-        self, program: ConfiguredProgram, name: str, assumed: Iterable[str] = ASSUMED_HOSTS
+        self,
+        program: ConfiguredProgram,
+        name: str,
+        assumed: Sequence[str] = (),
+        files: Sequence[Config] = (),
     ) -> Group:
-        """Add a program on its declared hosts, else those of its files' folders, else assumed."""
-        files = self.deployment.of(program)
-        places = {
-            self.machines.name(config.hosts[0]): (Directive((), config.instance.mark),)
-            for config in files
-            if config.instance and config.hosts
-        }
-        copies = {
-            host: config.root.inside[:1]
-            for config in files
-            if (host := self.machine(host_aliases((), self.deployment.host_in(config.name))))
-        }
-        members = [
-            member
-            for host, lines in (places or (copies if len(copies) == len(files) else {})).items()
-            for member in self.members([host], self.origin(*lines))
-        ]
-        return self.add(Group(program.block, members or self.members(assumed), name))
+        """Add a program on its declared hosts, else those of its files' paths, else assumed.
+
+        By default each copy of a file is assumed on a host of its own. Only a single one in a
+        deployment without scripts and declared hosts is assumed beside each application instance.
+        """
+        files = files or self.deployment.of(program)
+        files = [config for config in files if config.instance and config.hosts] or files
+        members: dict[str, Member] = {}
+        for config, home in zip(files, self.hosts_by_path(files), strict=True):
+            mark = config.instance and config.instance.mark
+            lines = [Directive((), mark)] if mark else config.root.inside[:1]
+            declared = self.shared.get(mark.source, config.hosts[:1]) if mark else ()
+            for member in self.members([home] if home else declared, self.origin(*lines)):
+                members[member.host] = member
+        is_set_up = any(own.instance or own.name.endswith(".sh") for own in self.deployment.configs)
+        names = Counter(re.sub(r"\d", "", Path(config.name).name) for config in files)
+        copies = max(names.values(), default=1)  # files of other names are variants
+        apart = [f"proxy{n}" for n in range(1, copies + 1) if is_set_up or copies > 1]
+        found = [*members.values()] or self.members(assumed or apart or ASSUMED_HOSTS)
+        return self.add(Group(program.block, found, name, title=program.name))
 
     def assumes(self, store: str) -> bool:
         """Whether a data store is assumed, as the files have only a connection to it."""

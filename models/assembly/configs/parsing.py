@@ -20,6 +20,7 @@ from sengu.models.base.files.placeholders import strip_template, trim_blocks
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.shell.files import Text, joined
 from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
+from sengu.models.etcd.config import ETCD_FILES
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
 from sengu.models.patroni.config import PATRONI_FILES
 
@@ -75,6 +76,7 @@ def parse_detected(program: ConfiguredProgram, text: str, name: str) -> list[Con
         raise
     if program in (SYSTEMD, MYSQLFAILOVER_FILES) and is_unit(text):
         further = APPLICATION_FILES if program is SYSTEMD else SYSTEMD  # what it starts, or itself
+        found += parse_as(ETCD_FILES, text, name) if "initial-cluster" in text else []
         return [*found, *(config for config in parse_as(further, text, name) if config.root.inside)]
     if program is APPLICATION_FILES:  # many speak of databases without a way to one
         return [config for config in found if (config.perhaps or config.root).inside]

@@ -68,3 +68,8 @@ class Directive:
         yield self
         for line in self.inside:
             yield from line.everywhere()
+
+
+def placed(line: Directive, mark: Mark) -> Directive:
+    """Move a directive and its children to one place, for settings that an image generates."""
+    return Directive(line.words, mark, tuple(placed(child, mark) for child in line.inside))

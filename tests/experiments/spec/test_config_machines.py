@@ -236,8 +236,7 @@ def test_an_address_moves_between_two_mysql() -> None:
 @pytest.mark.parametrize(
     ("text", "name"),
     [
-        ("scope: a\nname: b\nzookeeper: {hosts: ['db1:2181']}\n", "ZooKeeper"),
-        ("scope: a\nname: b\nraft: {data_dir: /raft}\n", "Raft"),
+        ("scope: a\nname: b\ncitus: {group: 0}\n", "Citus"),
         ("scope: a\nname: b\nbootstrap: {dcs: {standby_cluster: {host: c}}}\n", "standby cluster"),
     ],
 )

@@ -68,7 +68,8 @@ def _format(draft: Draft) -> str:
     if draft.errors:
         raise draft.errors[0]
     configs = draft.deployment.configs
-    programs = [*dict.fromkeys(config.program.name for config in configs)]
+    read = [config for config in configs if config.root.inside or config.program.store] or configs
+    programs = [*dict.fromkeys(config.program.name for config in read)]
     if not draft.stores and not draft.called:
         wanted = ", ".join(program.name for program in OF_STORES)
         what = f"{' and '.join(programs)} alone"

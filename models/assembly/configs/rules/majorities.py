@@ -11,7 +11,7 @@ from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.patroni.config import PATRONI_FILES, member_lines
 
-_LEASE_STORES: Final = ("etcd", "consul", "zookeeper")
+_LEASE_STORES: Final = ("etcd", "consul", "zookeeper", "raft")
 
 
 @rule(
