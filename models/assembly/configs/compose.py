@@ -32,6 +32,7 @@ from sengu.models.base.files.containers import Container, start_of
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_yaml
+from sengu.models.base.files.servers import ROLE
 from sengu.models.base.files.shell.files import Text
 from sengu.models.base.files.sourced import MOST_HOSTS
 
@@ -278,11 +279,14 @@ def _in_repository(source: str, folder: Path) -> str:
 def _without_unrelated(configs: Sequence[Config]) -> list[Config]:
     """Drop a data store without settings that nothing refers to, such as a test database.
 
-    Behind a proxy or a failover manager of MySQL, all its servers count.
+    Behind a proxy or a failover manager of MySQL, all its servers count. So do servers whose names
+    differ only by a number or a role: a script or an operator joins them.
     """
     lines = (line for config in configs for line in config.root.everywhere())
     words = {part for line in lines for word in line.words for part in re.split(r"[:/,@]", word)}
     managed = {config.program.manages for config in configs}
+    stems = {id(c): (c.program, re.sub(r"[\W\d_]", "", ROLE.sub("", c.hosts[0]))) for c in configs}
+    peers = Counter(stems.values())
     return [
         config
         for config in configs
@@ -291,6 +295,7 @@ def _without_unrelated(configs: Sequence[Config]) -> list[Config]:
         or config.program.store in ("", *managed)
         or config.program.block in ("sentinel", "patroni")
         or words & {*config.hosts}
+        or peers[stems[id(config)]] > 1
     ]
 
 

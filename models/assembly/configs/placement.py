@@ -40,8 +40,15 @@ def _without_cache(configs: list[Config]) -> list[Config]:
     is_single = len(own) == 1 and own[0].instance and not master_line(own[0].root)
     if not is_single or sum(bool(config.program.store) for config in configs) < 3:
         return configs
-    note = f"left out: {', '.join(own[0].hosts[:1]) or own[0].name} (a single Redis)"
-    return with_notes([config for config in configs if config is not own[0]], [note])
+    return _leave_out(configs, {id(own[0]): f"{(*own[0].hosts, own[0].name)[0]} (a single Redis)"})
+
+
+def _leave_out(configs: list[Config], reasons: Mapping[int, str]) -> list[Config]:
+    """Drop the configurations with these ids, and pass on what they report as left out."""
+    dropped = (config for config in configs if id(config) in reasons)
+    notes = [note for config in dropped for note in config.unread if note.startswith("left out")]
+    notes += (f"left out: {reason}" for reason in reasons.values())
+    return with_notes([c for c in configs if id(c) not in reasons], dict.fromkeys(notes))
 
 
 def _files_of(config: Config) -> tuple[str, ...]:
@@ -71,13 +78,12 @@ def choose_platform(configs: list[Config]) -> list[Config]:
 
 def _without(configs: list[Config], others: Mapping[str, str]) -> list[Config]:
     """Drop what the files in ``others`` declare; their values are the files that count instead."""
-    notes = [f"left out: {file} (another deployment than {main})" for file, main in others.items()]
-    sources = (
-        config.pod_set.mark.source if config.pod_set else _source_of(config) or config.name
-        for config in configs
-    )
-    kept = [config for config, file in zip(configs, sources, strict=True) if file not in others]
-    return with_notes(kept, notes)
+    reasons = {}
+    for config in configs:
+        file = config.pod_set.mark.source if config.pod_set else _source_of(config) or config.name
+        if file in others:
+            reasons[id(config)] = f"{file} (another deployment than {others[file]})"
+    return _leave_out(configs, reasons)
 
 
 def _first_deployment(configs: list[Config]) -> list[Config]:
@@ -96,6 +102,14 @@ def _first_deployment(configs: list[Config]) -> list[Config]:
             chosen.setdefault(program, file)
         if file and chosen.get(program, file) != file:
             others[file] = chosen[program]
+    # A variant of the chosen file has services of the same names.
+    mains = {
+        c.hosts[0]: file for c in configs if c.hosts and (file := _source_of(c)) in chosen.values()
+    }
+    for config in (c for c in configs if c.hosts and c.hosts[0] in mains and not c.pod_set):
+        file, main = _source_of(config) or config.name, mains[config.hosts[0]]
+        if file != main and "compose" in file and "compose" in main and config.program.store:
+            others.setdefault(file, main)
     others = {
         file: main
         for file, main in others.items()
@@ -114,12 +128,12 @@ def _without_spare_files(configs: list[Config]) -> list[Config]:
         if not (_files_of(config) or config.root.last("sentinel", "monitor"))
     }
     spare = {
-        id(config): f"left out: {config.name} (no container or host uses it)"
+        id(config): f"{config.name} (no container or host uses it)"
         for config in configs
         if config.program in complete
         and not (config.instance or config.pod_set or config.hosts or "mysqld-auto" in config.name)
     }
-    return with_notes([config for config in configs if id(config) not in spare], spare.values())
+    return _leave_out(configs, spare)
 
 
 def _rank(file: str) -> tuple[bool, int, bool, str]:

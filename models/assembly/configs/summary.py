@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.models.assembly.configs.programs import PROGRAMS
 from sengu.models.base.files.groups import Group
 from sengu.models.base.files.sourced import ASSUMED, describe_reading
-from sengu.models.base.spec.host_ranges import MANY, in_short
+from sengu.models.base.spec.host_ranges import MANY, by_number, in_short
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.draft import Draft
@@ -63,7 +63,9 @@ class Summary:
             level.append(f"that the service {name} plays no part")
         uncertain += self._store_guesses()
         for name, path in self._missed(" ".join((*uncertain, *guesses))):
-            level = guesses if name in _PROXIES else uncertain
+            # Compose would have a service for a manager.
+            is_absent = _MANAGERS.search(name.lower()) and any(i.is_container for i in instances)
+            level = guesses if name in _PROXIES or is_absent else uncertain
             level.append(f"that {name} plays no part (see {path})")
         guesses += self._version_guesses()
         if any(instance.is_container for instance in instances):
@@ -136,8 +138,10 @@ class Summary:
         for name, group in self.programs:
             files = _sources(group)
             more = ["..."] * (len(files) > _MOST_FILES)
-            details = ", ".join(filter(None, (self._version(group), *files[:_MOST_FILES], *more)))
-            line = f"{name} on {_listed(group.known)}" + f" ({details})" * bool(details)
+            facts = (_layout(group), self._version(group), *files[:_MOST_FILES], *more)
+            details = ", ".join(filter(None, facts))
+            hosts = sorted(group.known, key=by_number) if name == "Redis Cluster" else group.known
+            line = f"{name} on {_listed(hosts)}" + f" ({details})" * bool(details)
             lines += [line] * bool(group.known)
         return lines
 
@@ -182,6 +186,15 @@ def _name(group: Group) -> str:
         return (group.block == "postgresql" and group.title) or _STORES[group.block][0]
     names = (program.name for program in PROGRAMS if program.block == group.block)
     return next(names, group.title).removeprefix("Redis ")
+
+
+def _layout(group: Group) -> str:
+    """What the hosts alone do not show: shards, arbitrators, several processes on a host."""
+    if group.block == "redis-cluster":
+        return f"{len(group.voters)} masters, {len(group.hosts) - len(group.voters)} replicas"
+    if group.block == "galera" and (others := [v for v in group.voters if v not in group.hosts]):
+        return f"garbd on {_listed(others)}"
+    return f"{len(group.known)} processes" if len({*group.known}) < len(group.known) else ""
 
 
 def _guessed(group: Group) -> list[str]:

@@ -157,6 +157,23 @@ def test_each_declared_server_is_counted(files, tmp_path):
     assert programs(deployment_of([write(tmp_path, files)])) == {"Galera": "a b c"}
 
 
+def test_a_variant_of_the_compose_file_is_left_out(tmp_path):
+    """Its proxy and its servers would be added to those of the main file."""
+    variant = "services:\n  copy: {image: redis, command: redis-server --port 1}\n"
+    variant += "  front: {image: haproxy}\n"
+    files = {"compose.yaml": SERVERS, "compose-dev.yaml": variant, "a.conf": "appendonly yes\n"}
+    deployment = deployment_of([write(tmp_path, files)])
+    assert programs(deployment) == {"Redis": "main copy"}
+    assert any("compose-dev.yaml (another deployment" in note for note in deployment.notes)
+
+
+def test_numbered_servers_without_settings_count(tmp_path):
+    """Servers that only a script outside the Compose file joins would be dropped."""
+    compose = "services:\n" + "".join(f"  db{n}: {{image: 'mysql:8.4'}}\n" for n in (1, 2, 3))
+    files = {"compose.yaml": compose, "up.js": "dba.createCluster('shop')\n"}
+    assert programs(deployment_of([write(tmp_path, files)])) == {"Group Replication": "db1 db2 db3"}
+
+
 def test_a_single_cache_is_no_cluster(tmp_path):
     """It would get an invented replica, and make the reading of the database inconclusive."""
     compose = "services:\n  cache: {image: redis, command: redis-server --appendonly yes}\n"
