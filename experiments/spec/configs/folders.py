@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Final
 
 from sengu.experiments.spec.shipped import shipped
-from sengu.models.assembly.configs.ansible import read_project
+from sengu.models.assembly.configs.ansible.project import read_project
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.helm import is_values_file

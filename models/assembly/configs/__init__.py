@@ -14,7 +14,7 @@ embedded.py       files and settings inside manifests and containers
 processes.py      the programs that a container runs, and their settings
 compose.py        Docker Compose: the container of each service; dockerfile.py: its image
 scripts.py        set-up scripts: the files that they write and the containers that they run
-ansible.py        Ansible inventories, playbooks and variables; jinja.py: rendering their templates
+ansible/          Ansible: the files and commands that playbooks give each host
 helm.py           Helm templates, filled from values.yaml; kustomize.py: overlays and patches
 manifests.py      the documents of a Kubernetes file; workloads.py: StatefulSets and ConfigMaps
 operators.py      resources of operators; charts.py: values of well-known charts

@@ -37,6 +37,7 @@ class Instance:
         is_container: whether it is a container, which may share its machine with others.
         unread: services beside it that are named like a part of a cluster, and were not read.
         inputs: its Dockerfile and env files.
+        uncertain, guesses: what its reader assumed, as in the inventory.
     """
 
     mark: Mark
@@ -45,6 +46,8 @@ class Instance:
     is_container: bool = False
     unread: tuple[str, ...] = ()
     inputs: tuple[str, ...] = ()
+    uncertain: tuple[str, ...] = ()
+    guesses: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

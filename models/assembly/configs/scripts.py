@@ -81,7 +81,7 @@ def read_script(text: str, name: str, parse: Parser) -> list[Config]:
 
 def configs_of(shell: Shell, parse: Parser) -> list[Config]:
     """Return the configurations of the containers, files and commands of an evaluated script."""
-    found = [*_containers(shell), *scripted(shell.commands)]
+    found = [*containers_of(shell), *scripted(shell.commands)]
     for path, lines in shell.files.written.items():
         if CONFIG_NAME.search(path) or path.startswith("/etc/"):
             with contextlib.suppress(SpecError):
@@ -89,7 +89,7 @@ def configs_of(shell: Shell, parse: Parser) -> list[Config]:
     return found
 
 
-def _containers(shell: Shell) -> list[Config]:
+def containers_of(shell: Shell) -> list[Config]:
     """Read the ``docker run`` commands as the services of one Compose file."""
     runs = (command for command in shell.commands if command.name in ("docker", "podman"))
     services = {entry.words: entry for command in runs for entry in _service(command)}

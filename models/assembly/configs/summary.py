@@ -61,6 +61,8 @@ class Summary:
         for name in (name for instance in instances for name in instance.unread):
             level = uncertain if _MANAGERS.search(name) else guesses
             level.append(f"that the service {name} plays no part")
+        uncertain += (guess for instance in instances for guess in instance.uncertain)
+        guesses += (guess for instance in instances for guess in instance.guesses)
         uncertain += self._store_guesses()
         for name, path in self._missed(" ".join((*uncertain, *guesses))):
             # Compose would have a service for a manager.

@@ -282,6 +282,7 @@ ANSIBLE = {
     "        pg[1:2]:\n    dcs:\n      hosts:\n        e1: {ansible_host: 192.0.2.9}\n",
     "inventories/production/group_vars/all.yml": "ttl: '{{ 2 * base }}'\nbase: 20\n",
     "site.yml": "- hosts: pg\n  roles: [patroni]\n",
+    "roles/patroni/tasks/main.yml": "- template: src=patroni.yml.j2 dest=/etc/patroni.yml\n",
     "roles/patroni/defaults/main.yml": "ttl: 30\nscope: shop\n",
     "roles/patroni/templates/patroni.yml.j2": """\
 scope: {{ scope }}
@@ -530,6 +531,7 @@ _MEMBER = "[mysqld]\nserver_id = ${ID}\ngroup_replication_group_name = a\n"
         (_ANSIBLE | {"haproxy.cfg.j2": _PROXY, "site.yml": _TASK.format("absent", "true")}, GALERA),
         (
             _ANSIBLE
+            | {"roles/lb/tasks/main.yml": "- copy: src=haproxy.cfg dest=/etc/haproxy/\n"}
             | {"roles/lb/files/haproxy.cfg": _PROXY, "site.yml": "- hosts: front\n  roles: [lb]\n"},
             GALERA | {"HAProxy": "lb"},
         ),

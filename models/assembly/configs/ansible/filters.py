@@ -1,0 +1,77 @@
+"""Ansible's own filters and tests, as far as they choose hosts or write settings.
+
+Source: "Using filters to manipulate data" and "Tests" in Ansible's documentation.
+"""
+
+from __future__ import annotations
+
+import json
+import operator
+import posixpath
+import re
+from collections.abc import Callable, Iterable
+from functools import reduce
+from typing import Any, Final
+
+from sengu.models.assembly.configs.ansible.sources import listed, load_yaml
+
+
+def is_true(value: object) -> bool:
+    """Convert as the filter ``bool`` does."""
+    return str(value).lower() in ("true", "yes", "on", "1")
+
+
+def flatten(items: Iterable[Any], levels: int = 9) -> list[Any]:
+    """Flatten nested lists."""
+    parts = (flatten(x, levels - 1) if levels and isinstance(x, list) else [x] for x in items)
+    return [item for part in parts for item in part]
+
+
+def _combine(*tables: Any, recursive: bool = False, **_: Any) -> dict[Any, Any]:
+    found: dict[Any, Any] = {}
+    for key, value in (pair for table in flatten(tables) for pair in table.items()):
+        merges = recursive and isinstance(value, dict) and isinstance(found.get(key), dict)
+        found[key] = _combine(found[key], value, recursive=True) if merges else value
+    return found
+
+
+def _version(value: object, other: object, sign: str = "eq", **named: Any) -> Any:
+    signs = {"<": "lt", "<=": "le", ">": "gt", ">=": "ge", "==": "eq", "=": "eq", "!=": "ne"}
+    sign = named.get("operator", sign)
+    numbers = ([*map(int, re.findall(r"\d+", str(text)))] for text in (value, other))
+    return getattr(operator, sign if sign in signs.values() else signs[sign])(*numbers)
+
+
+def _to_json(value: object, indent: int | None = None, **_: Any) -> str:
+    return json.dumps(value, default=str, indent=indent and 2)
+
+
+TESTS: Final[dict[str, Callable[..., Any]]] = {
+    "match": lambda value, pattern: bool(re.match(pattern, str(value))),
+    **dict.fromkeys(("search", "regex"), lambda value, text: bool(re.search(text, str(value)))),
+    **dict.fromkeys(("version", "version_compare"), _version),
+    **dict.fromkeys(("changed", "success", "succeeded"), lambda result: "skipped" not in result),
+    "skipped": lambda result: "skipped" in result,
+    "failed": lambda result: False,
+}
+
+FILTERS: Final[dict[str, Callable[..., Any]]] = {
+    **TESTS,
+    **{"bool": is_true, "flatten": flatten, "combine": _combine},
+    **{"basename": posixpath.basename, "dirname": posixpath.dirname, "split": str.split},
+    "splitext": posixpath.splitext,
+    **dict.fromkeys(("mandatory", "ipwrap", "quote"), lambda value: value),
+    **dict.fromkeys(("to_json", "to_nice_json", "to_yaml", "to_nice_yaml"), _to_json),
+    **dict.fromkeys(("from_json", "from_yaml"), load_yaml),
+    "comment": lambda text, *_, **__: re.sub("(?m)^", "# ", text),
+    "ternary": lambda test, then, otherwise=None: then if test else otherwise,
+    "extract": lambda key, table, keys=None: reduce(operator.getitem, listed(keys), table[key]),
+    "regex_escape": lambda value: re.escape(str(value)),
+    "regex_replace": lambda value, old, new="": re.sub(old, new, str(value)),
+    "regex_search": lambda value, pattern: (found := re.search(pattern, str(value))) and found[0],
+    "dict2items": lambda table: [{"key": key, "value": value} for key, value in table.items()],
+    "union": lambda first, second: [*first, *(item for item in second if item not in first)],
+    "difference": lambda first, second: [item for item in first if item not in second],
+    "intersect": lambda first, second: [item for item in first if item in second],
+    "zip": lambda *lists: [*map(list, zip(*lists, strict=False))],
+}

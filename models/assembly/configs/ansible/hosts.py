@@ -1,0 +1,185 @@
+"""Ansible inventories: the hosts, their groups, and the variables of both.
+
+Sources: Ansible's "How to build your inventory" and "Patterns"; Vagrant's "Ansible and Vagrant".
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field
+from fnmatch import fnmatchcase
+from typing import Final
+
+from sengu.models.assembly.configs.ansible.sources import Variables, load_yaml, mapping
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.hosts import names_nobody
+from sengu.models.base.files.sourced import MOST_HOSTS
+from sengu.models.base.spec.host_ranges import is_range, names_of
+
+_GROUP: Final = re.compile(r"\[([\w.-]+)(?::(vars|children))?\]")
+_HOST: Final = re.compile(r"[\w.:\[\]-]+(?:\s+\w+ ?=.*)?")
+_SINGLE: Final = re.compile(r"(?:\d|[-_][a-c]|master|primary|leader)$|\.", re.IGNORECASE)
+"""The name of one host, rather than of a group."""
+
+
+@dataclass
+class Hosts:
+    """An inventory; ``assumed`` are the groups whose size no file states."""
+
+    file: str
+    marks: dict[str, Mark] = field(default_factory=dict)
+    members: dict[str, list[str]] = field(default_factory=dict)
+    children: dict[str, list[str]] = field(default_factory=dict)
+    group_vars: dict[str, Variables] = field(default_factory=dict)
+    host_vars: dict[str, Variables] = field(default_factory=dict)
+    assumed: list[str] = field(default_factory=list)
+    guesses: tuple[str, ...] = ()
+
+    def add(self, group: str, pattern: str, variables: Variables, line: int = 1) -> None:
+        """Add a host, or a range such as ``db[1:3]``."""
+        for host in names_of(pattern) if is_range(pattern) else [pattern.partition(":")[0]]:
+            self.marks.setdefault(host, Mark(self.file, line, 1))
+            self.members.setdefault(group, []).append(host)
+            self.host_vars.setdefault(host, {}).update(variables)
+
+    def assume(self, names: list[str]) -> None:
+        """Add the host of each name, or a group: of the hosts named alike, or of the usual size."""
+        for name in names:
+            hosts = [n for n in names if _SINGLE.search(n) and n[:5] == name[:5]]
+            if len(hosts := [name] if name in hosts else hosts) < 2 and name not in hosts:
+                size = 2 if re.search("slave|replica|standby|proxy|lb|balanc|keepal", name) else 3
+                hosts = [f"{'node' if name == 'all' else name}[1:{size}]"]
+                self.assumed.append(name)
+            for host in hosts:
+                self.add(name, host, {})
+
+    def groups(self) -> dict[str, list[str]]:
+        """Return the hosts of each group, parents before their children."""
+        found = {}
+        for group in dict.fromkeys((*self.children, *self.members)):
+            below = [group]
+            for name in below:
+                below += (child for child in self.children.get(name, ()) if child not in below)
+            found[group] = [*dict.fromkeys(h for name in below for h in self.members.get(name, ()))]
+        return {"all": [*self.marks]} | {name: of for name, of in found.items() if name != "all"}
+
+    def matching(self, pattern: object) -> list[str]:
+        """Return the hosts of a pattern such as ``db[0]:&east:!db3``."""
+        every = {host: [host] for host in self.marks} | self.groups()
+        hosts: list[str] = []
+        for word in words_of(pattern):
+            name, _, index = word.lstrip("!&").rstrip("]").partition("[")
+            named = [host for key, of in every.items() if fnmatchcase(key, name) for host in of]
+            if span := re.fullmatch(r"(-?\d*)(:?)(\d*)", index):
+                last = span[3] if span[2] else span[1]
+                named = named[int(span[1] or 0) : int(last or -1) + 1 or None]
+            if word[0] in "!&":
+                hosts = [host for host in hosts if (host in named) == (word[0] == "&")]
+            else:
+                hosts += named
+        return [*dict.fromkeys(hosts)]
+
+
+def words_of(pattern: object) -> list[str]:
+    """Split a pattern of hosts."""
+    text = ",".join(map(str, pattern)) if isinstance(pattern, list) else str(pattern)
+    return re.findall(r"(?:\[[^\]]*\]|[^\s:,\[])+", text)
+
+
+def read_hosts(file: str, text: str, terraform: str = "") -> Hosts | None:
+    """Parse an inventory; None if the file is none. ``terraform``: the code that renders it."""
+    found = Hosts(file)
+    try:
+        if file.endswith("Vagrantfile"):
+            _add_machines(found, text)
+        elif re.search(r"(?m)^\s+(?:hosts|children):", text):
+            lines = reversed([*enumerate(text.split("\n"), 1)])
+            numbers = {line.strip().partition(":")[0]: number for number, line in lines}
+            for group, content in mapping(load_yaml(text)).items():
+                _add_group(found, str(group), mapping(content), numbers)
+        else:
+            _add_lines(found, text, terraform)
+    except (ValueError, RecursionError):
+        return None
+    hosts = [host for host in found.marks if not names_nobody(host)]  # a role's test has localhost
+    return found if 0 < len(hosts) <= MOST_HOSTS else None
+
+
+def _add_group(found: Hosts, group: str, content: Variables, lines: dict[str, int]) -> None:
+    found.group_vars.setdefault(group, {}).update(mapping(content.get("vars")))
+    for host, variables in mapping(content.get("hosts")).items():
+        if re.search(r"[${]", str(host)):
+            raise ValueError(host)
+        found.add(group, str(host), mapping(variables), lines.get(host, 1))
+    for child, inner in mapping(content.get("children")).items():
+        found.children.setdefault(group, []).append(str(child))
+        _add_group(found, str(child), mapping(inner), lines)
+
+
+def _add_lines(found: Hosts, text: str, terraform: str) -> None:
+    """Read the INI format; raises ValueError for a line that no inventory has."""
+    group, kind, loop = "ungrouped", None, ""
+    for number, raw in enumerate(text.split("\n"), 1):
+        line = re.sub(r"\$\{[^}]*\}", "<terraform>", re.split(r"\s[#;]", raw)[0].strip())
+        if line[:1] in ("", "#", ";", "%"):
+            loop = line if line[:1] == "%" else loop
+        elif head := _GROUP.fullmatch(line):
+            group, kind = head[1], head[2]
+            found.children.setdefault(group, [])
+        elif kind == "vars":
+            found.group_vars.setdefault(group, {}).update(_assigned([line]))
+        elif kind == "children":
+            found.children.setdefault(group, []).append(line)
+        elif "<terraform>" in line.split()[0]:
+            names = [*_instances(f"{loop} {raw}", terraform)]
+            for name in names:
+                found.add(group, name, _assigned(shlex.split(line)[1:]), number)
+            if not names:
+                found.assume([group])
+        elif _HOST.fullmatch(line := re.sub(r"^<(.*?)>", r"\1", line)):
+            host, *pairs = shlex.split(re.sub(r"\{\{ *(.*?) *\}\}", r"{{\1}}", line))
+            found.add(group, host, _assigned(pairs), number)
+        else:
+            raise ValueError(line)
+
+
+def _assigned(pairs: Iterable[str]) -> Variables:
+    """Python literals, as far as settings have them; any other value is a string."""
+    texts = {name.strip(): text.strip() for name, _, text in (p.partition("=") for p in pairs)}
+    literal = re.compile(r"True|False|[1-9]\d{0,9}|0|\[.*\]")
+    return {k: load_yaml(v) if literal.fullmatch(v) else v.strip("\"'") for k, v in texts.items()}
+
+
+def _instances(words: str, terraform: str) -> Iterator[str]:
+    """Yield the machines of the resource that a line of a Terraform template refers to."""
+    for word in re.findall(r"(?: in |\$\{)\s*(\w+)", words)[:1]:
+        given = re.search(rf"\b{word}\"?\s*=.*?\b(\w+_\w+)\.([\w-]+)", terraform)
+        head = given and f'resource "{given[1]}" "{given[2]}"'
+        if given and (block := re.search(rf"(?s){head}.*?\n\}}", terraform)):
+            count = [*re.findall(r"(?m)^  (?:count|for_each) *= *(\S+)", block[0]), "1"][0]
+            name = [*re.findall(r'(?m)^  (?:host)?name *= *"(.*)"', block[0]), ""][0]
+            for index in range(min(int(count), MOST_HOSTS + 1) if count.isdecimal() else 0):
+                own = name.replace("${count.index}", str(index))
+                own = re.sub(r"\$\{count.index *\+ *1\}", str(index + 1), own)
+                yield own if re.fullmatch(r"[\w.-]+", own) else f"{given[2]}{index + 1}"
+
+
+def _add_machines(found: Hosts, text: str) -> None:
+    """Read the literal ``vm.define``, ``groups`` and ``host_vars`` of a Vagrantfile."""
+    text = re.sub(r"(?m)^\s*#.*", "", text)
+    for part in text.split(".vm.define")[1:]:
+        if name := re.match(r"""[ (]*["':]([\w.-]+)["',\s]""", part):
+            addresses = re.findall(r"""\bip\W+([\d.]+)["']""", part)[:1]
+            found.add("ungrouped", name[1], {"ansible_host": "".join(addresses)})
+    tables = re.findall(r"\.(groups|host_vars) *= *(\{(?:[^{}]|\{[^{}]*\})*\})", text)
+    for kind, table in tables:
+        for key, value in mapping(load_yaml(re.sub(r"\s*=>", ": ", table))).items():
+            group, _, part = str(key).partition(":")
+            variables = found.host_vars if kind == "host_vars" else found.group_vars
+            variables.setdefault(group, {}).update(mapping(value))
+            items = [*map(str, value)] if isinstance(value, list) else []
+            found.children.setdefault(group, []).extend(items if part else ())
+            for item in () if part else items:
+                found.add(group, item, {})

@@ -1,0 +1,217 @@
+"""Evaluate Ansible's templates and expressions in Jinja's sandbox.
+
+What the files do not define becomes a placeholder, and a condition on it is tried both ways.
+
+Source: Ansible's "Templating (Jinja2)" (``trim_blocks``) and "Conditionals".
+"""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import re
+from collections import ChainMap
+from collections.abc import Callable, Iterator, Mapping
+from functools import cache, wraps
+from itertools import accumulate, chain, product, repeat
+from typing import Any, Final
+
+from jinja2 import ChainableUndefined, Template, TemplateError, Undefined, nodes
+from jinja2.sandbox import SandboxedEnvironment
+
+from sengu.models.assembly.configs.ansible.filters import FILTERS, TESTS, is_true
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.shell.files import Span, Text, lines_at
+
+_LINE: Final = re.compile("\x1e(\\d+)\x1f")
+"""Marks the line of the template; control characters are gone from text that sengu has read."""
+
+_EXPRESSION: Final = re.compile(r"\{\{-?((?:(?!\{\{|\}\}).)*?)-?\}\}\n?", re.DOTALL)
+_FAILURES: Final = (
+    *(TemplateError, ArithmeticError, LookupError, TypeError, ValueError, SyntaxError),
+    *(RecursionError, AttributeError, re.error),
+)
+_INTERFACE: Final = re.compile(r"ansible_(?:(?:eth|en[ops]|bond)\d\w*|<\w+>)")
+"""The facts of a network interface, which is taken to have the host's address."""
+
+_MOST_CHARACTERS: Final = 1_000_000
+_AT_RUN_TIME: Final = "defined, but known only at run time"
+
+
+class Renderer:
+    """Compiles each template once, and records what evaluations lacked.
+
+    Attributes:
+        undefined: the names of the placeholders that were printed or tested.
+        answers: the truth values that placeholders take, in turn.
+        work: a measure of the time spent; compiling counts as twenty evaluations.
+    """
+
+    def __init__(self) -> None:
+        self.undefined: dict[str, None] = {}
+        self.answers: Iterator[bool] = repeat(False)
+        self.work = 0
+        self.environment = environment = SandboxedEnvironment(
+            trim_blocks=True,
+            keep_trailing_newline=True,
+            optimized=False,
+            undefined=_placeholder_type(self),
+            finalize=lambda value: "" if value is None else value,
+            extensions=["jinja2.ext.loopcontrols", "jinja2.ext.do"],
+        )
+        tables: Any = (environment.filters, FILTERS), (environment.tests, TESTS)
+        for table, own in tables:
+            for name, function in (table | own).items():
+                is_aware = name in ("default", "d", "defined", "undefined", "ternary")
+                table[name] = function if is_aware else _passing_undefined(function)
+        environment.tests["defined"] = lambda x: _is_open(x) or not isinstance(x, Undefined)
+        environment.tests["undefined"] = lambda x: isinstance(x, Undefined) and not _is_open(x)
+        self._compiled = cache(self._compile)
+
+    def unknown(self, name: str) -> Undefined:
+        """Return a placeholder for a value that exists only while Ansible runs."""
+        return self.environment.undefined(_AT_RUN_TIME, name=name)
+
+    def evaluate(self, text: str, scope: Scope, *, marked: bool = False) -> Any:
+        """Return the text of a template, or the value of one that is a single expression."""
+        self.work += 1
+        whole = None if marked else _EXPRESSION.fullmatch(text)
+        if whole and whole[1].strip() in scope:
+            return scope[whole[1].strip()]
+        source = f"{{% set result = {whole[1]} %}}" if whole else text
+        template = self._compiled(source, marked)
+        values: Any = ChainMap(scope, {"vars": scope}, self.environment.globals)  # type: ignore[arg-type]
+        context = template.new_context(values, shared=True)
+        parts, length = [], 0
+        for part in template.root_render_func(context):
+            parts.append(part)
+            if (length := length + len(part)) > _MOST_CHARACTERS:
+                raise OverflowError
+        value = context.vars["result"] if whole else "".join(parts)
+        if isinstance(value, str) and value.lstrip()[:1] in ("[", "{") and not marked:
+            with contextlib.suppress(*_FAILURES):
+                return ast.literal_eval(value.strip())
+        return [*value] if isinstance(value, Iterator | range | tuple) else value
+
+    def _compile(self, text: str, marked: bool) -> Template:
+        self.work += 20
+        environment = self.environment
+        tree = environment.parse(re.sub(r"\.iter(items|keys|values)\(", r".\1(", text))  # Python 2
+        for node in tree.find_all((nodes.Filter, nodes.Test)):
+            known: Any = environment.tests if isinstance(node, nodes.Test) else environment.filters
+            name = node.name = node.name.rpartition(".")[2]
+            known.setdefault(name, lambda *_, _name=name, **__: self.unknown(_name))
+        for data in tree.find_all(nodes.TemplateData) if marked else ():
+            parts = enumerate(data.data.split("\n"), data.lineno)
+            data.data = "\n".join(f"\x1e{number}\x1f{part}" for number, part in parts)
+        return environment.from_string(tree)
+
+
+class Scope(Mapping[str, Any]):
+    """Layers of variables, the strongest first; a template among them is evaluated when read."""
+
+    def __init__(self, renderer: Renderer, *layers: dict[str, Any]) -> None:
+        self._renderer, self._values, self._known = renderer, ChainMap(*layers), dict[str, Any]()
+
+    def __getitem__(self, name: str) -> Any:
+        if name not in self._known:
+            if name not in self._values and _INTERFACE.fullmatch(str(name)):
+                return {"ipv4": self["ansible_default_ipv4"]}
+            value = self._values[name]
+            self._known[name] = self._renderer.environment.undefined(name=name)  # ends a cycle
+            self._known[name] = value if name in ("groups", "hostvars") else self.value(value)
+        return self._known[name]
+
+    def __contains__(self, name: object) -> bool:
+        return name in self._values or _INTERFACE.fullmatch(str(name)) is not None
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._values)
+
+    def __len__(self) -> int:
+        return len(self._values)
+
+    def value(self, raw: Any) -> Any:
+        """Evaluate the templates in a value; one that fails is a placeholder."""
+        try:
+            if isinstance(raw, dict):
+                return {self.value(key): self.value(item) for key, item in raw.items()}
+            if isinstance(raw, list):
+                return [*map(self.value, raw)]
+            is_template = isinstance(raw, str) and ("{{" in raw or "{%" in raw)
+            return self._renderer.evaluate(raw, self) if is_template else raw
+        except _FAILURES:
+            return self._renderer.unknown("value")
+
+    def may_hold(self, condition: object) -> bool:
+        """Whether a ``when`` is true for some values of what is unknown."""
+        renderer = self._renderer
+        text = str(self.value(condition))
+        for answers in product((True, False), repeat=3):
+            renderer.undefined, renderer.answers = {}, chain(answers, repeat(True))
+            result = self.value(f"{{{{ {text} }}}}")
+            holds = is_true(result) if str(result).lower() in ("no", "false") else bool(result)
+            if holds or not renderer.undefined:
+                break
+        renderer.answers = repeat(False)
+        return holds or re.fullmatch(r"<\w+>", text) is not None
+
+    def render(self, template: str, file: str) -> tuple[Text, Text, list[str]]:
+        """Render a file with unknown conditions false, and true; also list what is undefined."""
+        renderer, texts = self._renderer, []
+        renderer.undefined, self._known = {}, {}
+        for answer in (False, True):
+            renderer.answers = repeat(answer)
+            try:
+                if not answer or renderer.undefined:
+                    texts.append(_with_lines(renderer.evaluate(template, self, marked=True), file))
+            except _FAILURES:
+                texts.append(lines_at(template, Mark(file, 1, 1), numbered=True))
+        renderer.answers = repeat(False)
+        return texts[0], texts[-1], [*renderer.undefined]
+
+
+def _is_open(value: object) -> bool:
+    return isinstance(value, Undefined) and value._undefined_hint == _AT_RUN_TIME
+
+
+def _placeholder_type(renderer: Renderer) -> type[Undefined]:
+    class Placeholder(ChainableUndefined):
+        unsafe_callable = alters_data = False  # the sandbox asks before a call
+
+        def __str__(self) -> str:
+            name = re.sub(r"\W+", "_", str(self._undefined_name))
+            renderer.undefined[name] = None
+            return f"<{name}>"
+
+        def __bool__(self) -> bool:
+            str(self)
+            return next(renderer.answers)
+
+        def __iter__(self) -> Iterator[Any]:
+            str(self)
+            return iter(())
+
+    for name in ("eq", "lt", "le", "gt", "ge", "contains"):
+        setattr(Placeholder, f"__{name}__", lambda self, other: bool(self))
+    for name in ("call", "round", "add", "radd", "sub", "mul", "rmul", "truediv", "floordiv"):
+        setattr(Placeholder, f"__{name}__", lambda self, *_, **__: self)
+    return Placeholder
+
+
+def _passing_undefined(function: Callable[..., Any]) -> Callable[..., Any]:
+    @wraps(function)
+    def call(*arguments: Any, **named: Any) -> Any:
+        unknown = [value for value in arguments if isinstance(value, Undefined)]
+        return unknown[0] if unknown else function(*arguments, **named)
+
+    return call
+
+
+def _with_lines(marked: str, file: str) -> Text:
+    """Remove the marks; each line gets the last one before its first word."""
+    lines = marked.split("\n")
+    starts = (re.match(rf"(?:\s(?<![\x1e\x1f])|{_LINE.pattern})*", line) for line in lines)
+    numbers = accumulate((int((s and s[1]) or 0) for s in starts), lambda last, n: n or last)
+    pairs = zip(lines, numbers, strict=True)
+    return tuple(Span(_LINE.sub("", line), Mark(file, n or 1, 1)) for line, n in pairs)

@@ -1,0 +1,207 @@
+"""The effect of Ansible's modules on a host: the files that they write, the commands they equal.
+
+Sources: the documentation of each module in ansible.builtin, community.general, community.docker,
+community.mysql and community.proxysql.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import posixpath
+import re
+import warnings
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Final
+
+from sengu.models.assembly.configs.ansible.filters import FILTERS, is_true
+from sengu.models.assembly.configs.ansible.jinja import Scope
+from sengu.models.assembly.configs.ansible.sources import Sources, Variables, listed, mapping
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.shell.files import Span, Text, joined, lines_at
+from sengu.models.base.files.shell.interpreter import Shell
+
+
+@dataclass
+class Host:
+    """The state of a host.
+
+    Attributes:
+        names: its name in the inventory, then its addresses.
+        variables: those of the inventory, and gathered facts; ``facts``: those that tasks set.
+        rendered: for the text of a template, its other variant and its undefined variables.
+        unread: files whose source is missing, or that cannot be parsed.
+    """
+
+    names: tuple[str, ...]
+    shell: Shell
+    variables: Variables
+    facts: Variables = field(default_factory=dict)
+    rendered: dict[Text, tuple[Text, list[str]]] = field(default_factory=dict)
+    unread: list[str] = field(default_factory=list)
+
+
+@dataclass
+class Call:
+    """One call of a module; ``folders`` are searched for its ``src``."""
+
+    module: str
+    arguments: Variables
+    mark: Mark
+    host: Host
+    scope: Scope
+    sources: Sources
+    folders: list[Path]
+
+    def text(self, *names: str) -> str:
+        """Return the first of these arguments that is given."""
+        values = (self.arguments.get(name) for name in names)
+        return next((str(value) for value in values if value is not None), "")
+
+    def run(self, *words: str) -> None:
+        """Evaluate the equivalent command."""
+        self.host.shell.call([Span(word, self.mark) for word in words])
+
+
+def _copy(call: Call) -> None:
+    shell, source, target = call.host.shell, call.text("src"), call.text("dest") or "/"
+    if (content := call.arguments.get("content")) is not None:
+        text = FILTERS["to_json"](content, 2) if isinstance(content, dict) else str(content)
+        shell.write(target, lines_at(text, call.mark))
+    elif is_true(call.text("remote_src")):
+        call.run("cp", source, target)
+    elif file := call.sources.find(source, call.folders):
+        # A name that is unknown is taken for a folder, too: else two files would share it.
+        folder = r"(?:/|\.d|>)$" if call.module == "template" else r"(?:/[^.]*|\.d)$"
+        is_folder = re.search(folder, target)
+        shell.write(f"{target}/{Path(file).name}" if is_folder else target, _content(call, file))
+    else:
+        call.host.unread += [target] * target.endswith((".cnf", ".conf", ".cfg", ".yml"))
+        for file in call.sources.glob(f"{source}/*", call.folders):
+            call.sources.used.add(file)
+            shell.write(f"{target}/{Path(file).name}", _content(call, file))
+
+
+def _content(call: Call, file: str) -> Text:
+    if call.module != "template":
+        return lines_at(call.sources.text(file), Mark(file, 1, 1), numbered=True)
+    certain, perhaps, undefined = call.scope.render(call.sources.text(file), file)
+    call.host.rendered[certain] = perhaps, undefined
+    return certain
+
+
+def _editor(edit: Callable[[Call, list[Span]], None]) -> Callable[[Call], None]:
+    """Edit a file in place; that of a package is not known, and starts empty."""
+
+    def module(call: Call) -> None:
+        shell, path = call.host.shell, call.text("path", "dest", "destfile", "name")
+        is_mysql = path.endswith(".cnf") and call.module != "ini_file"
+        lines = [*(shell.files.get(shell.path(path)) or [Span("[mysqld]" * is_mysql, call.mark)])]
+        with contextlib.suppress(re.error, IndexError), warnings.catch_warnings(action="ignore"):
+            edit(call, lines)
+            shell.write(path, tuple(lines))
+
+    return module
+
+
+def _matches(pattern: str, lines: list[Span]) -> list[int]:
+    return [n for n, line in enumerate(lines) if pattern and re.search(pattern, line.text)]
+
+
+def _is_of_package(call: Call, lines: list[Span]) -> bool:
+    return lines[0].text in ("", "[mysqld]") and lines[0].mark.source.endswith((".yml", ".yaml"))
+
+
+def _line_in_file(call: Call, lines: list[Span]) -> None:
+    """Also ``blockinfile``: a block replaces no line."""
+    new = call.text("line", "value", "block", "content")
+    pattern = call.text("regexp", "regex") or re.escape(call.text("search_string"))
+    found = _matches(pattern, lines) or _matches(f"^{re.escape(new)}$", lines)
+    if call.text("state") == "absent":
+        lines[1:] = [line for n, line in enumerate(lines) if n and n not in found]
+    elif found:
+        match = is_true(call.text("backrefs")) and re.search(pattern, lines[found[-1]].text)
+        lines[found[-1] : found[-1] + 1] = lines_at(match.expand(new) if match else new, call.mark)
+    elif not is_true(call.text("backrefs")) or (_is_of_package(call, lines) and "\\" not in new):
+        after = [n + 1 for n in _matches(call.text("insertafter"), lines)]
+        place = [len(lines), *after, *_matches(call.text("insertbefore"), lines)][-1]
+        lines[place:place] = lines_at(new, call.mark)
+
+
+def _replace(call: Call, lines: list[Span]) -> None:
+    new, pattern = call.text("replace"), re.compile(call.text("regexp"), re.MULTILINE)
+    texts = pattern.sub(new, joined(tuple(lines))).split("\n")
+    if len(texts) != len(lines):
+        lines[:] = [Span(text, lines[0].mark) for text in texts]
+    elif _is_of_package(call, lines) and not _matches(pattern.pattern, lines):
+        lines += lines_at(re.sub("^", new, ""), call.mark)
+    else:
+        lines[:] = [Span(text, line.mark) for text, line in zip(texts, lines, strict=True)]
+
+
+def _ini_file(call: Call, lines: list[Span]) -> None:
+    if call.text("state") != "absent":  # a later section of the same name overrides
+        text = f"[{call.text('section')}]\n{call.text('option')} = {call.text('value')}"
+        lines += lines_at(text, call.mark)
+
+
+def _shell(call: Call) -> None:
+    shell, script = call.host.shell, call.text("cmd", "free_form")
+    if call.module == "script":
+        name, _, rest = script.partition(" ")
+        shell.write("/task.sh", _content(call, call.sources.find(name, call.folders)))
+        script = f"sh /task.sh {rest}"
+    shell.folder = posixpath.join("/", call.text("chdir"))
+    if words := listed(call.arguments.get("argv")):
+        call.run(*map(str, words))
+    # A placeholder in angle brackets would be a redirection.
+    shell.run(lines_at(re.sub(r"<(\w+)>", r"${\1}", script), call.mark))
+
+
+def _container(call: Call) -> None:
+    if call.text("state") in ("absent", "stopped") or not call.text("image"):
+        return
+    given, command = call.arguments, call.arguments.get("command")
+    options = [f"--env={name}={value}" for name, value in mapping(given.get("env")).items()]
+    options += (f"--volume={volume}" for volume in listed(given.get("volumes")))
+    words = command.split() if isinstance(command, str) else map(str, listed(command))
+    call.run("docker", "run", "--name", call.text("name"), *options, call.text("image"), *words)
+
+
+def _sql(call: Call) -> None:
+    """Run the statement that a module of MySQL or ProxySQL sends."""
+    statement = ";".join(map(str, listed(call.arguments.get("query"))))
+    if call.text("mode") in ("changemaster", "changeprimary"):
+        host = call.text("primary_host", "master_host")
+        by_gtid = is_true(call.text("primary_auto_position", "master_auto_position"))
+        statement = f"CHANGE MASTER TO MASTER_HOST='{host}'" + ", MASTER_AUTO_POSITION=1" * by_gtid
+    elif call.module == "mysql_variables" and call.text("value"):
+        statement = f"SET GLOBAL {call.text('variable')} = '{call.text('value')}'"
+    elif call.module == "proxysql_global_variables" and call.text("value"):
+        statement = f"SET {call.text('variable')} = '{call.text('value')}'"
+    elif call.module in _TABLES and call.text("state") != "absent":
+        row = {key: call.text(key) for key in call.arguments if _COLUMN.fullmatch(key)}
+        values = ", ".join(f"'{value}'" for value in row.values())
+        statement = f"INSERT INTO {_TABLES[call.module]} ({', '.join(row)}) VALUES ({values})"
+    port = ["-P6032"] * call.module.startswith("proxysql")
+    if statement:
+        call.run("mysql", "-h", call.text("login_host") or "localhost", *port, "-e", statement)
+
+
+_COLUMN: Final = re.compile(r"\w*hostgroup\w*|hostname|port|weight|max_\w+|writer_is_also_reader")
+_TABLES: Final = {
+    "proxysql_backend_servers": "mysql_servers",
+    "proxysql_replication_hostgroups": "mysql_replication_hostgroups",
+    "proxysql_galera_hostgroups": "mysql_galera_hostgroups",
+}
+
+MODULES: Final[dict[str, Callable[[Call], None]]] = {
+    **dict.fromkeys(("template", "copy"), _copy),
+    **dict.fromkeys(("lineinfile", "blockinfile"), _editor(_line_in_file)),
+    **{"replace": _editor(_replace), "ini_file": _editor(_ini_file)},
+    **dict.fromkeys(("shell", "command", "raw", "script"), _shell),
+    "docker_container": _container,
+    **dict.fromkeys(("mysql_replication", "mysql_variables", "mysql_query"), _sql),
+    **dict.fromkeys(("proxysql_global_variables", *_TABLES), _sql),
+}

@@ -1,0 +1,176 @@
+"""Choose the inventory and the playbooks of an Ansible repository, and read what they deploy.
+
+Without an inventory, the plays name the hosts and groups. Without a playbook, each template goes
+to the groups that are named after its program.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.assembly.configs.ansible.hosts import Hosts, read_hosts, words_of
+from sengu.models.assembly.configs.ansible.results import PART, configs_of, doubts
+from sengu.models.assembly.configs.ansible.sources import Sources, Variables, nearness
+from sengu.models.assembly.configs.config import Config
+from sengu.models.assembly.configs.parsing import Parser
+from sengu.models.assembly.configs.programs import production_first, program_of
+from sengu.models.base.files.hosts import names_nobody
+from sengu.models.base.files.placeholders import strip_template
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.ansible.plays import Run
+
+_INVENTORY: Final = re.compile(
+    r"(?:^|/)(?:[\w.-]*(?:inventory|hosts)[\w.-]*|inventor(?:y|ies)/[\w.-]+|production|staging)$"
+)
+_OF_ANSIBLE: Final = re.compile(
+    r"(?:^|/)(?:(?:group|host)_vars|defaults|vars|tasks|handlers|meta|molecule)/|ansible\.cfg$"
+)
+_TEMPLATE: Final = re.compile(r"\.j2$|(?:^|/)templates/|(?:^|/)roles/.*/files/")
+_PLAYBOOK: Final = re.compile(r"(?m)^ {0,2}(?:- +| +)(?:hosts|[\w.]*import_playbook):|^- include:")
+_PATTERN: Final = re.compile(r"(?m)^ {0,2}(?:- +|  )hosts: *(?:\n *- )?[\"']?([^\"'{#\n]+)")
+_IMPORT: Final = re.compile(r"(?m)^[^#\n]*(?:_playbook|include): *[\"']?(?:\S*/)?([\w.-]+)")
+_MAIN: Final = re.compile(r"site|main|deploy|install|setup|playbook|provision")
+_MAINTENANCE: Final = re.compile(
+    r"uninstall|remove|destroy|delete|clean|reset|purge|teardown|upgrade|update|restore|recover"
+    r"|backup|rollback|rolling|stop|restart|switch|failover|promote|scale|\badd[-_]|check|verify"
+)
+
+
+@dataclass
+class Project:
+    """The result of reading an Ansible repository.
+
+    Attributes:
+        configs: the configuration of each program on each host.
+        used: the files that went into these.
+        skipped: inventories and templates that did not, and why.
+    """
+
+    configs: list[Config] = field(default_factory=list)
+    used: set[str] = field(default_factory=set)
+    skipped: dict[str, str] = field(default_factory=dict)
+
+
+def read_project(files: Sequence[str], parse: Parser) -> Project:
+    """Read what the playbooks among some files deploy; nothing if that is no known data store."""
+    sources = Sources(files)
+    playbooks = _playbooks(sources)
+    inventories = _inventories(sources, playbooks)
+    own = {file for file in sources.files if _OF_ANSIBLE.search(file)}
+    skipped: dict[str, str] = {}
+    for inventory, plays in _attempts(sources, inventories, playbooks):
+        from sengu.models.assembly.configs.ansible.plays import Run  # Jinja is slow to import
+
+        run = Run(inventory, sources, plays)
+        configs = configs_of(run, parse)
+        if any(c.hosts and (c.program.store or c.program.block == "consul") for c in configs):
+            return _project(run, configs, inventories, own | {*playbooks})
+        if names := ", ".join(filter(PART.search, run.missing)):
+            reason = f"needs {names}, which is not here; ansible-galaxy install -p roles gets roles"
+            skipped.setdefault(next(iter(plays)), reason)
+    unused = {found.file: "an inventory of Ansible that no task here uses" for found in inventories}
+    return Project([], own if sources.roles else set(), skipped or unused)
+
+
+def _playbooks(sources: Sources) -> list[str]:
+    """List the playbooks that set hosts up and that no other imports, the main ones first."""
+    files = (file for file in sources.yaml if _PLAYBOOK.search(sources.text(file)))
+    found = [f for f in files if re.match(r"(?:\s|#.*|---)*+- ", sources.text(f))]
+    found = [file for file in found if "tasks" not in Path(file).parts[-3:]]
+    found = [file for file in found if not sources.is_test(file)] or found
+    found = [file for file in found if not _MAINTENANCE.search(Path(file).stem)] or found
+    imported = {(name, file) for file in found for name in _IMPORT.findall(sources.text(file))}
+    found = [f for f in found if not any(n == Path(f).name and by != f for n, by in imported)]
+    return sorted(found, key=lambda file: not _MAIN.search(Path(file).stem))
+
+
+def _patterns(sources: Sources) -> list[str]:
+    """List the hosts and groups that plays name."""
+    patterns = (found for file in sources.yaml for found in _PATTERN.findall(sources.text(file)))
+    names = (re.sub(r"\[.*|[!&*]", "", word) for word in words_of([*patterns]))
+    return [*dict.fromkeys(name for name in names if name not in ("", "all", "localhost"))]
+
+
+def _inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
+    """Parse the inventories; the best has the groups of the plays, and is for production."""
+    names = _patterns(sources) if playbooks else []
+    signs = "|".join((r"ansible_\w+=|\A[^-]*?^ +hosts:", *(rf"^\[{re.escape(n)}\]" for n in names)))
+    settings = "\n".join(sources.text(f) for f in sources.files if f.endswith("ansible.cfg"))
+    default = [os.path.normpath(name) for name in re.findall(r"(?m)^inventory *= *(\S+)", settings)]
+    vagrant = {str(up / "Vagrantfile"): None for f in playbooks for up in Path(f).parents[:2]}
+    found: list[Hosts] = []
+    for file in (*production_first(sources.files), *vagrant):
+        is_plain = playbooks and Path(file).suffix in ("", ".ini", ".txt", ".yml", ".yaml", ".inv")
+        text = sources.text(file) if is_plain or _INVENTORY.search(file) else ""
+        is_likely = _INVENTORY.search(file) or file in vagrant
+        if not _OF_ANSIBLE.search(file) and (is_likely or re.search(signs, text.lstrip("-"), re.M)):
+            codes = (code for up in Path(file).parents[:2] for code in sorted(up.glob("*.tf")))
+            terraform = "\n".join(map(sources.text, codes)) if "${" in text else ""
+            found += filter(None, [read_hosts(file, text, terraform)])
+
+    def rank(hosts: Hosts) -> tuple[object, ...]:
+        file, matched = hosts.file, sum(bool(hosts.matching(name)) for name in names)
+        is_minor = len(hosts.marks) < 2, not matched, sources.is_test(file), bool(hosts.assumed)
+        return *is_minor, -matched, "prod" not in file, not any(name in file for name in default)
+
+    return sorted(found, key=rank)
+
+
+def _attempts(
+    sources: Sources, inventories: list[Hosts], playbooks: list[str]
+) -> Iterator[tuple[Hosts, Variables]]:
+    """Yield inventories with the plays of each playbook, from the most evident to fallbacks."""
+    rivals = [other.file for other in inventories[:20] if not sources.is_test(other.file)]
+    best = {f: max((nearness(f, other) for other in rivals), default=0) for f in playbooks}
+    for inventory in inventories[:3]:  # of several projects, a playbook belongs to the nearest
+        near = [file for file in playbooks if nearness(file, inventory.file) >= best[file]]
+        yield inventory, {file: sources.load(file) for file in near or playbooks}
+    names = _patterns(sources) if playbooks else []
+    if playbooks and not (inventories and all(map(inventories[0].matching, names))):
+        assumed = Hosts(playbooks[0])
+        assumed.assume([name for name in names[:20] if not names_nobody(name)] or ["all"])
+        yield assumed, {file: sources.load(file) for file in playbooks}
+    for inventory in inventories[:1]:
+        guess = "which hosts get the templates that no task installs"
+        plays = {file: sources.load(file) for file in playbooks}
+        plays[inventory.file] = [*_template_plays(sources, inventory)]
+        yield replace(inventory, guesses=(guess,)), plays
+
+
+def _templates(sources: Sources) -> Iterator[tuple[str, str]]:
+    """Yield each template of a known program, with a pattern of the groups that run it."""
+    for file in filter(_TEMPLATE.search, sources.files):
+        program = program_of(strip_template(sources.text(file), perhaps=True).text, file)
+        if program and (program.store or program.block not in ("", "applications")):
+            yield file, "|".join(filter(None, (program.images, program.store, program.block)))
+
+
+def _template_plays(sources: Sources, inventory: Hosts) -> Iterator[Variables]:
+    for file, pattern in (pair for pair in _templates(sources) if pair[0] not in sources.used):
+        task = {"template": {"src": f"/{file}", "dest": f"/etc/{file.removesuffix('.j2')}"}}
+        roles = (role for role in sources.roles if Path(file).is_relative_to(role))
+        files = [f"/{role}/{kind}/main" for role in roles for kind in ("defaults", "vars")]
+        groups = [group for group in inventory.groups() if re.search(pattern, group)]
+        hosts = groups or [*inventory.members] * (len(inventory.members) == 1)
+        yield {"hosts": hosts, "vars_files": files, "tasks": [task]}
+
+
+def _project(run: Run, configs: list[Config], inventories: list[Hosts], used: set[str]) -> Project:
+    sources, (uncertain, guesses) = run.sources, doubts(run, configs)
+    reported: set[str] = set()
+    for place, config in enumerate(configs):  # a note on a template is made once, not for each host
+        own = config.instance and replace(config.instance, uncertain=uncertain, guesses=guesses)
+        notes = tuple(note for note in config.unread if note not in reported)
+        configs[place] = replace(config, unread=notes, instance=own)
+        reported |= {*notes}
+    others = {found.file for found in inventories} & {*sources.files} - {run.inventory.file}
+    skipped = dict.fromkeys(sorted(others), "another inventory of Ansible")
+    skipped |= {f: "no task installs it" for f, _ in _templates(sources) if f not in sources.used}
+    used |= {*sources.used, run.inventory.file, *(f for f in sources.files if f.endswith(".j2"))}
+    return Project(configs, used - {*skipped}, skipped)

@@ -1,0 +1,150 @@
+"""The configurations that the files and commands of a host amount to, after its plays."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.assembly.configs.config import Config, Instance
+from sengu.models.assembly.configs.parsing import Parser, parse_lines
+from sengu.models.assembly.configs.processes import CONFIG_NAME, Processes, overlaid, scripted
+from sengu.models.assembly.configs.programs import SYSTEMD
+from sengu.models.assembly.configs.repository import is_false_match
+from sengu.models.assembly.configs.scripts import containers_of
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import SpecError
+from sengu.models.base.files.hosts import names_nobody
+from sengu.models.base.files.shell.files import Span, Text, joined
+from sengu.models.base.files.shell.utilities import Command
+from sengu.models.proxysql.config import ADMIN_SQL, PROXYSQL_FILES
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.ansible.modules import Host
+    from sengu.models.assembly.configs.ansible.plays import Run
+
+PART: Final = re.compile(
+    r"(?i)(haproxy|keepalived|proxysql|etcd|maxscale|pgbouncer)|mysql|maria|galera|percona|pxc"
+    r"|redis|sentinel|valkey|patroni|postgres|orchestrator|consul"
+)
+"""Roles that matter; those in the group leave the kind and size of the data store as they are."""
+
+_OTHER: Final = re.compile(r"\.(?:sh|py|repo|list|bak|orig)$|/(?:s?bin|init\.d|logrotate\.d)/")
+
+
+def configs_of(run: Run, parse: Parser) -> list[Config]:
+    """Return the configurations of all hosts, and what their commands set up."""
+    marks = {name: mark for name, mark in run.inventory.marks.items() if not names_nobody(name)}
+    found = [c for name in marks for c in _on(run.hosts[name], Instance(marks[name]), parse)]
+    commands = ((name, c) for name, host in run.hosts.items() for c in host.shell.commands)
+    others = [replace(command, host=name) for name, command in commands if not _rows(command)]
+    return [*dict.fromkeys(found), *scripted(others)]
+
+
+def _rows(command: Command) -> tuple[Directive, ...]:
+    """The rows that a command inserts into a ProxySQL on its own host."""
+    is_local = names_nobody(command.option("-h", "--host"))
+    return (*ADMIN_SQL.in_script(command),) if is_local else ()
+
+
+def doubts(run: Run, configs: list[Config]) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    """Return the guesses that bear on the kind or size of the data store, and the others."""
+    found = dict.fromkeys(run.inventory.guesses, False)
+    for group in run.inventory.assumed:
+        hosts = run.groups[group]
+        if stores := [config.program.store for config in configs if {*config.hosts} & {*hosts}]:
+            found[f"that the group {group} has {len(hosts)} hosts (no file says)"] = any(stores)
+    unread: dict[str, list[str]] = {}
+    for name, path in ((name, path) for name, host in run.hosts.items() for path in host.unread):
+        unread.setdefault(path, []).append(name)
+    for parts, why in ((run.missing, "it is not here"), (unread, "it cannot be read")):
+        for name, hosts in parts.items():
+            if part := PART.search(name.replace("my.cnf", "mysql")):
+                listed = ", ".join(dict.fromkeys(hosts))
+                found[f"that {name} on {listed} plays no part ({why})"] = not part[1]
+    found |= {f"that {later} runs last (it overwrites {path})": True for path, later in run.rivals}
+    if run.is_exhausted:
+        found["what the last tasks do (the playbooks are too long)"] = True
+    return (*filter(found.get, found),), (*(guess for guess in found if not found[guess]),)
+
+
+def _on(host: Host, instance: Instance, parse: Parser) -> list[Config]:
+    """Return one configuration for each program of a host; for Redis, one for each port."""
+    found: dict[tuple[object, ...], Config] = {}
+    files = [*_of_files(host, parse)]
+    started = [c for c in _started(host, files) if all(c.program is not f.program for f in files)]
+    if rows := [row for command in host.shell.commands for row in _rows(command)]:
+        root = Directive((), rows[0].mark, (*rows,))
+        started.append(Config(PROXYSQL_FILES, root.mark.source, root, instance=instance))
+    for config in (*files, *containers_of(host.shell), *started):
+        program = config.program
+        if config.instance and config.instance.is_container and config.hosts:
+            key: tuple[object, ...] = program, config.hosts[0]
+            found = {k: c for k, c in found.items() if c.instance or c.program is not program}
+        elif program.store == "redis":
+            key = program, config.root.text("port") or "6379"
+        else:
+            key = (program,) if program.images or program.store else (program, config.name)
+        found[key] = _joined(found[key], config) if key in found else config
+    configs = [config for config in found.values() if any(config.program.machines(config.root))]
+    return [_placed(config, host, instance, configs) for config in configs]
+
+
+def _placed(config: Config, host: Host, instance: Instance, every: list[Config]) -> Config:
+    """Put a program on its host, unless it is one of several containers there."""
+    own = config.instance
+    if own and own.is_container and sum(other.program is config.program for other in every) > 1:
+        return config
+    if config.program.block in ("", "applications") and not config.program.store:
+        return replace(config, instance=Instance(config.root.mark))
+    files = (config.name, *(line.mark.source for line in config.root.everywhere()))
+    instance = replace(instance, files=(*dict.fromkeys(files),), release=own and own.release)
+    return replace(config, hosts=host.names, instance=instance)
+
+
+def _of_files(host: Host, parse: Parser) -> Iterator[Config]:
+    """Parse the written files; those in a folder such as ``conf.d`` come last, as they override."""
+    written = host.shell.files.written
+    for path in sorted(written, key=lambda path: path if ".d/" in path else ""):
+        if _OTHER.search(path) or joined(lines := written[path]).startswith("#!"):
+            continue
+        other, undefined = host.rendered.get(lines, (lines, []))
+        configs = _parsed(lines, path, parse)
+        host.unread += [path] * (configs is None and bool(CONFIG_NAME.search(path)))
+        for config in configs or ():
+            if not is_false_match(replace(config, name=path), joined(lines)):
+                note = f"{config.name}: the files do not define {', '.join(undefined[:5])}"
+                # The files that it includes are among the written ones, or of a package.
+                notes = (note for note in config.unread if "not read" not in note)
+                variants = (other != lines and _parsed(other, path, parse)) or ()
+                perhaps = next((variant.root for variant in variants), config.perhaps)
+                yield replace(config, unread=(*notes, *[note] * bool(undefined)), perhaps=perhaps)
+
+
+def _parsed(lines: Text, path: str, parse: Parser) -> list[Config] | None:
+    try:
+        return parse_lines(lines, path, parse)
+    except SpecError as error:
+        return [] if hasattr(error, "left_out") else None  # of another program, or broken
+
+
+def _started(host: Host, files: list[Config]) -> Iterator[Config]:
+    """Yield the programs whose settings are flags, in a systemd unit or in a task."""
+    units = filter(None, (c.root.at("service", "execstart") for c in files if c.program is SYSTEMD))
+    starts = [[Span(word, line.mark) for word in line.value.split()] for line in units]
+    starts += ([*c.spans] for c in host.shell.commands if c.name.startswith(("redis-s", "mysqlr")))
+    for start in filter(None, starts):
+        service = Directive(host.names[:1], start[0].mark)
+        container = Container(service, "host", {}, start=start)
+        configs = Processes(container, ("host",), ()).configs(Instance(service.mark))
+        yield from (config for config in configs if config.root.inside)
+
+
+def _joined(first: Config, second: Config) -> Config:
+    """Merge the files of MySQL, or a file with flags or tables; else the longer file counts."""
+    if not first.program.in_parts and not (second.hosts or second.instance):
+        return max(second, first, key=lambda config: len([*config.root.everywhere()]))
+    unread = (*first.unread, *second.unread)
+    return replace(first, root=overlaid(first.root, second.root), unread=unread, perhaps=None)

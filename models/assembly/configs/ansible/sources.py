@@ -1,0 +1,127 @@
+"""The files of an Ansible repository: found by the names that tasks use, and loaded on demand."""
+
+from __future__ import annotations
+
+import os
+import re
+import warnings
+from collections.abc import Iterator, Sequence
+from fnmatch import fnmatchcase
+from functools import cache
+from pathlib import Path
+from typing import Any, Final
+
+from ruamel.yaml import YAML
+from ruamel.yaml.constructor import SafeConstructor
+from ruamel.yaml.error import YAMLError
+
+from sengu.models.assembly.configs.text import text_or_nothing
+
+Variables = dict[str, Any]
+
+_ENDING: Final = re.compile(r"(?:\.ya?ml|\.json)?(?:[.-](?:example|sample|dist))?$")
+_ROLE: Final = ("tasks", "meta")
+
+
+class _Located(Variables):
+    line = 1
+
+
+class _Constructor(SafeConstructor):
+    def located(self, node: Any) -> Iterator[Variables]:
+        yield (found := _Located())
+        found.line = node.start_mark.line + 1
+        found.update(self.construct_mapping(node))
+
+
+_Constructor.add_constructor("tag:yaml.org,2002:map", _Constructor.located)
+_Constructor.add_constructor("!vault", lambda *_: "<vault>")
+_Constructor.add_constructor("!unsafe", lambda *_: "<unsafe>")
+
+
+def load_yaml(text: str) -> Any:
+    """Load YAML 1.1, as Ansible does; a mapping has its ``line``. None if the text is broken."""
+    yaml = YAML(typ="safe", pure=True)
+    yaml.Constructor, yaml.version, yaml.allow_duplicate_keys = _Constructor, (1, 1), True
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            return yaml.load(text)
+    except (YAMLError, ValueError, TypeError, RecursionError):
+        return None
+
+
+def mapping(value: object) -> Variables:
+    """Return the value if it is a mapping, else an empty one."""
+    return value if isinstance(value, dict) else {}
+
+
+def listed(value: object) -> list[Any]:
+    """Return a list as it is, and any other value as a list of one."""
+    return value if isinstance(value, list) else [] if value is None else [value]
+
+
+class Sources:
+    """The given files; a task never reads another one.
+
+    Attributes:
+        roles: the folders that have ``tasks`` or ``meta``.
+        used: the files that were found or loaded; ``loaded``: the characters of the latter.
+    """
+
+    def __init__(self, files: Sequence[str]) -> None:
+        self.files, self.used = [*map(os.path.normpath, files)], set[str]()
+        self.text, self._content, self.loaded = cache(text_or_nothing), Variables(), 0
+        self._by_stem = {_ENDING.sub("", file, 1): file for file in reversed(self.files)}
+        self._by_stem |= {file: file for file in self.files}
+        self._within: dict[str, list[str]] = {}
+        for file in self.files:
+            self._within.setdefault(os.path.dirname(file), []).append(file)
+        self.yaml = [file for file in self.files if file.endswith((".yml", ".yaml"))]
+        self._depth = nearness(min(self.files, default=""), max(self.files, default=""))
+        self.roles = [*dict.fromkeys(p.parent for p in map(Path, self._within) if p.name in _ROLE)]
+
+    def is_test(self, file: str) -> bool:
+        """Whether a file is in a folder of tests, below the one that was given."""
+        return bool({"test", "tests", "molecule"} & {*Path(file).parts[self._depth : -1]})
+
+    def load(self, file: str, needed: str = "") -> Any:
+        """Return the content of a YAML file; to save time, None if it lacks a pattern."""
+        self.used.add(file)
+        if file not in self._content and re.search(needed, text := self.text(file)):
+            self._content[file], self.loaded = load_yaml(text), self.loaded + len(text)
+        return self._content.get(file)
+
+    def variables(self, place: Path) -> Variables:
+        """Return the variables in a file, whatever its ending, or in the files of a folder."""
+        name = os.path.normpath(place)
+        files = filter(None, (self._by_stem.get(name), *self._within.get(name, ())))
+        return {key: value for file in files for key, value in mapping(self.load(file)).items()}
+
+    def glob(self, pattern: str, folders: Sequence[Path]) -> list[str]:
+        """Return the files that match a pattern, in the first folder that has any."""
+        for path in (os.path.normpath(folder / pattern) for folder in folders):
+            near = self._within.get(os.path.dirname(path), ())
+            exact = self._by_stem.get(path) or self._by_stem.get(_ENDING.sub("", path, 1))
+            if found := [exact] if exact else [f for f in near if fnmatchcase(f, path)]:
+                return found
+        return []
+
+    def find(self, name: object, folders: Sequence[Path]) -> str:
+        """Return the file of a name; an absolute path may end like one in the repository."""
+        parts = str(name).split("/")
+        tails = ("/".join(parts[n:]) for n in range(1 if parts[0] else len(parts)))
+        found = (file for tail in tails for file in self.glob(tail, [*folders, Path()]))
+        self.used.add(file := next(found, ""))
+        return file
+
+    def role(self, name: str, playbook: Path) -> Path | None:
+        """Return the nearest role of a name; a repository that is one role has any name."""
+        names = {Path(name).name, name.rpartition(".")[2]}
+        same = [role for role in self.roles if role.name in names]
+        above = [role for role in self.roles if playbook.is_relative_to(role)]
+        return max(same or above, key=lambda role: nearness(role, playbook), default=None)
+
+
+def nearness(first: str | Path, second: str | Path) -> int:
+    """Return the number of leading folders that two paths share."""
+    return len({*Path(first).parents} & {*Path(second).parents}) - 1

@@ -1,0 +1,139 @@
+"""The variables that a task sees on a host: those of the inventory, facts, plays, roles, lookups.
+
+Sources: Ansible's "Understanding variable precedence", "Special Variables" and "Lookup plugins".
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from typing import Any, Final, NamedTuple
+
+from sengu.models.assembly.configs.ansible.filters import FILTERS, flatten
+from sengu.models.assembly.configs.ansible.hosts import Hosts
+from sengu.models.assembly.configs.ansible.jinja import Renderer, Scope
+from sengu.models.assembly.configs.ansible.modules import Host
+from sengu.models.assembly.configs.ansible.sources import Sources, Variables, mapping
+from sengu.models.base.files.hosts import names_nobody
+from sengu.models.base.files.shell.files import Files, joined
+from sengu.models.base.files.shell.interpreter import Shell
+
+_OWN_ADDRESS: Final = re.compile(
+    r"ansible_(?:ssh_)?host|(?:\w*(?:private|internal|local|node|my|host)_?)?ip(?:_?addr\w*)?"
+)
+"""Variables that hold a host's address, unless several hosts have the same value."""
+
+
+class Frame(NamedTuple):
+    """The context of a task: its file, the folders of its roles and playbook, and variables."""
+
+    file: str
+    folders: tuple[Path, ...]
+    parameters: Variables
+    variables: Variables
+    defaults: Variables
+    depth: int = 0
+
+    def search(self, *kinds: str) -> list[Path]:
+        """Return the search path for a kind of file, such as ``templates``."""
+        homes = (*self.folders[:-1], Path(self.file).parent, self.folders[-1])
+        return [home / kind for home in homes for kind in (*kinds, "")]
+
+
+class State:
+    """The hosts of an inventory; ``homes`` are the files beside which ``group_vars`` may be."""
+
+    def __init__(self, inventory: Hosts, sources: Sources, homes: Iterable[str]) -> None:
+        self.inventory, self.sources, self.renderer = inventory, sources, Renderer()
+        self.groups, self.hostvars = inventory.groups(), dict[str, Scope]()
+        self.special: Variables = {"groups": self.groups, "hostvars": self.hostvars, "omit": None}
+        self.role_defaults: Variables = {}
+        # Roles have branches for several systems; only those of one are followed.
+        text = " ".join(map(sources.text, sources.yaml))
+        is_red_hat = len(re.findall(r"\b(?:yum|dnf):", text)) > len(re.findall(r"\bapt:", text))
+        self._family, self._system = ("RedHat", "CentOS") if is_red_hat else ("Debian", "Ubuntu")
+        folders = [*dict.fromkeys(Path(file).parent for file in homes)]
+        own = {name: self._declared(name, folders) for name in ("localhost", *inventory.marks)}
+        addresses = {name: self._addresses(values) for name, values in own.items()}
+        counts = Counter(address for found in addresses.values() for address in found)
+        self.hosts: dict[str, Host] = {}
+        for name, values in own.items():
+            self._gather((name, *(a for a in addresses[name] if counts[a] == 1)), values)
+
+    def _declared(self, host: str, homes: Sequence[Path]) -> Variables:
+        groups = [name for name, hosts in self.groups.items() if host in hosts or name == "all"]
+        layers = [self.inventory.group_vars.get(group, {}) for group in groups]
+        layers += (self.sources.variables(h / "group_vars" / g) for g in groups for h in homes)
+        layers.append(self.inventory.host_vars.get(host, {}))
+        layers += (self.sources.variables(home / "host_vars" / host) for home in homes)
+        layers.append({"group_names": groups[1:]})
+        return {key: value for layer in layers for key, value in layer.items()}
+
+    def _addresses(self, variables: Variables) -> list[str]:
+        scope = Scope(self.renderer, variables)
+        values = (str(scope[name]) for name in variables if _OWN_ADDRESS.fullmatch(str(name)))
+        usable = (text for text in values if re.fullmatch(r"[\w.-]+", text))
+        return [*dict.fromkeys(text for text in usable if not names_nobody(text))]
+
+    def _gather(self, names: tuple[str, ...], variables: Variables) -> None:
+        """Gather the facts that name a host; its address is that by which Ansible reaches it."""
+        name, address = names[0], names[:2][-1]
+        facts: Variables = dict.fromkeys(("hostname", "fqdn", "nodename"), name)
+        facts |= {"default_ipv4": {"address": address}, "all_ipv4_addresses": [address]}
+        facts |= {"os_family": self._family, "check_mode": False, "managed": "Ansible managed"}
+        facts |= {key: {"ipv4": {"address": address}} for key in ("eth0", "eth1")}
+        values = {f"ansible_{key}": value for key, value in facts.items()}
+        values |= dict.fromkeys(("private_ip", "internal_ip"), address) | variables
+        values |= dict.fromkeys(("ansible_host", "ansible_ssh_host"), address)
+        short = name if name[:1].isdigit() else name.partition(".")[0]
+        values |= {"inventory_hostname": name, "inventory_hostname_short": short}
+        shell = Shell({"HOSTNAME": name, "HOME": "/root"}, Files())
+        self.hosts[name] = Host(names, shell, values | {"ansible_facts": facts})
+        self.set_facts(name, {})
+
+    def set_facts(self, name: str, facts: Variables) -> None:
+        """Set variables of a host, which other hosts see in ``hostvars``."""
+        host = self.hosts[name]
+        host.facts |= facts
+        self.hostvars[name] = Scope(self.renderer, self.special, host.facts, host.variables)
+
+    def scope(self, name: str, frame: Frame) -> Scope:
+        """Return the variables of a task on a host."""
+
+        def lookup(kind: str, *terms: Any, **_: Any) -> Any:
+            return self.lookup(kind.rpartition(".")[2], [*terms], scope, frame)
+
+        host, functions = self.hosts[name], dict.fromkeys(("lookup", "query", "q"), lookup)
+        layers = self.special, frame.parameters, host.facts, frame.variables, host.variables
+        scope = Scope(self.renderer, *layers, frame.defaults, self.role_defaults, functions)
+        return scope
+
+    def lookup(self, kind: str, terms: list[Any], scope: Scope, frame: Frame) -> Any:
+        """Evaluate a lookup plugin, which is also what ``with_KIND`` loops over."""
+        first = [*terms, ""][0]
+        match kind:
+            case "file" | "template" if file := self.sources.find(first, frame.search(f"{kind}s")):
+                text = self.sources.text(file)
+                return text.rstrip() if kind == "file" else joined(scope.render(text, file)[0])
+            case "first_found":
+                names = flatten(mapping(term).get("files", term) for term in flatten(terms))
+                found = (self.find(name, frame.search("vars", "tasks")) for name in names)
+                return next((f"/{file}" for file in found if file), "")
+            case "sequence" if ends := dict(re.findall(r"(\w+)=(\d{1,9})", str(first))):
+                start = int(ends.get("start", 1))
+                stop = int(ends.get("end", start + int(ends.get("count", 0)) - 1))
+                return [*map(str, range(start, stop + 1)[:100])]
+            case "dict":
+                return FILTERS["dict2items"](mapping(first))
+            case "items" | "list" | "flattened":
+                return flatten(terms, 1)
+        return self.renderer.environment.undefined(name=kind)
+
+    def find(self, name: object, folders: Sequence[Path]) -> str:
+        """Find a file of tasks or variables, whose name may have the distribution in it."""
+        systems = (self._system, self._system.lower(), "*")
+        names = (re.sub(r"<\w*distribution>", system, str(name)) for system in systems)
+        patterns = (re.sub(r"<\w*(?:version|release)>", "*", text) for text in names)
+        return next(filter(None, (self.sources.find(text, folders) for text in patterns)), "")

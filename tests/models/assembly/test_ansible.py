@@ -1,0 +1,239 @@
+"""Ansible repositories: each host gets what the tasks of its plays give it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from sengu.experiments.spec.configs.drafts.every import drafted, summarise
+from sengu.experiments.spec.configs.folders import read_files
+from sengu.models.assembly.configs.ansible import plays
+from sengu.models.assembly.configs.deployment import Deployment
+from sengu.models.base.files.errors import SpecError
+
+HOSTS = "[db]\na ansible_host=192.0.2.1\nb ansible_host=192.0.2.2\nc ansible_host=192.0.2.3\n"
+GALERA = "[mysqld]\nwsrep_on=ON\nwsrep_cluster_address=gcomm://{{ groups.db | join(',') }}\n"
+INSTALL = "- hosts: db\n  tasks:\n  - template: src=my.cnf.j2 dest=/etc/my.cnf\n"
+CLUSTER = {"hosts": HOSTS + "[lb]\nfront\n", "my.cnf.j2": GALERA, "site.yml": INSTALL}
+PROXY = """\
+listen db
+  bind :3306
+  mode tcp
+{% for host in groups['db'] %}
+  server {{ host }} {{ hostvars[host].ansible_host }}:3306 check
+{% endfor %}
+"""
+ON_THREE = {"Galera": "a b c"}
+SENTINELS = {"Redis": "a b c", "Sentinel": "a b c"}
+
+
+def read(folder: Path, files: dict[str, str]) -> Deployment:
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+    return read_files([folder]).require_readable().deployment()
+
+
+def tasks(text: str, hosts: str = "db") -> dict[str, str]:
+    return {"hosts": HOSTS, "site.yml": f"- hosts: {hosts}\n  tasks:\n{text}"}
+
+
+LAYOUTS = {
+    "roles that a variable switches": (
+        CLUSTER
+        | {
+            "site.yml": "- import_playbook: plays/all.yml\n",
+            "plays/all.yml": "- hosts: all\n  roles:\n"
+            "  - {role: acme.db.galera, when: \"'db' in group_names\"}\n"
+            "  - {role: haproxy, when: with_proxy | bool}\n",
+            "group_vars/all.yml": "with_proxy: no\n",
+            "host_vars/front.yml": "with_proxy: 'yes'\n",
+            "roles/galera/meta/main.yml": "dependencies: [mysql]\n",
+            "roles/mysql/tasks/main.yml": "- include_tasks: '{{ ansible_distribution }}.yml'\n",
+            "roles/mysql/tasks/Ubuntu.yml": "- template: src=g.j2 dest=/etc/mysql/my.cnf\n",
+            "roles/mysql/templates/g.j2": GALERA,
+            "roles/haproxy/tasks/main.yml": "- ansible.builtin.template:\n"
+            "    {src: h.j2, dest: /etc/haproxy/haproxy.cfg}\n",
+            "roles/haproxy/templates/h.j2": PROXY,
+        },
+        ON_THREE | {"HAProxy": "front"},
+    ),
+    "a playbook that removes": (
+        CLUSTER | {"remove.yml": INSTALL.replace("db", "all")},
+        ON_THREE,
+    ),
+    "a stale inventory": (
+        CLUSTER | {"hosts": "[old]\nx\ny\n", "live": HOSTS},
+        ON_THREE,
+    ),
+    "a Terraform template": (
+        CLUSTER
+        | {
+            "hosts": "[db]\n%{ for vm in vms ~}\n${vm.name} ansible_host=${vm.ip}\n%{ endfor }\n",
+            "main.tf": 'resource "aws_instance" "db" {\n  count = 5\n  name = "g${count.index}"\n}'
+            '\nlocals { text = templatefile("hosts", { vms = aws_instance.db }) }\n',
+        },
+        {"Galera": "g0 g1 g2 g3 g4"},
+    ),
+    "groups of Vagrant": (
+        {
+            "my.cnf.j2": GALERA,
+            "site.yml": INSTALL,
+            "Vagrantfile": 'ansible.groups = {\n  "db" => ["g[1:3]"],\n}\n',
+        },
+        {"Galera": "g1 g2 g3"},
+    ),
+    "edits of a package's files": (
+        tasks("""\
+  - lineinfile: {path: /etc/redis/redis.conf, regexp: ^bind, line: bind 0.0.0.0}
+  - lineinfile: dest=/etc/redis/redis.conf line="replicaof {{ groups.db[0] }} 6379"
+    when: inventory_hostname != groups.db | first
+  - blockinfile:
+      path: /etc/redis/sentinel.conf
+      block: sentinel monitor shop {{ hostvars[groups.db[0]].ansible_default_ipv4.address }} 6379 2
+"""),
+        SENTINELS,
+    ),
+    "a container on each host": (
+        tasks("""\
+  - copy: {dest: /srv/s.conf, content: sentinel monitor shop 192.0.2.1 6379 2}
+  - docker_container:
+      name: redis
+      image: redis:7.2.4
+      command: redis-server --save 60 1 {{ '--replicaof 192.0.2.1 6379' if second else '' }}
+    vars: {second: "{{ inventory_hostname != 'a' }}"}
+  - docker_container:
+      {name: s, image: redis, command: redis-sentinel /s.conf, volumes: [/srv/s.conf:/s.conf]}
+"""),
+        SENTINELS,
+    ),
+    "a Compose file on each host": (
+        tasks("  - template: src=compose.yml.j2 dest=/srv/docker-compose.yml\n")
+        | {
+            "compose.yml.j2": "services:\n  db:\n    image: mariadb:11.4\n    command: "
+            "--wsrep-on=ON --wsrep-cluster-address=gcomm://{{ groups.db | join(',') }}\n"
+        },
+        ON_THREE,
+    ),
+    "modules of MySQL and ProxySQL": (
+        tasks("""\
+  - ini_file: {path: /etc/my.cnf, section: mysqld, option: log_bin, value: binlog}
+  - mysql_replication: {mode: changeprimary, primary_host: b}
+    when: inventory_hostname != 'b'
+  - proxysql_backend_servers: {hostname: "{{ item }}", hostgroup_id: 1}
+    loop: "{{ groups.db }}"
+    run_once: true
+    delegate_to: c
+"""),
+        {"MySQL replication": "b a c", "ProxySQL": "c"},
+    ),
+    "several ports on a host": (
+        tasks("""\
+  - copy: {dest: "/etc/redis/{{ item }}.conf", content: "port {{ item }}\\ncluster-enabled yes"}
+    with_sequence: start=7000 end=7001
+  - shell: >
+      redis-cli --cluster create --cluster-replicas 1
+      {% for h in groups.db %}{% for p in (7000, 7001) %} {{ h }}:{{ p }}{% endfor %}{% endfor %}
+    run_once: true
+"""),
+        {"Redis Cluster": "a b b c c a"},
+    ),
+    "flags in a unit": (
+        tasks("""\
+  - copy:
+      dest: /etc/patroni.yml
+      content: "scope: shop\\nname: {{ inventory_hostname }}\\netcd3: {host: 127.0.0.1:2379}"
+    when: inventory_hostname != 'c'
+  - copy:
+      dest: /etc/systemd/system/etcd.service
+      content: |
+        [Service]
+        Restart=always
+        ExecStart=/usr/bin/etcd --name {{ inventory_hostname }} \\
+          --initial-cluster a=http://a:2380,b=http://b:2380,c=http://c:2380
+"""),
+        {"Patroni": "a b", "etcd": "a b c"},
+    ),
+}
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+def test_programs_run_where_tasks_put_them(layout: str, tmp_path: Path) -> None:
+    """Hosts would be guessed from names, or a right reading be called inconclusive."""
+    files, hosts = LAYOUTS[layout]
+    summary = summarise(read(tmp_path, files))
+    assert {name: " ".join(group.hosts) for name, group in summary.programs} == hosts
+    assert summary.uncertain == ()
+
+
+def test_settings_follow_facts_and_edits(tmp_path: Path) -> None:
+    """A value that a task computes or replaces would be the default, or cite the wrong line."""
+    files = tasks("""\
+  - set_fact: {wait: "{{ wait | default(0) | int + item }}"}
+    loop: [3000, 4000]
+  - stat: path=/etc/sentinel.conf
+    register: old
+  - copy: src=sentinel.conf dest=/etc/
+    when: not old.stat.exists and old is defined
+  - replace: {path: /etc/sentinel.conf, regexp: WAIT, replace: "{{ wait }}"}
+""")
+    text = "sentinel monitor shop a 6379 2\nsentinel down-after-milliseconds shop WAIT\n"
+    design = drafted(read(tmp_path, files | {"files/sentinel.conf": text}))
+    (line,) = (line for line in design.split("\n") if "down-after" in line)
+    assert "7" in line.partition("#")[0] and line.endswith("sentinel.conf:2")
+
+
+def test_an_unknown_number_of_hosts_is_reported(tmp_path: Path) -> None:
+    """Three assumed servers would pass for the user's."""
+    summary = summarise(read(tmp_path, {"my.cnf.j2": GALERA, "site.yml": INSTALL}))
+    assert summary.uncertain == ("that the group db has 3 hosts (no file says)",)
+
+
+def test_alternative_playbooks_are_reported(tmp_path: Path) -> None:
+    """Of two kinds of cluster for the same hosts, one would be chosen silently."""
+    files = {"other.j2": GALERA, "two.yml": INSTALL.replace("my.cnf.j2", "other.j2")}
+    summary = summarise(read(tmp_path, CLUSTER | files))
+    assert summary.uncertain == ("that two.yml runs last (it overwrites /etc/my.cnf)",)
+
+
+def test_a_missing_template_is_reported(tmp_path: Path) -> None:
+    """The settings of a server would be left out silently."""
+    site = INSTALL + "  - template: src=gone.j2 dest=/etc/mysql/conf.d/z.cnf\n"
+    (guess,) = summarise(read(tmp_path, CLUSTER | {"site.yml": site})).uncertain
+    assert guess.startswith("that /etc/mysql/conf.d/z.cnf on a, b, c plays no part")
+
+
+def test_a_missing_role_is_reported(tmp_path: Path) -> None:
+    """A proxy from Galaxy would vanish, and a refusal would blame the inventory."""
+    site = INSTALL + "- hosts: lb\n  roles: [acme.haproxy]\n"
+    guesses = summarise(read(tmp_path / "proxy", CLUSTER | {"site.yml": site})).guesses
+    assert "that acme.haproxy on front plays no part (it is not here)" in guesses
+    with pytest.raises(SpecError, match=r"needs acme\.galera"):
+        read(tmp_path / "all", {"hosts": HOSTS, "site.yml": "- hosts: db\n  roles: [acme.galera]"})
+
+
+def test_endless_includes_are_cut_short(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Reading would hang, or a partial reading be called complete."""
+    monkeypatch.setattr(plays, "_MOST_WORK", 500)
+    files = {"site.yml": INSTALL + "  - include: x.yml\n", "x.yml": "- include: x.yml\n" * 3}
+    assert "too long" in summarise(read(tmp_path, CLUSTER | files)).uncertain[0]
+
+
+@pytest.mark.parametrize(
+    "task",
+    [
+        "7",
+        "{copy: [1], loop: 3, when: {a: b}, vars: 4}",
+        "{set_fact: {a: '{{ a }}', '{{ [] }}': 1}, with_dict: x, register: [1]}",
+        "{lineinfile: {path: /x, regexp: (, line: 1}, delegate_to: [a]}",
+        "{include_role: 3, with_nested: [1, '{{ x }}']}",
+        "{include_vars: '{{ 1 // 0 }}', with_first_found: [{files: 3}]}",
+        "{shell: '{% if', when: '(('}",
+        "{template: {src: /absent, dest: /etc/my.cnf}, with_sequence: end=x}",
+    ],
+)
+def test_a_broken_task_stops_no_other(task: str, tmp_path: Path) -> None:
+    """One odd task would end in a traceback."""
+    summary = summarise(read(tmp_path, CLUSTER | {"site.yml": f"{INSTALL}  - {task}\n"}))
+    assert summary.programs[0][1].hosts == ["a", "b", "c"]
