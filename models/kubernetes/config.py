@@ -12,6 +12,7 @@ from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.mappings import read_yaml
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import ASSUMED, RESTART, Sourced, as_name
+from sengu.models.base.spec.assumed import BOOT
 from sengu.models.kubernetes.pods import ZONE, PodSet
 
 if TYPE_CHECKING:
@@ -86,11 +87,18 @@ def _place(draft: Draft) -> None:
     sets = pod_sets(draft.deployment)
     for pod_set in sets:
         draft.left_out.setdefault(pod_set.mark.source, []).extend(pod_set.unsimulated)
+        draft.guesses += pod_set.guesses
+        draft.uncertain += pod_set.uncertain
+        if "templates/" in pod_set.mark.source:
+            draft.guesses.append("that the templates get no other values than those beside them")
     for pooler in of_kind(draft.deployment, "Pooler")[:1]:
         draft.left_out.setdefault(pooler.mark.source, []).append("the connection pooler")
+        count, place = pooler.text("spec", "instances") or 1, draft.place(pooler)
+        draft.guesses.append(f"that PgBouncer never fails (pods: {count}, {place}; not simulated)")
     pods = [pod for pod in draft.pods if pod in draft.hosts]
     if not pods:
         return
+    draft.guesses.append(f"that a pod starts in {BOOT}")
     tables = [line for config in draft.deployment.of(KUBECTL) for line in config.root.each("node")]
     zone_of = {one.words[1]: one.words[2] for one in tables}
     node_of = {pod.name: pod.node for pod in running_pods(draft.deployment)}

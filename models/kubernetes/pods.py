@@ -56,6 +56,7 @@ class PodSet:
         unsimulated: what their file says that could change an answer.
         dropped: values that their chart does not pass on.
         parallel_start: the value by which they start together, each without its last role.
+        guesses: what was assumed to read them; ``uncertain``: the same of their kind.
     """
 
     store: str
@@ -74,6 +75,8 @@ class PodSet:
     unsimulated: tuple[str, ...] = ()
     dropped: tuple[Directive, ...] = ()
     parallel_start: Directive | None = None
+    guesses: tuple[str, ...] = ()
+    uncertain: tuple[str, ...] = ()
 
     @property
     def in_zones(self) -> bool:

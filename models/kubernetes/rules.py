@@ -44,7 +44,8 @@ def single_instance(deployment: Deployment) -> Iterator[Breach]:
 def pods_without_sentinel(deployment: Deployment) -> Iterator[Breach]:
     """Several pods of Redis are no cluster, and no file is of a Sentinel."""
     if not any(config.program.block == "sentinel" for config in deployment.configs):
-        servers = (config.pod_set for config in deployment.configs if config.hosts)
+        own = (config for config in deployment.configs if not config.root.last("cluster-enabled"))
+        servers = (config.pod_set for config in own if config.hosts)
         for one in {one: None for one in servers if one and one.store == "redis" and one.pods[1:]}:
             instead = "sentinel.enabled: true in Bitnami's chart, or three pods of Sentinel"
             yield Breach(one.mark, f"{one.pods[0]} stays the master", instead)

@@ -19,6 +19,7 @@ from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.helm import is_values_file
 from sengu.models.assembly.configs.kustomize import Patch, read_overlays
+from sengu.models.assembly.configs.pod_clusters import with_pods
 from sengu.models.assembly.configs.programs import resembles_design
 from sengu.models.assembly.configs.reading import (
     NOISE,
@@ -131,6 +132,8 @@ def read_files(words: Iterable[str | Path]) -> FileSet:
     for word, in_folder in listed.items():
         if (file := os.path.normpath(word)) not in used:
             _add(found, word, overlays.patches.get(file, ()), in_folder=in_folder)
+    manifests = [own for error in found.skipped for own in getattr(error, "manifests", ())]
+    found.configs = with_pods([*found.configs, *manifests], [*listed])
     instances = filter(None, (config.instance for config in found.configs))
     inputs = {file for instance in instances for file in instance.inputs}
     found.configs = [  # what a container's script writes is part of that container

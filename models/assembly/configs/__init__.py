@@ -15,9 +15,11 @@ processes.py      the programs that a container runs, and their settings
 compose.py        Docker Compose: the container of each service; dockerfile.py: its image
 scripts.py        set-up scripts: the files that they write and the containers that they run
 ansible/          Ansible: the files and commands that playbooks give each host
-helm.py           Helm templates, filled from values.yaml; kustomize.py: overlays and patches
-manifests.py      the documents of a Kubernetes file; workloads.py: StatefulSets and ConfigMaps
-operators.py      resources of operators; charts.py: values of well-known charts
+helm.py           rendering the templates of a Helm chart; kustomize.py: overlays and patches
+manifests.py      the documents of a Kubernetes file; workloads.py: the pods of all files
+pod_containers.py the containers of a StatefulSet or Deployment; pod_clusters.py: their clusters
+operators.py      resources of operators, mysql_operators.py: those for MySQL
+charts.py         values of well-known charts
 pod_files.py      the files that their pods would have
 units.py          the program that a systemd unit starts
 placement.py      declared instances, reconciled with the files beside them

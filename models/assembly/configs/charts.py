@@ -1,8 +1,8 @@
 """Translate the values of well-known Helm charts into the configuration files of their pods.
 
-Sources: ``values.yaml`` and the scripts of ``redis`` 23.1, ``valkey`` and ``redis-cluster`` in
-bitnami/charts, of ``redis-ha`` 4.39 in DandyDeveloper/charts, and of ``cluster`` 0.8 in
-cloudnative-pg/charts.
+Sources: ``values.yaml`` and the scripts of ``redis`` 23.1, ``valkey``, ``redis-cluster``, ``mysql``
+and ``mariadb-galera`` in bitnami/charts, of ``redis-ha`` 4.39 in DandyDeveloper/charts, and of
+``cluster`` 0.8 in cloudnative-pg/charts.
 """
 
 from __future__ import annotations
@@ -12,9 +12,15 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from sengu.models.assembly.configs import pod_files
-from sengu.models.assembly.configs.operators import cloudnative_pg, pods_named, pooler
-from sengu.models.assembly.configs.pod_files import PodFile, directive, lines_in, pod_count
+from sengu.models.assembly.configs import mysql_operators, pod_files
+from sengu.models.assembly.configs.operators import cloudnative_pg, pooler
+from sengu.models.assembly.configs.pod_files import (
+    PodFile,
+    directive,
+    lines_in,
+    pod_count,
+    pods_named,
+)
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.mappings import read_documents
 from sengu.models.base.files.sourced import as_name
@@ -35,7 +41,7 @@ Chart = Callable[[Directive, str], Iterator[PodFile]]
 
 TELLING: Final = re.compile(
     r"(?:^|[{,-])[ \t]*(?:architecture|instances|postgresql|pgpool|nodes|hardAntiAffinity"
-    r"|replicaCount|sentinel|masterGroupName)[ \t]*:",
+    r"|replicaCount|sentinel|masterGroupName|galera|rootUser)[ \t]*:",
     re.MULTILINE,
 )
 """Keys that identify the values file of a known chart."""
@@ -206,11 +212,29 @@ def _cloudnative_pg(values: Directive, release: str) -> Iterator[PodFile]:
             yield pooler(entry, "instances", 1)
 
 
+def _bitnami_galera(values: Directive, release: str) -> Iterator[PodFile]:
+    pods = _bitnami_pods(_called(values, release, "mariadb-galera"), values, "replicaCount", 3)
+    unknown = unknown_keys(values, r"replicaCount|galera|db|rootUser|mariadbConfiguration")
+    pods = replace(pods, store="mysql", unsimulated=(*pods.unsimulated, *unknown))
+    return mysql_operators.galera(pods, values.last("mariadbConfiguration"))
+
+
 def _repmgr(values: Directive, release: str) -> Iterator[PodFile]:
     raise values.mark.error(
         "repmgr and Pgpool are not simulated. With one pod of Pgpool (replicaCount), the loss of "
         "its node ends all writes for 6 min, whatever repmgr does"
     )
+
+
+def _bitnami_mysql(values: Directive, release: str) -> Iterator[PodFile]:
+    """A primary and its secondaries; ``mariadb`` has the same values."""
+    name, primary = _called(values, release, "mysql"), values.section("primary")
+    first = _bitnami_pods(f"{name}-primary", primary, "", 1)
+    more = _bitnami_pods(f"{name}-secondary", values.section("secondary"), "replicaCount", 1)
+    pods = replace(more, store="mysql", pods=(*first.pods, *more.pods), more="", budget=None)
+    yield next(pod_files.mysql(pods, primary.last("configuration")))
+    options, follows = values.at("secondary", "configuration"), f"master-host={first.pods[0]}"
+    yield from [*pod_files.mysql(pods, options, follows)][1:]
 
 
 def _by_hand(values: Directive, release: str) -> Iterator[PodFile]:
@@ -226,6 +250,7 @@ _BY_NAME: Final[dict[str, Chart]] = {
     "redis-cluster": _bitnami_redis_cluster,
     "redis-ha": _redis_ha,
     "postgresql-ha": _repmgr,
+    "mariadb-galera": _bitnami_galera,
 }
 
 
@@ -240,7 +265,16 @@ def _chart_of(values: Directive) -> Chart | None:
     signs: dict[Chart, object] = {
         _cloudnative_pg: cluster & {"instances", "postgresql"},
         _repmgr: "pgpool" in keys,
+        _bitnami_galera: name == "mariadb-galera"
+        or values.at("galera", "mariabackup")
+        or {"galera", "rootUser"} <= keys,
         _bitnami_redis_cluster: "nodes" in cluster or (cluster and "redis" in keys),
+        _bitnami_mysql: values.text("architecture") == "replication"
+        and (
+            "secondary" in keys
+            or re.match("mysql|maria", name)
+            or values.at("auth", "rootPassword")
+        ),
         _by_hand: of_sql and is_bitnami,
         _redis_ha: name == "redis-ha"
         or "hardAntiAffinity" in keys

@@ -52,7 +52,7 @@ class Deployment:
 
     def __post_init__(self) -> None:
         """Give each container and each pod its files."""
-        configs = choose_platform(resolve_pods(place_files(self.configs)))
+        configs = choose_platform(place_files(resolve_pods(self.configs)))
         object.__setattr__(self, "configs", configs)
 
     @property

@@ -25,7 +25,6 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.shell.files import Text, lines_at
-from sengu.models.sentinel.config import SENTINEL_FILES, written_by
 
 
 @dataclass(frozen=True)
@@ -73,34 +72,30 @@ def is_manifest(document: Directive) -> bool:
 
 def find_embedded(document: Directive) -> Iterator[EmbeddedConfig]:
     """Yield the files and the containers in a manifest."""
-    kind = document.last("kind")
-    for key in ("data", "stringData"):
-        encoded = kind is not None and kind.value == "Secret" and key == "data"
-        entries = [
-            Directive((line.words[0], _plain(line.value) if encoded else line.value), line.mark)
-            for line in document.inside_of(key)
-        ]
-        variables = [(line.words[0], line) for line in entries if "\n" not in line.value.strip()]
-        connected = [*_connections(variables, document)]
-        yield from connected
-        used = {line.mark for held in connected if held.root for line in held.root.inside}
-        for one in (line for line in entries if line.mark not in used):
-            is_script = one.words[0].endswith(".sh") or one.value.startswith("#!")
-            yield from (
-                _scripted(one) if is_script else [EmbeddedConfig(one.words[0], one.mark, one.value)]
-            )
-    for one in document.everywhere():
-        if one.words == ("containers",):
-            yield from settings_of(Container(one, "", dict(environment_of(one))), ())
-            yield from connections_of(one)
-        if one.words[:1] in (("command",), ("args",)):
-            yield from _scripted(one)
+    entries = entries_of(document)
+    variables = [(line.words[0], line) for line in entries if "\n" not in line.value.strip()]
+    connected = [*_connections(variables, document)]
+    yield from connected
+    used = {line.mark for held in connected if held.root for line in held.root.inside}
+    yield from (
+        EmbeddedConfig(line.words[0], line.mark, line.value)
+        for line in entries
+        if line.mark not in used and " " in line.value.strip().replace("\n", " ")
+    )
+    for line in document.everywhere():
+        if line.words == ("containers",):
+            yield from settings_of(Container(line, "", dict(environment_of(line))), ())
+            yield from connections_of(line)
 
 
-def _scripted(script: Directive) -> Iterator[EmbeddedConfig]:
-    if lines := written_by(script):
-        root = Directive((), script.mark, tuple(lines))
-        yield EmbeddedConfig(script.words[0], script.mark, program=SENTINEL_FILES, root=root)
+def entries_of(document: Directive) -> list[Directive]:
+    """Return the keys and values of a ConfigMap or a Secret."""
+    decode = _plain if document.text("kind") == "Secret" else str
+    data = (
+        replace(line, words=(line.words[0], decode(line.value)))
+        for line in document.inside_of("data")
+    )
+    return [*data, *document.inside_of("stringData")]
 
 
 def _plain(encoded: str) -> str:

@@ -116,7 +116,7 @@ def _patches(root: Directive, folder: Path, used: set[str]) -> Iterator[Patch]:
     for entry in root.each("replicas"):
         count = replace(entry.section("count"), words=("replicas", entry.text("count")))
         body = directive(entry.mark, inside=[directive(entry.mark, "spec", inside=[count])])
-        yield Patch("StatefulSet", entry.text("name"), body)
+        yield Patch("", entry.text("name"), body)
 
 
 def apply_patches(resource: Directive, patches: Sequence[Patch]) -> Directive:

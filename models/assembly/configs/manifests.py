@@ -7,15 +7,22 @@ only if its kind may say something of a data store. One that is broken does not 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
 from typing import Final
 
 from sengu.models.assembly.configs.charts import Chart, charts_in, charts_of_release
+from sengu.models.assembly.configs.config import Config
+from sengu.models.assembly.configs.helm import render
 from sengu.models.assembly.configs.operators import RESOURCES, kind_of, name_of, pods_of
 from sengu.models.assembly.configs.pod_files import PodFile, directive
+from sengu.models.assembly.configs.processes import interpolated
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_documents
+from sengu.models.base.files.placeholders import strip_template
+from sengu.models.base.files.shell.files import Text, joined
 from sengu.models.kubernetes.config import MANIFESTS
 
 IS_MANIFEST: Final = re.compile(r"^kind *: *['\"]?(\w+)", re.MULTILINE)
@@ -23,7 +30,7 @@ _BETWEEN: Final = re.compile(r"^(?=---(?:\s|$))", re.MULTILINE)
 
 _PLUMBING: Final = re.compile(
     r"CustomResourceDefinition|Namespace|ServiceAccount|(?:Cluster)?Role(?:Binding)?|NetworkPolicy"
-    r"|\w+WebhookConfiguration|Service|Endpoints|Ingress|PersistentVolume(?:Claim)?|StorageClass"
+    r"|\w+WebhookConfiguration|Endpoints|Ingress|PersistentVolume(?:Claim)?|StorageClass"
     r"|PriorityClass|ResourceQuota|LimitRange|HorizontalPodAutoscaler|(?:Pod|Service)Monitor"
     r"|PrometheusRule|Certificate|(?:Cluster)?Issuer|(?:Sealed|External)Secret|(?:Scheduled)?Backup"
     r"|(?:Helm|OCI|Git)Repository"
@@ -32,7 +39,7 @@ _PLUMBING: Final = re.compile(
 
 _HOLDERS: Final = re.compile(
     r"ConfigMap|Secret|\w*List|Pod|(?:Cron)?Job|Deployment|DaemonSet|PodDisruptionBudget"
-    r"|OperatorConfiguration|StatefulSet|Pooler"
+    r"|OperatorConfiguration|StatefulSet|Pooler|Service|DeploymentConfig|Replica(?:Set|tionController)"
 )
 """Kinds in which settings are looked for."""
 
@@ -42,16 +49,72 @@ _OF_OPERATORS: Final = re.compile(r"enable_pod_antiaffinity|enable_patroni_fails
 _OF_STORES: Final = re.compile(r"redis|valkey|sentinel|cloudnative-pg")
 
 
+@dataclass(frozen=True)
+class Manifest(Config):
+    """A workload, or an object that one may refer to; ``lines`` are those of its file."""
+
+    lines: Sequence[str] = ()
+
+    @cached_property
+    def key(self) -> tuple[str, str]:
+        """Its kind and name."""
+        return self.root.text("kind"), self.root.text("metadata", "name")
+
+
+def pod_manifests(resources: Iterable[Directive], name: str, text: str) -> list[Config]:
+    """Return the resources of a file from which pods are made."""
+    lines, kinds = (
+        text.split("\n"),
+        "ConfigMap|Secret|Service|Pod|Job|StatefulSet|Deployment.*|Replica.+",
+    )
+    own = (resource for resource in resources if re.fullmatch(kinds, resource.text("kind")))
+    return [Manifest(MANIFESTS, name, resource, lines=lines) for resource in own]
+
+
+def rendered_documents(
+    text: str, name: str, unread: list[SpecError]
+) -> tuple[list[Directive], int | None]:
+    """Return the documents of a file, and the first line of a template that stays unfilled."""
+    broken: list[SpecError] = []
+    if output := render(text, name):
+        documents = [_at(own, output) for own in documents_in(joined(output), name, broken)]
+        if not broken:
+            open_lines = (
+                line.mark.line for line in output if re.match(r"(?!.*checksum).*<value>", line.text)
+            )
+            return documents or [_stub(Mark(name, 1, 1), "List")], next(open_lines, None)
+    given, template = strip_template(text)
+    # A template often has a whole file in a condition.
+    texts = (given, strip_template(text, perhaps=True).text)
+    return next(filter(None, ([*documents_in(own, name, unread)] for own in texts)), []), template
+
+
+def _stub(mark: Mark, kind: str) -> Directive:
+    return directive(mark, inside=[directive(mark, "apiVersion"), directive(mark, "kind", kind)])
+
+
+def _at(line: Directive, output: Text) -> Directive:
+    mark = replace(line.mark, line=output[min(line.mark.line, len(output)) - 1].mark.line)
+    return Directive(line.words, mark, tuple(_at(inner, output) for inner in line.inside))
+
+
+def items_of(manifest: Directive) -> list[Directive]:
+    """Return the items of a list, the objects of an OpenShift template, or else the manifest."""
+    values = {
+        line.text("name"): line.text("value") or line.text("name").lower()
+        for line in manifest.each("parameters")
+    }
+    objects = (interpolated(line, values) for line in manifest.each("objects"))
+    return [*manifest.each("items"), *objects] or [manifest]
+
+
 def documents_in(text: str, name: str, unread: list[SpecError]) -> Iterator[Directive]:
     """Yield the documents of a file; syntax errors are added to ``unread``."""
     above = 0
     for part in _BETWEEN.split(text):
         kind = IS_MANIFEST.search(part)
         if kind is not None and _PLUMBING.fullmatch(kind[1]):
-            mark = Mark(name, above + 1, 1)
-            yield directive(
-                mark, inside=[directive(mark, "apiVersion"), directive(mark, "kind", kind[1])]
-            )
+            yield _stub(Mark(name, above + 1, 1), kind[1])
         else:
             try:
                 yield from read_documents(part, name, above)

@@ -14,8 +14,14 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
-from sengu.models.assembly.configs import pod_files
-from sengu.models.assembly.configs.pod_files import PodFile, directive, lines_in, pod_count
+from sengu.models.assembly.configs import mysql_operators, pod_files
+from sengu.models.assembly.configs.pod_files import (
+    PodFile,
+    directive,
+    lines_in,
+    pod_count,
+    pods_named,
+)
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.sourced import as_name
 from sengu.models.base.files.values import number, on
@@ -53,24 +59,6 @@ _OF_CRUNCHY: Final = (
 Sources: ``PostgresSpec`` in Zalando's ``postgresql_type.go``, ``PostgresClusterSpec`` in Crunchy's
 ``postgrescluster_types.go``, and ``PerconaPGClusterSpec`` in ``perconapgcluster_types.go``.
 """
-
-
-def pods_named(
-    store: str, name: str, about: Directive, key: str, default: int, *, first: int = 0
-) -> PodSet:
-    """A set of numbered pods: ``key`` gives their count, its section their anti-affinity."""
-    found = about.last(key)
-    return PodSet(
-        store,
-        name,
-        numbered(name, pod_count(found, default), first),
-        (found or about).mark,
-        called=rf"{re.escape(name)}-\d+",
-        apart=kept_apart(about),
-        zones=pinned_to(about),
-        more=f"{key}: 3" if found is None or found.value.isdecimal() else "",
-        is_guess=found is not None and not found.value.isdecimal(),
-    )
 
 
 def cloudnative_pg(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
@@ -251,6 +239,10 @@ RESOURCES: Final[Mapping[tuple[str, str], Pods]] = {
     (_OPSTREE, "RedisReplication"): _opstree_redis,
     (_OPSTREE, "RedisSentinel"): _opstree_sentinel,
     (_OPSTREE, "RedisCluster"): _opstree_cluster,
+    ("pxc.percona.com", "PerconaXtraDBCluster"): mysql_operators.percona,
+    ("mysql.oracle.com", "InnoDBCluster"): mysql_operators.innodb_cluster,
+    ("k8s.mariadb.com", "MariaDB"): mysql_operators.mariadb,
+    ("mariadb.mmontes.io", "MariaDB"): mysql_operators.mariadb,
 }
 """By group and kind."""
 

@@ -5,17 +5,23 @@ A setting keeps its line in the manifest; a default gets the line of the pod set
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import NamedTuple
 
+from sengu.models.assembly.configs.config import Config, Instance
+from sengu.models.assembly.configs.parsing import parse_as, parse_lines
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.programs import ConfiguredProgram
+from sengu.models.base.files.shell.files import lines_at
 from sengu.models.base.files.sourced import MOST_HOSTS
 from sengu.models.base.files.values import number
-from sengu.models.kubernetes.pods import PodSet
+from sengu.models.kubernetes.pods import PodSet, kept_apart, numbered, pinned_to
+from sengu.models.mysql.config import MYSQL_FILES
 from sengu.models.patroni.config import PATRONI_FILES
 from sengu.models.redis.config import REDIS_FILES
 from sengu.models.redis_cluster.config import CLUSTER_NODES
@@ -32,6 +38,14 @@ class PodFile(NamedTuple):
     pod: str = ""
 
 
+def pod_config(file: PodFile) -> Config:
+    """The configuration of a pod, which is a host here."""
+    hosts, mark = (file.pod,) if file.pod else (), file.root.mark
+    is_declared = file.pod and (file.pod_set is None or file.program is MYSQL_FILES)
+    instance = Instance(mark, is_container=True) if is_declared else None
+    return Config(file.program, mark.source, file.root, (), hosts, file.pod_set, instance=instance)
+
+
 def directive(mark: Mark, *words: object, inside: Iterable[Directive] = ()) -> Directive:
     """Build a synthetic directive."""
     return Directive(tuple(map(str, words)), mark, tuple(inside))
@@ -45,6 +59,24 @@ def pod_count(found: Directive | None, default: int) -> int:
     return count
 
 
+def pods_named(
+    store: str, name: str, about: Directive, key: str, default: int, *, first: int = 0
+) -> PodSet:
+    """A set of numbered pods: ``key`` gives their count, its section their anti-affinity."""
+    found = about.last(key)
+    return PodSet(
+        store,
+        name,
+        numbered(name, pod_count(found, default), first),
+        (found or about).mark,
+        called=rf"{re.escape(name)}-\d+",
+        apart=kept_apart(about),
+        zones=pinned_to(about),
+        more=f"{key}: 3" if found is None or found.value.isdecimal() else "",
+        is_guess=found is not None and not found.value.isdecimal(),
+    )
+
+
 def lines_in(*texts: Directive | None) -> list[Directive]:
     """The lines of ``redis.conf`` that these values hold, each at the place of its value."""
     return [
@@ -52,6 +84,30 @@ def lines_in(*texts: Directive | None) -> list[Directive]:
         for one in filter(None, texts)
         for line in read_lines(one.value, one.mark.source).inside
     ]
+
+
+def parsed(program: ConfiguredProgram, text: str, mark: Mark) -> tuple[Directive, ...]:
+    """Parse a synthetic file, all lines at one place."""
+    found = parse_lines(lines_at(text, mark), "pod", partial(parse_as, program))
+    return tuple(line for config in found for line in config.root.inside)
+
+
+def mysql(pods: PodSet, options: Directive | None, *defaults: str) -> Iterator[PodFile]:
+    """MySQL in each pod, with these defaults and then the user's option file."""
+    lines = parsed(MYSQL_FILES, "\n".join(("[mysqld]", *defaults)), pods.mark)
+    lines += parsed(MYSQL_FILES, f"[mysqld]\n{options.value}", options.mark) if options else ()
+    return (
+        PodFile(MYSQL_FILES, directive(pods.mark, inside=lines), pods, pod) for pod in pods.pods
+    )
+
+
+def copies(
+    program: ConfiguredProgram, text: str, name: str, about: Directive, key: str
+) -> Iterator[PodFile]:
+    """A proxy with this file in as many pods as ``key`` says."""
+    pods = pods_named("", name, about, key, 1)
+    root = directive(pods.mark, inside=parsed(program, text, pods.mark))
+    return (PodFile(program, root, None, pod) for pod in pods.pods)
 
 
 def patroni(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
@@ -70,7 +126,8 @@ def patroni(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
 def redis(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
     """Redis in each pod: all follow the first one."""
     mark, first = pods.mark, pods.pods[0]
-    common = [one for one in settings if one.words[0] not in ("replicaof", "slaveof", "port")]
+    own = re.compile(r"(?:replica|slave)(?:of|-announce-.+)|port")
+    common = [line for line in settings if not own.fullmatch(line.words[0])]
     for pod in pods.pods:
         follows = [] if pod == first else [directive(mark, "replicaof", first, 6379)]
         yield PodFile(REDIS_FILES, directive(mark, inside=[*follows, *common]), pods, pod)

@@ -15,12 +15,14 @@ from sengu.models.assembly.configs.charts import TELLING, Chart, charts_in
 from sengu.models.assembly.configs.compose import is_compose, read_compose
 from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config, with_notes
 from sengu.models.assembly.configs.embedded import find_embedded, is_manifest
-from sengu.models.assembly.configs.helm import fill_values
 from sengu.models.assembly.configs.kustomize import Patch, apply_patches
 from sengu.models.assembly.configs.manifests import (
     IS_MANIFEST,
     documents_in,
     files_of_pods,
+    items_of,
+    pod_manifests,
+    rendered_documents,
     unknown_kinds,
 )
 from sengu.models.assembly.configs.non_config import (
@@ -29,7 +31,7 @@ from sengu.models.assembly.configs.non_config import (
     is_of_postgresql,
 )
 from sengu.models.assembly.configs.parsing import parse_detected
-from sengu.models.assembly.configs.pod_files import PodFile
+from sengu.models.assembly.configs.pod_files import pod_config
 from sengu.models.assembly.configs.programs import (
     PROGRAMS,
     may_be_own,
@@ -40,7 +42,6 @@ from sengu.models.assembly.configs.text import read_text
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import is_yaml
-from sengu.models.base.files.placeholders import strip_template
 from sengu.models.consul.config import CONSUL_SCRIPTS
 from sengu.models.mysql.listed import LISTED_FILES
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
@@ -89,6 +90,7 @@ class ForeignManifestError(ForeignFileError):
     """Manifests without settings; ``unknown`` is what in them could have had some."""
 
     unknown: Sequence[str] = ()
+    manifests: Sequence[Config] = ()
 
 
 def describe_skipped(errors: Iterable[ForeignFileError]) -> list[str]:
@@ -127,7 +129,7 @@ def read_configs(path: str, text: str | None = None, patches: Sequence[Patch] = 
         text = read_text(Path(path))
     if (reason := describe_non_config(text, path)) and not is_yaml(path):
         raise ForeignFileError(path, 0, 0, reason)
-    found = parse_configs(fill_values(text, path), path, patches)
+    found = parse_configs(text, path, patches)
     is_code = is_script(text, path) or text.startswith("#!") or path.endswith(".py")
     if not found and not is_code and is_of_postgresql(text) and not may_be_own(text, path):
         raise ForeignFileError(path, 0, 0, OF_POSTGRESQL)
@@ -172,12 +174,9 @@ def parse_configs(text: str, name: str, patches: Sequence[Patch] = ()) -> list[C
 
 def _parse_containers(text: str, name: str, patches: Sequence[Patch]) -> list[Config] | None:
     """Parse a manifest or a Compose file; None for any other file."""
-    given, template = strip_template(text)
     broken: list[SpecError] = []
-    documents = [*documents_in(given, name, broken)]
-    if not documents:  # a chart often has a whole file in a condition
-        documents = [*documents_in(strip_template(text, perhaps=True).text, name, broken)]
-    manifests = [item for one in documents if is_manifest(one) for item in _items(one)]
+    documents, template = rendered_documents(text, name, broken)
+    manifests = [item for one in documents if is_manifest(one) for item in items_of(one)]
     manifests = [apply_patches(manifest, patches) for manifest in manifests]
     if not manifests and broken:
         first = broken[0]
@@ -198,15 +197,10 @@ def _parse_containers(text: str, name: str, patches: Sequence[Patch]) -> list[Co
         unread.append(f"{name}: not read: {', '.join(kinds)}")
     of_text = program_of(text, name) if composed else None
     if found or of_text not in (None, APPLICATION_FILES):
-        return with_notes(found, unread) or None
+        return with_notes(found and found + pod_manifests(manifests, name, text), unread) or None
     if broken:
         raise ForeignFileError(*broken[0].args)
-    raise _without_settings(name, manifests or composed)
-
-
-def _items(manifest: Directive) -> list[Directive]:
-    """The items of a ``kubectl get -o yaml`` list, or the manifest itself."""
-    return [*manifest.each("items")] or [manifest]
+    raise _without_settings(name, manifests or composed, text)
 
 
 def _read_or_collect(
@@ -220,7 +214,7 @@ def _read_or_collect(
         return []
 
 
-def _without_settings(name: str, documents: Sequence[Directive]) -> ForeignFileError:
+def _without_settings(name: str, documents: Sequence[Directive], text: str) -> ForeignFileError:
     place = name, documents[0].mark.line, documents[0].mark.column
     if not is_manifest(documents[0]):
         give = "the file that the program reads, such as patroni.yml"
@@ -231,10 +225,10 @@ def _without_settings(name: str, documents: Sequence[Directive]) -> ForeignFileE
     error = ForeignManifestError(
         *place,
         f"a Kubernetes manifest ({named}) without settings that sengu reads; it knows "
-        "CloudNativePG, the operators of Zalando, Crunchy Data, Percona (PostgreSQL), Spotahome "
-        "and OpsTree, and StatefulSets with Patroni or Redis",
+        "the operators CloudNativePG, Zalando, Crunchy Data, Percona, Oracle's MySQL, MariaDB, "
+        "Spotahome and OpsTree, and workloads with several MySQL, Patroni or Redis pods",
     )
-    error.unknown = kinds
+    error.unknown, error.manifests = kinds, pod_manifests(documents, name, text)
     return error
 
 
@@ -256,9 +250,3 @@ def _of_chart(chart: Chart, values: Directive) -> Iterator[Config]:
 
 def _of_resource(resource: Directive) -> Iterator[Config]:
     return map(pod_config, files_of_pods(resource))
-
-
-def pod_config(file: PodFile) -> Config:
-    """The file of a pod, which is a host here."""
-    hosts = (file.pod,) if file.pod else ()
-    return Config(file.program, file.root.mark.source, file.root, (), hosts, file.pod_set)

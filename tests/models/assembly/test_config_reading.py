@@ -124,7 +124,7 @@ data:
 
 def test_the_files_in_a_config_map_are_read_at_their_lines() -> None:
     """Who runs Redis in Kubernetes would have to copy the files out of it first."""
-    (config,) = parse_configs(MANIFEST, "redis.yaml")
+    config, *_ = parse_configs(MANIFEST, "redis.yaml")
     (monitor,) = config.root.each("sentinel")
     assert (config.program.name, monitor.mark.source, monitor.mark.line) == (
         "Redis Sentinel",
@@ -137,7 +137,7 @@ def test_a_secret_is_decoded() -> None:
     """The letters of base64 are no configuration."""
     held = b64encode(b"scope: shop\nname: db1\n").decode()
     secret = f"apiVersion: v1\nkind: Secret\ndata: {{patroni.yml: {held}}}\n"
-    assert [config.program.name for config in parse_configs(secret, "a.yml")] == ["Patroni"]
+    assert parse_configs(secret, "a.yml")[0].program.name == "Patroni"
 
 
 COMPOSE = """\

@@ -1,0 +1,99 @@
+"""Translate the resources of MySQL operators into the configuration files of their pods.
+
+Sources: ``pxc_types.go``, ``haproxy-global.cfg`` and ``haproxy_add_pxc_nodes.sh`` of
+percona/percona-xtradb-cluster-operator; ``crd.yaml`` and ``cluster_controller.py`` of
+mysql/mysql-operator; ``docs/HA.md`` and the API reference of mariadb-operator.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Final
+
+from sengu.models.assembly.configs import pod_files
+from sengu.models.assembly.configs.pod_files import PodFile, copies, pods_named
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.values import on
+from sengu.models.haproxy.config import HAPROXY_FILES
+from sengu.models.kubernetes.pods import NODE, PodSet, numbered, unknown_keys
+from sengu.models.mysql_router.config import ROUTER_FILES
+from sengu.models.proxysql.config import PROXYSQL_FILES
+
+_HAPROXY: Final = (
+    "defaults\nmode tcp\nretries 10\ntimeout client 28800s\ntimeout connect 100500\n"
+    "timeout server 28800s\nlisten galera-nodes\nbind *:3306\noption external-check\n"
+    "external-check command haproxy_check_pxc.sh\ndefault-server check inter 10000 rise 1 fall 2\n"
+)
+_HARMLESS: Final = (
+    r"pxc|haproxy|proxysql|crVersion|\w*[uU]nsafe\w+|size|configuration|backup\w*|pmm|logcollector"
+    r"|upgradeOptions|expose|instances|router|version|mycnf|myCnf|podSpec|tls\w+|datadir\w+"
+    r"|replicas|galera|username|database|\w+Service|\w*[cC]onnection|podDisruptionBudget"
+)
+"""Keys that are read here or change no failover; any other one is reported."""
+
+
+def galera(pods: PodSet, options: Directive | None, *more: str) -> Iterator[PodFile]:
+    """Yield the option file of each node: the user's ``options``, after the list of members."""
+    members = f"wsrep_cluster_address=gcomm://{','.join(pods.pods)}"
+    return pod_files.mysql(pods, options, "wsrep_on=ON", members, *more)
+
+
+def percona(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
+    """Unless unsafe sizes are allowed, the operator runs 3 or 5 nodes. HAProxy writes to pod 0."""
+    pxc = spec.section("pxc")
+    pods = pods_named("mysql", f"{name}-pxc", pxc, "size", 3)
+    if not (on(spec.last("allowUnsafeConfigurations")) or on(spec.at("unsafeFlags", "pxcSize"))):
+        pods = replace(pods, pods=numbered(pods.group, 3 if len(pods.pods) < 4 else 5))
+    key = pxc.text("affinity", "antiAffinityTopologyKey") or NODE
+    if key != "none" and not pxc.at("affinity", "advanced"):
+        pods = replace(pods, apart=(*pods.apart, (key, "required")))
+    unknown = (key for section in (spec, pxc) for key in unknown_keys(section, _HARMLESS))
+    haproxy, proxysql = spec.section("haproxy"), spec.section("proxysql")
+    own = (
+        f"{proxy.words[0]}.configuration"
+        for proxy in (haproxy, proxysql)
+        if proxy.last("configuration")
+    )
+    yield from galera(replace(pods, unsimulated=(*unknown, *own)), pxc.last("configuration"))
+    first, *backups = pods.pods
+    if on(haproxy.last("enabled")):
+        servers = "".join(f"server {pod} {pod}:3306 backup\n" for pod in reversed(backups))
+        text = f"{_HAPROXY}server {first} {first}:3306 on-marked-up shutdown-backup-sessions\n"
+        yield from copies(HAPROXY_FILES, text + servers, f"{name}-haproxy", haproxy, "size")
+    elif on(proxysql.last("enabled")):
+        text = "mysql_servers=(" + ",".join(f'{{address="{pod}"}}' for pod in pods.pods) + ")"
+        yield from copies(PROXYSQL_FILES, text, f"{name}-proxysql", proxysql, "size")
+
+
+def innodb_cluster(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
+    """The operator has a member abort when it is expelled; MySQL Shell sets the other options."""
+    own = replace(spec, inside=tuple(line for line in spec.inside if line.words != ("router",)))
+    pods = pods_named("mysql", name, own, "instances", 1)
+    seeds = f"group_replication_group_seeds={','.join(f'{pod}:3306' for pod in pods.pods)}"
+    aborts = "group_replication_exit_state_action=ABORT_SERVER"
+    pods = replace(pods, unsimulated=unknown_keys(spec, _HARMLESS))
+    yield from pod_files.mysql(pods, spec.last("mycnf"), seeds, aborts, "super_read_only=${SHELL}")
+    if (router := spec.section("router")).text("instances") != "0":
+        yield from copies(
+            ROUTER_FILES, "[metadata_cache:group]", f"{name}-router", router, "instances"
+        )
+
+
+def mariadb(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
+    """Only its Galera mode is simulated."""
+    if not on(spec.at("galera", "enabled")):
+        raise spec.mark.error(
+            "of mariadb-operator, only a cluster with galera.enabled is simulated"
+        )
+    pods = pods_named("mysql", name, spec, "replicas", 1)
+    if on(spec.at("affinity", "antiAffinityEnabled") or spec.at("affinity", "enableAntiAffinity")):
+        pods = replace(pods, apart=(*pods.apart, (NODE, "required")))
+    guess = "that clients try each Galera node (the operator's primary Service is not simulated)"
+    pods = replace(pods, unsimulated=unknown_keys(spec, _HARMLESS), guesses=(guess,))
+    options = ";".join(
+        "=".join(line.words) for line in spec.section("galera").inside_of("providerOptions")
+    )
+    yield from galera(
+        pods, spec.last("myCnf"), *[f'wsrep_provider_options="{options}"'] * bool(options)
+    )

@@ -1,0 +1,255 @@
+"""The containers of a workload's pods: their images, volumes, variables and programs.
+
+Sources: the Kubernetes API reference (``PodSpec``, ``Volume``, ``EnvVar``, ``Service``), and
+"StatefulSets" in its manual (ordinals, pod labels, stable network IDs).
+"""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import cached_property
+from itertools import takewhile
+from pathlib import Path
+from typing import Final
+
+from sengu.models.assembly.configs.config import Config, Instance
+from sengu.models.assembly.configs.dockerfile import Image, read_dockerfile
+from sengu.models.assembly.configs.embedded import block_at, entries_of
+from sengu.models.assembly.configs.manifests import Manifest
+from sengu.models.assembly.configs.operators import name_of
+from sengu.models.assembly.configs.pod_files import parsed, pods_named
+from sengu.models.assembly.configs.processes import (
+    TOOLS,
+    Processes,
+    release_of,
+    split_image,
+)
+from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.shell.files import Span, Text, lines_at
+from sengu.models.kubernetes.pods import labels_at
+from sengu.models.mysql.config import MYSQL_FILES
+from sengu.models.redis.config import REDIS_FILES
+from sengu.models.sentinel.config import SENTINEL_FILES
+
+_SERVERS: Final = re.compile(r"(?:redis|valkey|mysql|mariadb)(?:-\w+)?|.*(?:patroni|spilo).*")
+"""Images that run a data store even without any setting; others may only be named after one."""
+
+_SIGNS: Final = (
+    (SENTINEL_FILES, r"^(?:26379 |\d{4,5}(?<!6379) )?/(?:\S*-)?sentinel |^26379 /"),
+    (REDIS_FILES, r"\b6379 /.*(?:redis|valkey)|^/(?:redis|valkey)(?:-server|-master|-slave)? "),
+    (MYSQL_FILES, r"\b3306 .*(?:mysql|maria|galera)"),
+)
+"""What ``PORTS /NAME IMAGE`` of a container shows, if its command is hidden in the image."""
+
+_OF_PORTS: Final = {
+    REDIS_FILES: [("16379", "cluster-enabled yes")],
+    MYSQL_FILES: [("4567", "[mysqld]\nwsrep_on=ON")],
+}
+"""The setting that the port of Redis Cluster's bus or of Galera's replication implies."""
+
+_WEB_PORTS: Final = {"80", "443", "3000", "5000", "8000", "8080"}
+
+
+def closeness(file: str, other: str) -> int:
+    """Count the leading path components that two files share."""
+    return len([*takewhile(bool, map(str.__eq__, Path(file).parts, Path(other).parts))])
+
+
+class Workload:
+    """A StatefulSet, Deployment, Job or the like, among the other manifests and files.
+
+    Attributes:
+        spec: the specification of its pods.
+        pod_set: its pods; the only pod of a Deployment has the name of that.
+    """
+
+    def __init__(self, own: Manifest, others: Sequence[Manifest], files: Sequence[str]) -> None:
+        self.root, self.source, self._lines = own.root, own.name, own.lines
+        self._others, self._files = others, files
+        self.name, self.kind = name_of(own.root), own.root.text("kind")
+        self.namespace = own.root.text("metadata", "namespace")
+        self._template = own.root.at("spec", "template") or own.root
+        self.spec = self._template.section("spec")
+        self.image = self.spec.text("containers", "image")
+        pods = pods_named("", self.name, own.root.section("spec"), "replicas", 1)
+        is_single = len(pods.pods) == 1 and self.kind != "StatefulSet"
+        called = rf"{re.escape(self.name)}-(?:\d+|(?:\w+-)?\w{{5}})"
+        self.pod_set = replace(pods, pods=(self.name,) if is_single else pods.pods, called=called)
+
+    def selected_by(self, service: Directive) -> list[str]:
+        """Return those of its pods that a Service leads to."""
+        wanted = labels_at(service, "spec", "selector").items()
+        labels = labels_at(self._template, "metadata", "labels")
+        own = {pod: labels | {"statefulset.kubernetes.io/pod-name": pod} for pod in self.pods}
+        return [pod for pod in self.pods if wanted and wanted <= own[pod].items()]
+
+    @property
+    def pods(self) -> tuple[str, ...]:
+        """The names of its pods."""
+        return self.pod_set.pods
+
+    @cached_property
+    def first(self) -> list[Processes]:
+        """The containers of its first pod."""
+        return [*self._start(self.pods[0])]
+
+    @cached_property
+    def programs(self) -> list[Config]:
+        """The configuration of each program in its first pod."""
+        return [config for own in self.first for config in self._configs(own)]
+
+    def configs(self) -> list[Config]:
+        """Return the configuration of each program in each pod."""
+        further = (own for pod in self.pods[1:] for own in self._start(pod))
+        return [*self.programs, *(config for own in further for config in self._configs(own))]
+
+    def _configs(self, processes: Processes) -> Iterator[Config]:
+        entry, image = processes.container.service, processes.container.image
+        ports = {port.text("containerPort") for port in entry.each("ports")}
+        name, label = image.rpartition("/")[2], f"{image} {entry.text('name')}"
+        is_tool = TOOLS.search(label) or "operator" in name or (ports and ports <= _WEB_PORTS)
+        if entry.words != ("containers",) or is_tool or not image:
+            return
+        if not processes.own and all(program.store for program in processes.programs):
+            signs = " ".join((*sorted(ports), f"/{entry.text('name')}", image))
+            evident = [program for program, pattern in _SIGNS if re.search(pattern, signs)]
+            is_proxy = re.search("proxy|router|scale", label)
+            processes.programs = evident[:1] * (not is_proxy) or processes.programs
+        release = release_of(entry.text("image"), entry.section("image"))
+        scripts = tuple({command.mark.source: None for command in processes.container.commands})
+        instance = Instance(self.pod_set.mark, (), release, is_container=True, inputs=scripts)
+        for config in processes.configs(instance):
+            implied = (text for port, text in _OF_PORTS.get(config.program, ()) if port in ports)
+            lines = (
+                parsed(config.program, "".join(implied), entry.mark)
+                if config.program in _OF_PORTS
+                else ()
+            )
+            root = replace(config.root, inside=(*lines, *config.root.inside))
+            is_server = ports & {"3306", "6379", "26379"} or _SERVERS.fullmatch(name)
+            if root.inside or is_server or not config.program.store:
+                yield replace(config, root=root)
+
+    def _start(self, pod: str) -> Iterator[Processes]:
+        """Evaluate the containers in their order; each sees what earlier ones wrote to volumes."""
+        volumes = {
+            line.text("name"): dict(self._volume(line)) for line in self.spec.each("volumes")
+        }
+        for entry in (*self.spec.each("initContainers"), *self.spec.each("containers")):
+            image = self._image(entry.text("image"))
+            mounts = [
+                (
+                    volumes.setdefault(line.text("name"), {}),
+                    posixpath.normpath(f"/{line.text('subPath')}").rstrip("/"),
+                    line.text("mountPath").rstrip("/"),
+                )
+                for line in entry.each("volumeMounts")
+            ]
+            for volume, inner, target in mounts:
+                image.files.written |= _moved(volume, inner, target)
+            container = self._container(entry, image, pod)
+            processes = Processes(container, (pod,), self._lines)
+            for volume, inner, target in mounts if container.commands else ():
+                volume.update(_moved(image.files.written, target, inner))
+            yield processes
+
+    def _container(self, entry: Directive, image: Image, pod: str) -> Container:
+        variables = {"HOSTNAME": _line(entry, "HOSTNAME", pod)} | image.variables
+        for source in entry.each("envFrom"):
+            lines = self._data(source.last("configMapRef") or source.section("secretRef"))
+            variables |= {source.text("prefix") + line.words[0]: line for line in lines}
+        for line in entry.each("env"):
+            name, value = line.text("name"), line.last("value") or self._value_from(line, pod)
+            variables[name] = _line(value, name, _expanded(value.value, variables))
+        command, arguments = (
+            [Span(_expanded(line.value, variables), line.mark) for line in entry.each(key)]
+            for key in ("command", "args")
+        )
+        start = [*(command or image.entrypoint), *(arguments or image.command * (not command))]
+        base = split_image(image.base or entry.text("image"))[0]
+        folder = entry.text("workingDir") or image.folder
+        return Container(entry, base, variables, image.files, folder, start)
+
+    def _value_from(self, variable: Directive, pod: str) -> Directive:
+        """The name of a pod stands for its IP address."""
+        source = next(iter(variable.inside_of("valueFrom")), variable)
+        fields = {
+            **dict.fromkeys(("metadata.name", "status.podIP"), pod),
+            "metadata.namespace": self.namespace or "default",
+            "metadata.labels['apps.kubernetes.io/pod-index']": pod.rpartition("-")[2],
+        }
+        unknown = f"${{{variable.text('name')}}}" * (source is not variable)
+        found = (line for line in self._data(source) if line.words[0] == source.text("key"))
+        return next(found, _line(source, "value", fields.get(source.text("fieldPath"), unknown)))
+
+    def _manifest(self, reference: Directive) -> Manifest | None:
+        """The nearest ConfigMap or Secret of the name in a reference."""
+        kind = "Secret" if "".join(reference.words[:1]).startswith("secret") else "ConfigMap"
+        key = kind, reference.text("name") or reference.text("secretName")
+        found = (other for other in self._others if other.key == key)
+        return max(found, key=lambda other: closeness(other.name, self.source), default=None)
+
+    def _data(self, reference: Directive) -> list[Directive]:
+        manifest = self._manifest(reference)
+        return entries_of(manifest.root) if manifest else []
+
+    def _volume(self, volume: Directive) -> Iterator[tuple[str, Text]]:
+        """A ConfigMap that no manifest defines is made of the files that the workload names."""
+        sources = (volume, *volume.section("projected").each("sources"))
+        for source in filter(
+            None, (own.last("configMap") or own.last("secret") for own in sources)
+        ):
+            if manifest := self._manifest(source):
+                lines = manifest.lines
+                data = {e.words[0]: block_at(e.value, e.mark, lines) for e in self._data(source)}
+            else:
+                data = dict(self._named_files()) if source.words == ("configMap",) else {}
+            paths = {item.text("key"): item.text("path") for item in source.each("items")}
+            for key in (key for key in paths or data if key in data):
+                yield f"/{paths.get(key, key)}", data[key]
+
+    def _named_files(self) -> Iterator[tuple[str, Text]]:
+        words = " ".join(line.value for line in self.spec.everywhere())
+        names = {*re.findall(r"[\w-]+\.[\w.]+", words)}
+        for file in self._nearest(file for file in self._files if Path(file).name in names):
+            yield Path(file).name, lines_at(text_or_nothing(file), Mark(file, 1, 1), numbered=True)
+
+    def _nearest(self, files: Iterable[str]) -> list[str]:
+        """Sort files, the nearest last."""
+        return sorted(files, key=lambda file: closeness(file, self.source))
+
+    def _image(self, reference: str) -> Image:
+        """The image of the Dockerfile whose folder has the longest ending of its name."""
+        name = split_image(reference)[0]
+        files = [Path(file) for file in self._nearest(self._files) if file.endswith("Dockerfile")]
+        own = [file for file in files if name.endswith(file.absolute().parent.name.lower())]
+        for file in sorted(own, key=lambda file: len(file.parent.name))[-1:]:
+            image = read_dockerfile(file, file.parent, {})
+            if split_image(image.base)[0] != name:
+                return image
+        return Image()
+
+
+def _line(place: Directive, *words: str) -> Directive:
+    return Directive(words, place.mark)
+
+
+def _moved(files: dict[str, Text], old: str, new: str) -> dict[str, Text]:
+    """The files at or below one path, at another."""
+    below = (path for path in files if f"{path}/".startswith(f"{old}/"))
+    return {new + path.removeprefix(old): files[path] for path in below}
+
+
+def _expanded(text: str, variables: dict[str, Directive]) -> str:
+    """Replace ``$(NAME)``, as the kubelet does."""
+    return re.sub(
+        r"\$\((\w+)\)",
+        lambda name: variables[name[1]].value if name[1] in variables else name[0],
+        text,
+    )
