@@ -100,7 +100,7 @@ def _admin_api(lines: Text, host: str) -> Iterator[Directive]:
         yield Directive(words, mark)
     for _, mark in matches(r"\.create_?cluster_?set\(", lines):
         yield Directive(("creates", "clusterset"), mark)
-    for found, mark in matches(CREATES, lines):
+    for found, mark in [*matches(CREATES, lines)][:1]:
         is_group = found[1].lower() == "cluster"
         yield Directive(("creates", "cluster" if is_group else "replicaset"), mark)
         uris = matches(rf"(?:connect\(\s*['\"]|^)[\w=]+(?::\S*)?@({HOST})(?![\w.$-])", lines)
