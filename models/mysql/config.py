@@ -66,7 +66,8 @@ def own_servers(deployment: Deployment) -> Iterator[tuple[Config, Directive, Hos
     """Yield each server with its file, and the names of its machine."""
     for config in server_files(deployment):
         for server, aliases in zip(servers_of(config.root), calls(config), strict=True):
-            yield config, server, aliases
+            # The wsrep_node_name in a copied file may be that of another declared host.
+            yield config, server, aliases._replace(names=config.hosts or aliases.names)
 
 
 def server_files(deployment: Deployment) -> list[Config]:

@@ -24,7 +24,9 @@ _COLUMNS: Final = {
 _OF_CLUSTERS: Final = (
     "writer_hostgroup backup_writer_hostgroup reader_hostgroup offline_hostgroup active max_writers"
 )
-_INSERT: Final = rf"\bINTO\s+({TABLES})\s*(?:\(([^()]*)\))?\s*VALUES((?:[\s,]*\([^()]*\))+)"
+_INSERT: Final = (
+    rf"\bINTO\s+(?:main\.)?({TABLES})\s*(?:\(([^()]*)\))?\s*VALUES((?:[\s,]*\([^()]*\))+)"
+)
 _VARIABLE: Final = (
     r"\bSET\s+(?:mysql-(?P<name>\w+)|variable_value)\s*=\s*['\"]?(?P<value>\d+|true|false)\b"
     r"(?:\W+WHERE\s+variable_name(?P<names>[^;\n]*))?"

@@ -208,7 +208,9 @@ PROXYSQL_FILES: Final = ConfiguredProgram(
 ADMIN_SQL: Final = ConfiguredProgram(
     "SQL for ProxySQL",
     _read_sql,
-    re.compile(rf"^[ \t]*(?:INSERT|REPLACE)\s+INTO\s+({TABLES})\b", re.IGNORECASE | re.MULTILINE),
+    re.compile(
+        rf"^[ \t]*(?:INSERT|REPLACE)\s+INTO\s+(?:main\.)?({TABLES})\b", re.IGNORECASE | re.MULTILINE
+    ),
     in_script=lambda command: read_statements(client_input(command)),
     known_options=PROXYSQL_FILES.known_options,
 )

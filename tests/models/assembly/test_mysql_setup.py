@@ -117,7 +117,7 @@ def test_sql_configures_a_declared_proxysql(tmp_path: Path, name: str) -> None:
     sql = """INSERT INTO mysql_servers (hostgroup_id, hostname, weight)
   VALUES (1, 'a', 5), -- the first
   (1, 'b', 9), (1, 'c', 1);
-INSERT INTO mysql_galera_hostgroups VALUES (1, 2, 3, 4, 1, 2, 0, 0, '');
+INSERT INTO main.mysql_galera_hostgroups VALUES (1, 2, 3, 4, 1, 2, 0, 0, '');
 SET mysql-monitor_galera_healthcheck_max_timeout_count = 7;
 INSERT INTO scheduler (id, filename) VALUES (1, 'check');
 """
@@ -202,3 +202,10 @@ def test_a_member_is_found_or_reported(tmp_path: Path, member: str) -> None:
     write(tmp_path, {"up.py": f"{script}\nc.add_instance({member})"})
     assert programs(tmp_path)["Group Replication"] == ("a b" if "name" in member else "a b c")
     assert bool(summarise(deployment_of([tmp_path])).uncertain) == ("name" in member)
+
+
+def test_a_copied_node_name_merges_no_containers(tmp_path: Path) -> None:
+    """Three containers would be simulated as fewer nodes."""
+    flags = "--wsrep-cluster-address=gcomm://a,b,c --wsrep-node-name=c"
+    write(tmp_path, {"compose.yaml": compose(flags=flags)})
+    assert programs(tmp_path) == {"Galera": "a b c"}
