@@ -311,17 +311,6 @@ def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
     yield of.unit("redis-sentinel", watch, above)
 
 
-_WRITTEN: Final = re.compile(
-    r"\bsentinel (?:(?:monitor \S+ \S+ \S+|(?:down-after-milliseconds|failover-timeout) \S+) \d+"
-    r"|resolve-hostnames yes|auth-pass [\w.-]+)\b"
-)
-
-
-def written_by(script: Directive) -> list[Directive]:
-    """The lines that a script writes for a Sentinel; all else in it is no setting."""
-    return [Directive(tuple(line.split()), script.mark) for line in _WRITTEN.findall(script.value)]
-
-
 SENTINEL_FILES: Final = ConfiguredProgram(
     "Redis Sentinel",
     read_lines,

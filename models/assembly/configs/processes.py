@@ -110,6 +110,9 @@ class Processes:
         evident = [p for p in likely if self._files(p) or any(p.in_container(container))]
         stores = [program for program in likely if program.store]
         found += (program for program in evident if not program.store)
+        # The service haproxy runs HAProxy, also in an image that is called haproxy-patroni.
+        if named := [p for p in likely if not p.store and re.match(p.images, self.names[0])]:
+            stores = [program for program in stores if program in evident] or named
         if not {*found} & {*(stores or likely)}:
             found += [p for p in evident if p.store][:1] or (stores or likely)[-1:] * is_default
         mounted = {source for _, source in container.files.mounts}

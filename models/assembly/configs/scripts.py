@@ -83,7 +83,7 @@ def configs_of(shell: Shell, parse: Parser) -> list[Config]:
     """Return the configurations of the containers, files and commands of an evaluated script."""
     found = [*containers_of(shell), *scripted(shell.commands)]
     for path, lines in shell.files.written.items():
-        if CONFIG_NAME.search(path) or path.startswith("/etc/"):
+        if CONFIG_NAME.search(path) or path.startswith("/etc/") or path.endswith(".service"):
             with contextlib.suppress(SpecError):
                 found += parse_lines(lines, path, parse)
     return found

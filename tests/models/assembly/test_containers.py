@@ -11,7 +11,7 @@ from sengu.models.base.files.errors import Mark
 from sengu.models.redis_cluster.config import host_at
 from sengu.models.redis_cluster.creation import cluster_nodes
 from sengu.sim.clock import to_seconds
-from tests.models.assembly.test_deployments import design_of, programs, write
+from tests.support.deployments import design_of, programs, write
 
 SERVERS = """services:
   main: {image: 'redis:7.2.4'}

@@ -20,8 +20,7 @@ from sengu.experiments.commands.tune.patch import edits_of, patch_of
 from sengu.experiments.results.assumed_parts import assumed_downtime_share
 from sengu.experiments.spec.configs.drafts.every import drafted, left_out, summarise
 from sengu.models.application.system import APPLICATION
-from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.design.design import DesignSpec
+from tests.support.deployments import design_of, programs, rules, write
 
 DATA = Path(__file__).parent / "data" / "deployments"
 GALERA = {"Galera": "ga gb gc"}
@@ -29,27 +28,6 @@ GROUP = {"Group Replication": "ma mb mc"}
 RESTARTS = {"update-without-switchover"}
 MAY_MEET = {"pods-apart-if-possible"}
 PODS = {"CloudNativePG": "shop-1 shop-2 shop-3"}
-
-
-def programs(deployment: Deployment) -> dict[str, str]:
-    """The hosts of each program that are no guess."""
-    found = summarise(deployment).programs
-    return {name: " ".join(group.known) for name, group in found if group.known}
-
-
-def rules(folder: Path) -> set[str]:
-    return {finding.rule.name for finding in sengu.check(folder)}
-
-
-def design_of(folder: Path) -> DesignSpec:
-    return sengu.parse_design(sengu.draft(folder)).spec
-
-
-def write(folder: Path, files: dict[str, str]) -> Path:
-    for name, text in files.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(text)
-    return folder
 
 
 @pytest.mark.parametrize(

@@ -212,7 +212,7 @@ def test_no_replica_is_assumed_beside_a_single_pod(text: str) -> None:
 
 SETTINGS = HEAD.format("v1", "ConfigMap") + (
     "data:\n  redis.conf: |\n    appendonly yes\n    min-replicas-to-write 1\n"
-    '  sentinel.conf: |\n    sentinel down-after-milliseconds shop 7000\n'
+    "  sentinel.conf: |\n    sentinel down-after-milliseconds shop 7000\n"
 )
 STATEFUL_SET = HEAD.format("apps/v1", "StatefulSet") + (
     "spec:\n  replicas: 4\n  template:\n    spec:\n      containers:\n"

@@ -1,0 +1,31 @@
+"""Write a small repository, and ask how it is read."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import sengu
+from sengu.experiments.spec.configs.drafts.every import summarise
+from sengu.models.assembly.configs.deployment import Deployment
+from sengu.models.assembly.design.design import DesignSpec
+
+
+def programs(deployment: Deployment) -> dict[str, str]:
+    """The hosts of each program that are no guess."""
+    found = summarise(deployment).programs
+    return {name: " ".join(group.known) for name, group in found if group.known}
+
+
+def rules(folder: Path) -> set[str]:
+    return {finding.rule.name for finding in sengu.check(folder)}
+
+
+def design_of(folder: Path) -> DesignSpec:
+    return sengu.parse_design(sengu.draft(folder)).spec
+
+
+def write(folder: Path, files: dict[str, str]) -> Path:
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+    return folder
