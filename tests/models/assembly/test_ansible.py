@@ -63,6 +63,17 @@ LAYOUTS = {
         CLUSTER | {"remove.yml": INSTALL.replace("db", "all")},
         ON_THREE,
     ),
+    "an inventory folder, and an included template": (
+        {
+            "inventory/db": HOSTS,
+            "inventory/lb": "[lb]\nfront\n",
+            "my.cnf.j2": GALERA + "wsrep_node_address={{ ansible_facts.ens3.ipv4.address }}",
+            "site.yml": INSTALL + "- hosts: lb\n  tasks: [template: src=h.j2 dest=/haproxy.cfg]\n",
+            "h.j2": "{% include 'part.j2' %}",
+            "part.j2": PROXY,
+        },
+        ON_THREE | {"HAProxy": "front"},
+    ),
     "a stale inventory": (
         CLUSTER | {"hosts": "[old]\nx\ny\n", "live": HOSTS},
         ON_THREE,
@@ -185,9 +196,18 @@ def test_settings_follow_facts_and_edits(tmp_path: Path) -> None:
 
 
 def test_an_unknown_number_of_hosts_is_reported(tmp_path: Path) -> None:
-    """Three assumed servers would pass for the user's."""
-    summary = summarise(read(tmp_path, {"my.cnf.j2": GALERA, "site.yml": INSTALL}))
+    """Assumed servers, or the few that a Vagrantfile spells out, would pass for the user's."""
+    machines = "c.vm.define \"db#{i}\"\nc.vm.define 'lb'\nc.vm.define 'web'\n"
+    files = {"my.cnf.j2": GALERA, "site.yml": INSTALL, "Vagrantfile": machines}
+    summary = summarise(read(tmp_path, files))
     assert summary.uncertain == ("that the group db has 3 hosts (no file says)",)
+
+
+def test_a_choice_on_the_command_line_is_reported(tmp_path: Path) -> None:
+    """A branch that depends on ``-e mode=...`` would be taken silently."""
+    files = CLUSTER | {"site.yml": INSTALL + "    when: mode == 'galera'\n"}
+    (guess,) = summarise(read(tmp_path, files)).uncertain
+    assert guess == "that each condition on mode holds (no file defines it)"
 
 
 def test_alternative_playbooks_are_reported(tmp_path: Path) -> None:

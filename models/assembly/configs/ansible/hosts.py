@@ -10,6 +10,7 @@ import shlex
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
+from pathlib import Path
 from typing import Final
 
 from sengu.models.assembly.configs.ansible.sources import Variables, load_yaml, mapping
@@ -55,6 +56,15 @@ class Hosts:
             for host in hosts:
                 self.add(name, host, {})
 
+    def absorb(self, other: Hosts) -> bool:
+        """Add another file of an inventory folder, unless it is an alternative; return which."""
+        folder = Path(self.file).parent
+        is_part = folder == Path(other.file).parent and folder.name.startswith("inventor")
+        if is_part := is_part and not self.members.keys() & other.members.keys():
+            for table in ("marks", "members", "children", "group_vars", "host_vars"):
+                setattr(self, table, getattr(other, table) | getattr(self, table))
+        return is_part
+
     def groups(self) -> dict[str, list[str]]:
         """Return the hosts of each group, parents before their children."""
         found = {}
@@ -72,7 +82,7 @@ class Hosts:
         for word in words_of(pattern):
             name, _, index = word.lstrip("!&").rstrip("]").partition("[")
             named = [host for key, of in every.items() if fnmatchcase(key, name) for host in of]
-            if span := re.fullmatch(r"(-?\d*)(:?)(\d*)", index):
+            if span := re.fullmatch(r"(-?\d{1,9}|)(:?)(\d{0,9})", index):
                 last = span[3] if span[2] else span[1]
                 named = named[int(span[1] or 0) : int(last or -1) + 1 or None]
             if word[0] in "!&":
@@ -169,10 +179,11 @@ def _instances(words: str, terraform: str) -> Iterator[str]:
 def _add_machines(found: Hosts, text: str) -> None:
     """Read the literal ``vm.define``, ``groups`` and ``host_vars`` of a Vagrantfile."""
     text = re.sub(r"(?m)^\s*#.*", "", text)
-    for part in text.split(".vm.define")[1:]:
-        if name := re.match(r"""[ (]*["':]([\w.-]+)["',\s]""", part):
-            addresses = re.findall(r"""\bip\W+([\d.]+)["']""", part)[:1]
-            found.add("ungrouped", name[1], {"ansible_host": "".join(addresses)})
+    parts = text.split(".vm.define")[1:]
+    names = [*filter(None, (re.match(r"""[ (]*["':]([\w.-]+)["',\s]""", part) for part in parts))]
+    for name in names if len(names) == len(parts) else ():  # else a loop defines further ones
+        addresses = re.findall(r"""\bip\W+([\d.]+)["']""", name.string)[:1]
+        found.add("ungrouped", name[1], {"ansible_host": "".join(addresses)})
     tables = re.findall(r"\.(groups|host_vars) *= *(\{(?:[^{}]|\{[^{}]*\})*\})", text)
     for kind, table in tables:
         for key, value in mapping(load_yaml(re.sub(r"\s*=>", ": ", table))).items():

@@ -13,10 +13,10 @@ import re
 from collections import ChainMap
 from collections.abc import Callable, Iterator, Mapping
 from functools import cache, wraps
-from itertools import accumulate, chain, product, repeat
+from itertools import chain, product, repeat
 from typing import Any, Final
 
-from jinja2 import ChainableUndefined, Template, TemplateError, Undefined, nodes
+from jinja2 import ChainableUndefined, FunctionLoader, Template, TemplateError, Undefined, nodes
 from jinja2.sandbox import SandboxedEnvironment
 
 from sengu.models.assembly.configs.ansible.filters import FILTERS, TESTS, is_true
@@ -31,7 +31,7 @@ _FAILURES: Final = (
     *(TemplateError, ArithmeticError, LookupError, TypeError, ValueError, SyntaxError),
     *(RecursionError, AttributeError, re.error),
 )
-_INTERFACE: Final = re.compile(r"ansible_(?:(?:eth|en[ops]|bond)\d\w*|<\w+>)")
+_INTERFACE: Final = re.compile(r"(ansible_)?(?:(?:eth|en[ops]|bond)\d\w*|(?(1)<\w+>|(?!)))")
 """The facts of a network interface, which is taken to have the host's address."""
 
 _MOST_CHARACTERS: Final = 1_000_000
@@ -39,22 +39,26 @@ _AT_RUN_TIME: Final = "defined, but known only at run time"
 
 
 class Renderer:
-    """Compiles each template once, and records what evaluations lacked.
+    """Compiles each template once; ``include`` returns the text of one that a file names.
 
     Attributes:
         undefined: the names of the placeholders that were printed or tested.
+        lacking: the variables that were tested, are no facts, and that no file defines.
         answers: the truth values that placeholders take, in turn.
         work: a measure of the time spent; compiling counts as twenty evaluations.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, include: Callable[[str, str], str]) -> None:
         self.undefined: dict[str, None] = {}
+        self.lacking, self.file = set[str](), ""
         self.answers: Iterator[bool] = repeat(False)
         self.work = 0
         self.environment = environment = SandboxedEnvironment(
             trim_blocks=True,
             keep_trailing_newline=True,
             optimized=False,
+            loader=FunctionLoader(lambda name: include(name, self.file)),
+            cache_size=0,
             undefined=_placeholder_type(self),
             finalize=lambda value: "" if value is None else value,
             extensions=["jinja2.ext.loopcontrols", "jinja2.ext.do"],
@@ -115,15 +119,15 @@ class Scope(Mapping[str, Any]):
 
     def __getitem__(self, name: str) -> Any:
         if name not in self._known:
-            if name not in self._values and _INTERFACE.fullmatch(str(name)):
-                return {"ipv4": self["ansible_default_ipv4"]}
+            if name not in self._values and (fact := _INTERFACE.fullmatch(str(name))):
+                return {"ipv4": self[f"{fact[1] or ''}default_ipv4"]}
             value = self._values[name]
             self._known[name] = self._renderer.environment.undefined(name=name)  # ends a cycle
             self._known[name] = value if name in ("groups", "hostvars") else self.value(value)
         return self._known[name]
 
     def __contains__(self, name: object) -> bool:
-        return name in self._values or _INTERFACE.fullmatch(str(name)) is not None
+        return name in self._values or bool("ansible_" in str(name) and _INTERFACE.match(str(name)))
 
     def __iter__(self) -> Iterator[str]:
         return iter(self._values)
@@ -159,7 +163,7 @@ class Scope(Mapping[str, Any]):
     def render(self, template: str, file: str) -> tuple[Text, Text, list[str]]:
         """Render a file with unknown conditions false, and true; also list what is undefined."""
         renderer, texts = self._renderer, []
-        renderer.undefined, self._known = {}, {}
+        renderer.undefined, renderer.file, self._known = {}, file, {}
         for answer in (False, True):
             renderer.answers = repeat(answer)
             try:
@@ -185,7 +189,10 @@ def _placeholder_type(renderer: Renderer) -> type[Undefined]:
             return f"<{name}>"
 
         def __bool__(self) -> bool:
-            str(self)
+            if not re.search("ansible|distribution", name := str(self)[1:-1]) and not _is_open(
+                self
+            ):
+                renderer.lacking.add(name)
             return next(renderer.answers)
 
         def __iter__(self) -> Iterator[Any]:
@@ -210,8 +217,9 @@ def _passing_undefined(function: Callable[..., Any]) -> Callable[..., Any]:
 
 def _with_lines(marked: str, file: str) -> Text:
     """Remove the marks; each line gets the last one before its first word."""
-    lines = marked.split("\n")
-    starts = (re.match(rf"(?:\s(?<![\x1e\x1f])|{_LINE.pattern})*", line) for line in lines)
-    numbers = accumulate((int((s and s[1]) or 0) for s in starts), lambda last, n: n or last)
-    pairs = zip(lines, numbers, strict=True)
-    return tuple(Span(_LINE.sub("", line), Mark(file, n or 1, 1)) for line, n in pairs)
+    lines, number = [], 1
+    for line in marked.split("\n"):
+        start = re.match(rf"(?:\s(?<![\x1e\x1f])|{_LINE.pattern})*", line)
+        number = int(start[1]) if start and start[1] else number
+        lines.append(Span(_LINE.sub("", line), Mark(file, number, 1)))
+    return tuple(lines)

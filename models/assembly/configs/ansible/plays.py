@@ -29,6 +29,7 @@ _OF_ROLE: Final = ("defaults", "vars", "meta")
 _ACTIONS: Final = {*MODULES, *_INCLUDES, "block", "set_fact", "include_vars", "group_by"}
 _MATTERS: Final = rf"\b(?:{'|'.join(sorted(_ACTIONS - {'block'}))}):"
 _STORE: Final = re.compile(r"(?:my|server|mysqld)\.cnf$|redis\.conf$")
+_CHOICE: Final = re.compile("template|import|include")
 _PAIR: Final = re.compile(r"""(\w+)=("[^"]*"|'[^']*'|(?:\{\{.*?\}\}|\S)*)""")
 _ASKS_ADDRESS: Final = re.compile(r"hostname -[iI]|\bifconfig|\bip (?:-\w+ )*(?:a|addr|route)\b")
 
@@ -39,13 +40,14 @@ class Run(State):
     Attributes:
         missing: the roles and task files that are not in the repository, with their hosts.
         rivals: files of a data store, each with a playbook that replaces another's version.
+        lacking: undefined variables on which it depends whether a role or template is used.
     """
 
     def __init__(self, inventory: Hosts, sources: Sources, playbooks: Variables) -> None:
         super().__init__(inventory, sources, (inventory.file, *playbooks))
         self.missing: dict[str, list[str]] = {}
         self._done: dict[tuple[Path, str, str], str] = {}
-        self.rivals: list[tuple[str, str]] = []
+        self.rivals, self.lacking = list[tuple[str, str]](), set[str]()
         for file, plays in playbooks.items():
             self._top, before = file, self._origins()
             self._playbook(file, plays)
@@ -154,7 +156,10 @@ class Run(State):
             ]
         for inner in frames:
             scope = self.scope(host, inner)
+            self.renderer.lacking.clear()
             if not self.is_exhausted and all(map(scope.may_hold, listed(task.get("when")))):
+                if self.renderer.lacking and _CHOICE.search(str([*task])):
+                    self.lacking |= self.renderer.lacking
                 yield inner, scope
 
     def _set(self, call: Call, task: Variables) -> None:

@@ -21,6 +21,8 @@ from sengu.models.assembly.configs.parsing import Parser
 from sengu.models.assembly.configs.programs import production_first, program_of
 from sengu.models.base.files.hosts import names_nobody
 from sengu.models.base.files.placeholders import strip_template
+from sengu.models.consul.config import CONSUL_FILES
+from sengu.models.mysql.listed import LISTED_FILES
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.ansible.plays import Run
@@ -69,12 +71,12 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
 
         run = Run(inventory, sources, plays)
         configs = configs_of(run, parse)
-        if any(c.hosts and (c.program.store or c.program.block == "consul") for c in configs):
+        if any(c.program.store or c.program in (CONSUL_FILES, LISTED_FILES) for c in configs):
             return _project(run, configs, inventories, own | {*playbooks})
         if names := ", ".join(filter(PART.search, run.missing)):
             reason = f"needs {names}, which is not here; ansible-galaxy install -p roles gets roles"
             skipped.setdefault(next(iter(plays)), reason)
-    unused = {found.file: "an inventory of Ansible that no task here uses" for found in inventories}
+    unused = {found.file: "Ansible sets up no supported data store there" for found in inventories}
     return Project([], own if sources.roles else set(), skipped or unused)
 
 
@@ -112,7 +114,9 @@ def _inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
         if not _OF_ANSIBLE.search(file) and (is_likely or re.search(signs, text.lstrip("-"), re.M)):
             codes = (code for up in Path(file).parents[:2] for code in sorted(up.glob("*.tf")))
             terraform = "\n".join(map(sources.text, codes)) if "${" in text else ""
-            found += filter(None, [read_hosts(file, text, terraform)])
+            if hosts := read_hosts(file, text, terraform):
+                is_part = any(first.absorb(hosts) for first in found[-1:])
+                sources.used.add(file) if is_part else found.append(hosts)
 
     def rank(hosts: Hosts) -> tuple[object, ...]:
         file, matched = hosts.file, sum(bool(hosts.matching(name)) for name in names)

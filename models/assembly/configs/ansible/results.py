@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
@@ -16,7 +17,7 @@ from sengu.models.assembly.configs.scripts import containers_of
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
-from sengu.models.base.files.hosts import names_nobody
+from sengu.models.base.files.hosts import is_address, names_nobody
 from sengu.models.base.files.shell.files import Span, Text, joined
 from sengu.models.base.files.shell.utilities import Command
 from sengu.models.proxysql.config import ADMIN_SQL, PROXYSQL_FILES
@@ -65,6 +66,11 @@ def doubts(run: Run, configs: list[Config]) -> tuple[tuple[str, ...], tuple[str,
                 listed = ", ".join(dict.fromkeys(hosts))
                 found[f"that {name} on {listed} plays no part ({why})"] = not part[1]
     found |= {f"that {later} runs last (it overwrites {path})": True for path, later in run.rivals}
+    given = Counter(str(own.get("ansible_host")) for own in run.inventory.host_vars.values())
+    for address in (a for a in given if given[a] > 1 and is_address(a) and not names_nobody(a)):
+        found[f"that the {given[address]} hosts at {address} are separate machines"] = False
+    for name in sorted(run.lacking)[:3]:
+        found[f"that each condition on {name} holds (no file defines it)"] = True
     if run.is_exhausted:
         found["what the last tasks do (the playbooks are too long)"] = True
     return (*filter(found.get, found),), (*(guess for guess in found if not found[guess]),)
@@ -100,7 +106,7 @@ def _placed(config: Config, host: Host, instance: Instance, every: list[Config])
     if config.program.block in ("", "applications") and not config.program.store:
         return replace(config, instance=Instance(config.root.mark))
     files = (config.name, *(line.mark.source for line in config.root.everywhere()))
-    instance = replace(instance, files=(*dict.fromkeys(files),), release=own and own.release)
+    instance = replace(instance, files=(*dict.fromkeys(files),), release=(own or instance).release)
     return replace(config, hosts=host.names, instance=instance)
 
 
@@ -110,7 +116,8 @@ def _of_files(host: Host, parse: Parser) -> Iterator[Config]:
     for path in sorted(written, key=lambda path: path if ".d/" in path else ""):
         if _OTHER.search(path) or joined(lines := written[path]).startswith("#!"):
             continue
-        other, undefined = host.rendered.get(lines, (lines, []))
+        other, names = host.rendered.get(lines, (lines, []))
+        undefined = [name for name in names if not re.search("(?i)pass|secret|token", name)]
         configs = _parsed(lines, path, parse)
         host.unread += [path] * (configs is None and bool(CONFIG_NAME.search(path)))
         for config in configs or ():

@@ -114,6 +114,10 @@ class Sources:
         self.used.add(file := next(found, ""))
         return file
 
+    def included(self, name: str, template: str) -> str:
+        """Return the text of a template that another one includes."""
+        return self.text(self.find(name, Path(template).parents[:3]))
+
     def role(self, name: str, playbook: Path) -> Path | None:
         """Return the nearest role of a name; a repository that is one role has any name."""
         names = {Path(name).name, name.rpartition(".")[2]}

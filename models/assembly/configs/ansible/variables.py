@@ -46,7 +46,7 @@ class State:
     """The hosts of an inventory; ``homes`` are the files beside which ``group_vars`` may be."""
 
     def __init__(self, inventory: Hosts, sources: Sources, homes: Iterable[str]) -> None:
-        self.inventory, self.sources, self.renderer = inventory, sources, Renderer()
+        self.inventory, self.sources, self.renderer = inventory, sources, Renderer(sources.included)
         self.groups, self.hostvars = inventory.groups(), dict[str, Scope]()
         self.special: Variables = {"groups": self.groups, "hostvars": self.hostvars, "omit": None}
         self.role_defaults: Variables = {}
@@ -83,14 +83,15 @@ class State:
         facts: Variables = dict.fromkeys(("hostname", "fqdn", "nodename"), name)
         facts |= {"default_ipv4": {"address": address}, "all_ipv4_addresses": [address]}
         facts |= {"os_family": self._family, "check_mode": False, "managed": "Ansible managed"}
-        facts |= {key: {"ipv4": {"address": address}} for key in ("eth0", "eth1")}
         values = {f"ansible_{key}": value for key, value in facts.items()}
         values |= dict.fromkeys(("private_ip", "internal_ip"), address) | variables
         values |= dict.fromkeys(("ansible_host", "ansible_ssh_host"), address)
         short = name if name[:1].isdigit() else name.partition(".")[0]
         values |= {"inventory_hostname": name, "inventory_hostname_short": short}
         shell = Shell({"HOSTNAME": name, "HOME": "/root"}, Files())
-        self.hosts[name] = Host(names, shell, values | {"ansible_facts": facts})
+        self.hosts[name] = Host(
+            names, shell, values | {"ansible_facts": Scope(self.renderer, facts)}
+        )
         self.set_facts(name, {})
 
     def set_facts(self, name: str, facts: Variables) -> None:
