@@ -66,8 +66,8 @@ class Container:
         for path in self.files.within("/docker-entrypoint-initdb.d"):
             if path.endswith(".sh"):
                 shell.call([Span("sh", self.mark), Span(path, self.mark)])
-            elif path.endswith(".sql") and (text := self.files.get(path)):
-                shell.commands.append(Command((Span("mysql", text[0].mark),), text))
+            elif path.endswith(".sql") and (sql := self.files.get(path)):
+                shell.commands.append(Command((Span("mysql", sql[0].mark),), sql))
         name = "".join(self.service.words[:1])
         initial = (replace(command, host=name) for command in shell.commands[own:])
         return [*shell.commands[:own], *initial]

@@ -65,7 +65,7 @@ class Shell:
         self.files = files
         self.folder: str = folder
         self.commands: list[Command] = []
-        self.expander = Expander(self.variables, self._substitution)
+        self.expander: Expander = Expander(self.variables, self._substitution)
         self._functions: dict[str, tuple[Node, Text]] = {}
         self._script: Text = ()
         self._mark = Mark("", 1, 1)
