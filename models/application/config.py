@@ -26,9 +26,10 @@ if TYPE_CHECKING:
     from sengu.models.application.spec import StoreUseSpec
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
+    from sengu.models.assembly.configs.inventory import Inventory
 
 _SYSTEM: Final = CLIENTS["sqlalchemy"].values
-"""The time-outs of Linux, for a driver that is told to have none."""
+"""The time-outs of Linux, for a driver that is configured to have none."""
 
 
 @lru_cache(maxsize=1000)
@@ -62,7 +63,7 @@ class Connection:
 
     @property
     def client(self) -> str:
-        """The client of sengu that it is; nothing if nobody can tell, or sengu has none."""
+        """The client of sengu that it is; empty if it is unknown, or sengu has none."""
         return self.directive.words[2]
 
     @property
@@ -86,8 +87,8 @@ class Connection:
     @property
     def writes_at_first(self) -> bool:
         """Whether its driver refuses to write at all hosts but the first."""
-        told = self.option("failOverReadOnly")
-        return self.driver.writes_at_first if told is None else told.value != "false"
+        given = self.option("failOverReadOnly")
+        return self.driver.writes_at_first if given is None else given.value != "false"
 
     @property
     def balances_load(self) -> bool:
@@ -136,7 +137,7 @@ class Connection:
 
     @property
     def may_fall_silent(self) -> bool:
-        """Whether the data store is on another machine, as far as anybody can tell."""
+        """Whether the data store is on another machine, as far as the files show."""
         return not self.is_near and any(
             not (is_local(host) or names_nobody(host_of(host))) for host in self.hosts
         )
@@ -224,7 +225,7 @@ def connections(deployment: Deployment, store: str = "") -> Iterator[Connection]
     """All that the files have, or those to one kind of data store."""
     for config in deployment.of(APPLICATION_FILES):
         found = map(Connection, config.root.each("connection"))
-        yield from (one for one in found if store in ("", one.driver.store))
+        yield from (link for link in found if store in ("", link.driver.store))
 
 
 _SENTINEL: Final = ":26379"
@@ -238,24 +239,26 @@ def _add(draft: Draft) -> None:
     """
     for kind in draft.deployment.listening:
         found = [*draft.connections(kind)]
-        own = [one for one in found if one.client != "pgbouncer" or one.may_fall_silent]
-        own.sort(key=lambda one: one.client != "pgbouncer")
+        if draft.groups_of("pgbouncer") or any(link.client == "pgbouncer" for link in found):
+            draft.guesses.append("that PgBouncer never fails")
+        own = [link for link in found if link.client != "pgbouncer" or link.may_fall_silent]
+        own.sort(key=lambda link: link.client != "pgbouncer")
         blocks = (kind, "group-replication", "galera") if kind == "mysql" else (kind,)
         for store in (name for block in blocks for name in draft.blocks.get(block, {}) if own):
-            servers = {one for one in draft.servers_of(store) if draft.hosts[one] != ASSUMED}
+            servers = {host for host in draft.servers_of(store) if draft.hosts[host] != ASSUMED}
             draft.stores[store] |= _way(draft, own[0], servers, draft.stores[store])
             draft.stores[store] |= _client(draft, own[0])
 
 
 def _way(
-    draft: Draft, one: Connection, servers: set[str], use: dict[str, Any]
+    draft: Draft, link: Connection, servers: set[str], use: dict[str, Any]
 ) -> dict[str, Sourced]:
     """How it finds the primary, if not as any other application."""
-    reached = [as_name(draft.machines.name(host_of(word))) for word in one.hosts]
-    if "haproxy" in use or any(_SENTINEL in host for host in one.hosts):
+    reached = [as_name(draft.machines.name(host_of(word))) for word in link.hosts]
+    if "haproxy" in use or any(_SENTINEL in host for host in link.hosts):
         return {}
-    origin = draft.origin(one.directive)
-    ports = {address_of(word, "3306").port for word in one.hosts}
+    origin = draft.origin(link.directive)
+    ports = {address_of(word, "3306").port for word in link.hosts}
     is_direct = servers & {*reached} and ports <= {"3306"}
     if use["resolver"] in ("router", "proxysql") and not is_direct:
         return {}
@@ -266,41 +269,54 @@ def _way(
                 "address that leads to the primary at once"
             )
         return {}
-    if one.driver.store == "mysql" and one.is_java and len(reached) > 1 and not one.writes_at_first:
-        if one.balances_load or one.falls_back:
+    if (
+        link.driver.store == "mysql"
+        and link.is_java
+        and len(reached) > 1
+        and not link.writes_at_first
+    ):
+        if link.balances_load or link.falls_back:
             does = (
                 "sends writes to all hosts, read-only or not"
-                if one.balances_load
+                if link.balances_load
                 else "keeps trying the first host"
             )
             draft.omitted.append(
                 f"{origin}: that the driver {does}. Here it stays with the first host that answers"
             )
         return {"resolver": Sourced("first-host", origin)}
-    finds = one.driver.role is not None and one.option(one.driver.role[0]) is not None
+    finds = link.driver.role is not None and link.option(link.driver.role[0]) is not None
     return {} if finds else {"resolver": Sourced("fixed", origin)}
 
 
-def _client(draft: Draft, one: Connection) -> dict[str, Sourced]:
+def _client(draft: Draft, link: Connection) -> dict[str, Sourced]:
     """The client, and the values that it does not have by itself."""
-    origin = draft.origin(one.directive)
+    origin = draft.origin(link.directive)
     found: dict[str, Sourced] = {}
-    if one.client:
-        found["client"] = Sourced(one.client, origin)
-        found |= {key: Sourced(value, one.name) for key, value in one.default_times.items()}
+    if link.client:
+        found["client"] = Sourced(link.client, origin)
+        found |= {key: Sourced(value, link.name) for key, value in link.default_times.items()}
     else:
-        if one.driver.store != "redis" or one.driver.whose:
+        if link.driver.store != "redis" or link.driver.whose:
             draft.doubts.append(
                 f"{origin} does not say which client uses it. Name yours, such as "
-                f"--client {one.driver.like}"
+                f"--client {link.driver.like}"
             )
         for key in ("connect_timeout", "read_timeout"):
-            told = format_duration(getattr(one.spec, key))
-            found[key.replace("_", "-")] = Sourced(told, f"{ASSUMED}, as no line sets it")
-    for key, (value, line) in one.values.items():
+            timeout = format_duration(getattr(link.spec, key))
+            found[key.replace("_", "-")] = Sourced(timeout, f"{ASSUMED}, as no line sets it")
+    for key, (value, line) in link.values.items():
         found[key] = Sourced(value, draft.origin(line))
     return found
 
+
+def _locate(inventory: Inventory) -> None:
+    if inventory.deployment.of(PGBOUNCER):
+        inventory.locate_copies(PGBOUNCER, "")
+
+
+PGBOUNCER: Final = ConfiguredProgram("PgBouncer", images="bouncer", block="pgbouncer")
+"""Its declared instances. ``pgbouncer.ini`` is read as the connection of an application."""
 
 APPLICATION_FILES: Final = ConfiguredProgram(
     "application",
@@ -309,5 +325,6 @@ APPLICATION_FILES: Final = ConfiguredProgram(
     in_yaml=True,
     started_as=("pgbouncer",),
     block="applications",
+    locate=_locate,
     add=_add,
 )

@@ -39,28 +39,28 @@ def _minutes(time_s: float) -> str:
 def _endless(deployment: Deployment, *, java: bool) -> Iterator[Breach]:
     """Connections without an option that ends the wait for an answer; those alike once."""
     alike: dict[tuple[str, str, str], list[Mark]] = {}
-    for one in connections(deployment):
-        if one.is_java is java and one.may_fall_silent and one.waits and one.hangs_s > _LONG_S:
-            alike.setdefault(_told(one), []).append(one.mark)
+    for link in connections(deployment):
+        if link.is_java is java and link.may_fall_silent and link.waits and link.hangs_s > _LONG_S:
+            alike.setdefault(_describe(link), []).append(link.mark)
     for (values, instead, source), marks in alike.items():
         more = f" (and {len(marks) - 1} more like it)" if len(marks) > 1 else ""
         yield Breach(marks[0], values + more, instead, source)
 
 
-def _told(one: Connection) -> tuple[str, str, str]:
+def _describe(link: Connection) -> tuple[str, str, str]:
     """How long it waits, what ends that, and the source."""
-    driver, unset = one.driver, ""
+    driver, unset = link.driver, ""
     if driver.code:
         instead = f"{driver.code} {driver.where}"
     else:
-        instead = one.written(driver.write)
-        name = next(name for name in driver.write if one.options[name].key in ENDS_SILENCE)
+        instead = link.written(driver.write)
+        name = next(name for name in driver.write if link.options[name].key in ENDS_SILENCE)
         unset = f", {name} not set"
     if driver.whose:
         instead = f"{instead} for {driver.whose}; for others, name yours with --client"
     if KERNEL not in instead and "tcp_user_timeout" not in instead:
         instead += "; it ends slow queries too, so take 3 times your longest"
-    return f"{one.name}{unset}: up to {_minutes(one.hangs_s)}", instead, driver.source
+    return f"{link.name}{unset}: up to {_minutes(link.hangs_s)}", instead, driver.source
 
 
 @rule("error", _HANGS, happens=_HAPPENS, source=OF_KERNEL)
@@ -128,35 +128,37 @@ def timeout_in_seconds(deployment: Deployment) -> Iterator[Breach]:
     source="https://jdbc.postgresql.org/documentation/use/#connection-fail-over",
 )
 def takes_any_host(deployment: Deployment) -> Iterator[Breach]:
-    """Several hosts of databases, and the driver is not told to look for the primary.
+    """Several hosts of databases, and the driver is not configured to look for the primary.
 
     A pool of readers says that it wants all hosts. Proxies have a port of their own.
     """
-    for one in connections(deployment):
-        if len(one.hosts) > 1 and one.writes_at_first:
-            values = f"{len(one.hosts)} hosts, and {one.name} writes only at the first"
+    for link in connections(deployment):
+        if len(link.hosts) > 1 and link.writes_at_first:
+            values = f"{len(link.hosts)} hosts, and {link.name} writes only at the first"
             instead = _ONE_ADDRESS
-            if any(map(is_galera, mysql_servers(deployment))) and not one.option(MULTI_HOST_MODE):
+            if any(map(is_galera, mysql_servers(deployment))) and not link.option(MULTI_HOST_MODE):
                 # Every node of Galera accepts writes.
-                instead = one.written({"failOverReadOnly": "false"} | dict.fromkeys(FALL_BACK, "0"))
-            yield Breach(one.mark, values, instead, _FAILOVER)
+                instead = link.written(
+                    {"failOverReadOnly": "false"} | dict.fromkeys(FALL_BACK, "0")
+                )
+            yield Breach(link.mark, values, instead, _FAILOVER)
     databases = {"5432", *(address.port for address in deployment.listening["postgresql"])}
-    for one in connections(deployment):
-        ports = {address_of(host, "5432").port for host in one.hosts}
+    for link in connections(deployment):
+        ports = {address_of(host, "5432").port for host in link.hosts}
         if (
-            len(one.hosts) < 2
-            or one.driver.role is None
+            len(link.hosts) < 2
+            or link.driver.role is None
             or not ports <= databases - deployment.proxied
         ):
             continue
-        name, primary = one.driver.role
-        wanted, spread = one.option(name), one.option("load_balance_hosts")
-        if on(one.option("loadBalanceHosts")) or (spread and spread.value != "disable"):
+        name, primary = link.driver.role
+        wanted, spread = link.option(name), link.option("load_balance_hosts")
+        if on(link.option("loadBalanceHosts")) or (spread and spread.value != "disable"):
             continue
         if wanted is None or wanted.value == "any":
-            values = f"{len(one.hosts)} hosts, {name} any{'' if wanted else ' (default)'}"
-            instead = one.written({name: primary})
-            yield Breach((wanted or one).mark, values, instead, one.source)
+            values = f"{len(link.hosts)} hosts, {name} any{'' if wanted else ' (default)'}"
+            instead = link.written({name: primary})
+            yield Breach((wanted or link).mark, values, instead, link.source)
 
 
 _FAILOVER: Final = "https://dev.mysql.com/doc/connector-j/en/connector-j-config-failover.html"
@@ -209,22 +211,24 @@ def retries_first_host(deployment: Deployment) -> Iterator[Breach]:
 )
 def no_connect_timeout(deployment: Deployment) -> Iterator[Breach]:
     """Several hosts, and minutes until the next one is tried; or it never is."""
-    for one in connections(deployment):
-        if len(one.hosts) < 2 or not (one.driver.role or one.is_java) or one.writes_at_first:
+    for link in connections(deployment):
+        if len(link.hosts) < 2 or not (link.driver.role or link.is_java) or link.writes_at_first:
             continue  # most clients know no second host, or write nothing there
-        count, waits_s = f"{len(one.hosts)} hosts", to_seconds(one.spec.connect_timeout)
-        since = one.driver.passes_silent
+        count, waits_s = f"{len(link.hosts)} hosts", to_seconds(link.spec.connect_timeout)
+        since = link.driver.passes_silent
         if since == "never":
-            values = f"{count}, and {one.name} has one time-out for all: {waits_s:.0f} s"
-            yield Breach(one.mark, values, _ONE_ADDRESS, one.source)
+            values = f"{count}, and {link.name} has one time-out for all: {waits_s:.0f} s"
+            yield Breach(link.mark, values, _ONE_ADDRESS, link.source)
             continue
-        names = [name for name, option in one.options.items() if option.key == "connect-timeout"]
-        if waits_s > _LONG_TO_CONNECT_S and names and not one.option(names[0]):
+        names = [name for name, option in link.options.items() if option.key == "connect-timeout"]
+        if waits_s > _LONG_TO_CONNECT_S and names and not link.option(names[0]):
             values = f"{count}, {names[0]} not set: {_minutes(waits_s)} for each"
-            instead = one.written({names[0]: "5" if one.options[names[0]].unit == "s" else "5000"})
+            instead = link.written(
+                {names[0]: "5" if link.options[names[0]].unit == "s" else "5000"}
+            )
             if since:
                 instead += f", with {since} or later; with older ones, {_ONE_ADDRESS}"
-            yield Breach(one.mark, values, instead, one.source)
+            yield Breach(link.mark, values, instead, link.source)
 
 
 @rule(
@@ -256,6 +260,6 @@ _NEVER: Final = {"sqlalchemy": "pool_recycle=300", "django": '"CONN_MAX_AGE": 30
 )
 def keeps_connections(deployment: Deployment) -> Iterator[Breach]:
     """A pool whose connections never end, where the file could say that they do."""
-    for one in connections(deployment):
-        if one.client in _NEVER and one.in_code and one.spec.max_lifetime is None:
-            yield Breach(one.mark, f"{one.name}: for ever", _NEVER[one.client])
+    for link in connections(deployment):
+        if link.client in _NEVER and link.in_code and link.spec.max_lifetime is None:
+            yield Breach(link.mark, f"{link.name}: for ever", _NEVER[link.client])

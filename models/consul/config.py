@@ -56,7 +56,7 @@ def _add(draft: Draft) -> None:
             found = draft.options(options, within.inside) if within else {}
             if found:
                 block |= {key: found} if key else found
-    services = {name: one for agent in agents for name, one in _services(draft, agent)}
+    services = {name: service for agent in agents for name, service in _services(draft, agent)}
     if not services and not draft.stores:
         services = {"web": _assumed_service(draft, "web")}
     if services:
@@ -120,12 +120,12 @@ def _services(draft: Draft, agent: Directive) -> Iterator[tuple[str, Any]]:
     for service in (*agent.each("service"), *agent.each("services")):
         name = service.last("name")
         checks = (*service.each("check"), *service.each("checks"))
-        pages = [check for check in checks if check.last("http")]
+        pages = [entry for entry in checks if entry.last("http")]
         if name is None or not name.value or not pages or name.value in draft.called:
             continue
-        told = draft.options(CHECK, pages[0].inside)
+        check = draft.options(CHECK, pages[0].inside)
         origin = draft.origin(name, *(line for line in pages[0].each("http")))
-        yield name.value, _service(draft, name.value, origin, told)
+        yield name.value, _service(draft, name.value, origin, check)
 
 
 def _assumed_service(draft: Draft, name: str) -> dict[str, Any]:
@@ -173,7 +173,7 @@ _PUT: Final = re.compile(r"^[^#\n]*(?:/v1/kv/|\bconsul kv put +)[\"']?([\w./-]+)
 def _read_script(text: str, name: str) -> Directive:
     """The keys that a script writes: ``kv`` and the key."""
     found = ((mark, _PUT.match(line)) for mark, line in numbered(text, name))
-    keys = tuple(Directive(("kv", one[1]), mark) for mark, one in found if one)
+    keys = tuple(Directive(("kv", put[1]), mark) for mark, put in found if put)
     return Directive((), Mark(name, 1, 1), keys)
 
 

@@ -1,4 +1,4 @@
-"""The configuration of consul-template: what tells it from other files."""
+"""The configuration of consul-template, and its templates of a hosts file."""
 
 from __future__ import annotations
 

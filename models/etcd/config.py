@@ -19,6 +19,7 @@ from sengu.models.base.files.programs import ConfiguredProgram
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.inventory import Inventory
+    from sengu.models.base.files.shell.utilities import Command
 
 _SETTING: Final = re.compile(
     r"(?m)^[ \t]*(?:export )?([A-Za-z][\w-]*) *[:=] *(?:[>|]-?\s+)?((?:,[ \\]*\n(?=.*=http)|.)*)"
@@ -50,7 +51,8 @@ ETCD_MEMBER: Final = Options("etcd.EtcdSpec")
 def locate_etcd(inventory: Inventory) -> None:
     """Add the members of ``initial-cluster``, or else several declared containers or hosts."""
     configs = inventory.deployment.of(ETCD_FILES)
-    declared = [config.instance.mark for config in configs if config.instance and config.hosts]
+    placed = ((config.hosts, config.instance) for config in configs if config.hosts)
+    declared = [*{hosts[0]: instance.mark for hosts, instance in placed if instance}.values()]
     lines = _member_lists(configs)
     entries = (word.partition("=") for line in lines for word in line.words[1:])
     names = [*{url: _host(inventory, name, url) for name, _, url in entries}.values()]
@@ -90,6 +92,12 @@ def _in_container(container: Container) -> Iterator[Directive]:
         yield Directive((), container.mark, lines)
 
 
+def _in_script(command: Command) -> Iterator[Directive]:
+    if command.name == "etcd" and command.option("--initial-cluster"):
+        for name, value in _FLAG.findall(" ".join(command.arguments)):
+            yield _setting(name, value, command.mark)
+
+
 ETCD_FILES: Final = ConfiguredProgram(
     "etcd",
     read_etcd,
@@ -100,6 +108,7 @@ ETCD_FILES: Final = ConfiguredProgram(
     ),
     in_yaml=True,
     images="etcd(?!.?(?:keeper|browser|manager|viewer))",
+    in_script=_in_script,
     in_container=_in_container,
     started_as=("etcd",),
     log=r"etcd(?:\[|server/)|raft/\w+\.go|became leader at term",

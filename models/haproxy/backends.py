@@ -190,11 +190,11 @@ class Backend:
         """All servers, in their order."""
         found = []
         above = tuple(self.defaults.each("default-server")) if self.defaults else ()
-        for one in self.section.inside:
-            if one.words[0] == "default-server":
-                above = (*above, one)
-            elif len(one.words) > 2 and one.words[0] in ("server", "server-template"):
-                found.append(ServerLine(one, above[::-1]))
+        for line in self.section.inside:
+            if line.words[0] == "default-server":
+                above = (*above, line)
+            elif len(line.words) > 2 and line.words[0] in ("server", "server-template"):
+                found.append(ServerLine(line, above[::-1]))
         return tuple(found)
 
     @property
@@ -211,11 +211,11 @@ class Backend:
     def check(self) -> Check:
         """Its health check. Of several options for this, the last one counts."""
         for above in (self.section, self.defaults):
-            for one in reversed(above.inside if above else ()):
-                if one.words[0] == "option" and one.words[1:2] and one.words[1] in _KINDS:
-                    return self._asked(one, one.words[1])
-                if one.words[0] == "option" and is_placeholder(one.value):
-                    return Check(one, "connect", "", "unknown")
+            for line in reversed(above.inside if above else ()):
+                if line.words[0] == "option" and line.words[1:2] and line.words[1] in _KINDS:
+                    return self._asked(line, line.words[1])
+                if line.words[0] == "option" and is_placeholder(line.value):
+                    return Check(line, "connect", "", "unknown")
         return Check(self.section, "connect", "", "anyone")
 
     def _asked(self, option: Directive, kind: str) -> Check:
@@ -232,14 +232,14 @@ class Backend:
         sent = self.setting("http-check", "send")
         if sent is not None and "uri" in sent.words[:-1]:
             line, path = sent, sent.words[sent.words.index("uri") + 1]
-        wanted = [one.words[2:] for one in self._lines("http-check", "expect")]
+        wanted = [entry.words[2:] for entry in self._lines("http-check", "expect")]
         refused = any(
             ("!" in words) != words[-1].startswith("5") for words in wanted if "status" in words
         )
         if is_placeholder(path):
             return Check(line, "httpchk", "", "unknown")
         for words in wanted:
-            # A script of one's own, or the role that Patroni tells at `/patroni`.
+            # A script of one's own, or the role that Patroni reports at `/patroni`.
             if "string" in words and "!" not in words and (role := _LEADER.search(words[-1])):
                 return Check(line, "httpchk", f"{path} with '{role[0]}'", "leader")
         if path == "/" and self.store != "postgresql":
@@ -258,7 +258,7 @@ class Backend:
 
     def _lines(self, *words: str) -> list[Directive]:
         """All lines that begin so; those of ``defaults`` count if the section has none."""
-        own = [one for one in self.section.each(*words) if len(one.words) > len(words)]
+        own = [line for line in self.section.each(*words) if len(line.words) > len(words)]
         return own or ([*self.defaults.each(*words)] if self.defaults else [])
 
     def port(self, server: ServerLine) -> str:
@@ -270,9 +270,9 @@ class Backend:
     def _port(self) -> str:
         """That of a line about all servers, if there is one."""
         word = "http-check" if self.check.kind == "httpchk" else "tcp-check"
-        for one in reversed(self._lines(word, "connect")):
-            if "port" in one.words[:-1]:
-                return one.words[one.words.index("port") + 1]
+        for line in reversed(self._lines(word, "connect")):
+            if "port" in line.words[:-1]:
+                return line.words[line.words.index("port") + 1]
         return ""
 
     @property
@@ -295,7 +295,11 @@ def _passes(path: str, *, refused: bool = False) -> Passes:
 def sections_of(config: Config) -> Iterator[Backend]:
     """Each with the ``defaults`` above it, or those that it names."""
     above: Directive | None = None
-    named = {one.words[1]: one for one in config.root.each("defaults") if len(one.words) > 1}
+    named = {
+        defaults.words[1]: defaults
+        for defaults in config.root.each("defaults")
+        if len(defaults.words) > 1
+    }
     reached = {
         line.words[1]
         for section in config.root.inside
@@ -319,7 +323,7 @@ def sections_of(config: Config) -> Iterator[Backend]:
 
 def _leads(reached: set[str], name: str) -> bool:
     """Whether a frontend names this backend, or one that it finds out when a client comes."""
-    return name in reached or any("%[" in one for one in reached)
+    return name in reached or any("%[" in rule for rule in reached)
 
 
 _PROXIES: Final = {
@@ -365,8 +369,8 @@ def store_of(backend: Backend, apis: set[str], deployment: Deployment) -> str | 
         return "postgresql"
     for store, addresses in deployment.listening.items():
         if any(
-            one.address.may_be(address, deployment.machines)
-            for one in servers
+            server.address.may_be(address, deployment.machines)
+            for server in servers
             for address in addresses
         ):
             return store

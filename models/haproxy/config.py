@@ -15,7 +15,13 @@ from sengu.models.base.files.directives import Directive, placed
 from sengu.models.base.files.edits import Edit, behind, in_style, line_before, other_value
 from sengu.models.base.files.formats.lines import numbered, words_of
 from sengu.models.base.files.formats.sections import build_sections
-from sengu.models.base.files.hosts import HostAliases, host_aliases, host_of, names_nobody
+from sengu.models.base.files.hosts import (
+    HostAliases,
+    host_aliases,
+    host_of,
+    is_address,
+    names_nobody,
+)
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
@@ -118,15 +124,17 @@ def _is_floating(deployment: Deployment, backend: Backend) -> bool:
 
 def _servers_of(backend: Backend) -> Iterator[Server]:
     """The servers in a section of HAProxy, with the names and the addresses that it gives them."""
-    for one in backend.servers:
-        _, name, *rest = one.line.words
-        if one.line.words[0] == "server":
+    for server in backend.servers:
+        _, name, *rest = server.line.words
+        if server.line.words[0] == "server":
             # A name for this very host, as 127.0.0.1, is that of a port.
             names = [] if names_nobody(host_of("".join(rest[:1]))) else [name]
-            yield Server(host_aliases(rest[:1], names), [one.line], one.address.port)
-        else:  # a template: HAProxy numbers its servers, and DNS tells their addresses
-            for number in range(1, one.count + 1):
-                yield Server(host_aliases((), [f"{name}{number}"]), [one.line], one.address.port)
+            yield Server(host_aliases(rest[:1], names), [server.line], server.address.port)
+        else:  # a template: HAProxy numbers its servers, and DNS gives their addresses
+            for number in range(1, server.count + 1):
+                yield Server(
+                    host_aliases((), [f"{name}{number}"]), [server.line], server.address.port
+                )
 
 
 _BLOCKS: Final = {"mysql": ("mysql", "group-replication", "galera")}
@@ -138,7 +146,9 @@ def _locate(inventory: Inventory) -> None:
     wanted = [own.section for own in backends(inventory.deployment) if own.store or own.proxy]
     if files := inventory.deployment.of(HAPROXY_FILES):
         leading = [config for config in files if any(map(config.root.inside.count, wanted))]
-        inventory.locate_copies(HAPROXY_FILES, "proxy", files=leading)
+        bound = {own.host for own in _listens(inventory.deployment) if is_address(own.host)}
+        assumed = sorted(bound) if len(bound) == len(files) else ()
+        inventory.locate_copies(HAPROXY_FILES, "proxy", assumed, leading)
 
 
 def _add(draft: Draft) -> None:
@@ -148,7 +158,7 @@ def _add(draft: Draft) -> None:
     for_leader: set[str] = set()
     for backend in backends(draft.deployment):
         kind = backend.store or ""
-        blocks = (draft.blocks.get(one, {}) for one in _BLOCKS.get(kind, (kind,)))
+        blocks = (draft.blocks.get(key, {}) for key in _BLOCKS.get(kind, (kind,)))
         store = next((name for block in blocks for name in block), None)
         if store is None:
             continue
@@ -184,6 +194,8 @@ def _add(draft: Draft) -> None:
 def _why_bypassed(draft: Draft, files: Sequence[Config]) -> str:
     if proxy := max((backend.proxy for backend in backends(draft.deployment)), default=""):
         return f"it is not simulated in front of {proxy}"
+    if any(backend.store and not backend.checked for backend in backends(draft.deployment)):
+        return "it does not check the servers"
     names = ", ".join({draft.label(config.name): None for config in files if config.root.inside})
     return f"{names} leads to no server above" if names else "its configuration is not here"
 
@@ -203,7 +215,7 @@ def _application(draft: Draft, backend: Backend, listen: str) -> dict[str, Any]:
     while name in (*draft.called, *draft.stores, "app"):
         name += "-servers"
     found = (draft.machine(server.called) for server in _servers_of(backend))
-    numbered = (one or f"{name}{number}" for number, one in enumerate(found, 1))
+    numbered = (host or f"{name}{number}" for number, host in enumerate(found, 1))
     hosts = [*dict.fromkeys(map(draft.host, islice(numbered, MOST_HOSTS)))]
     if (backend.store or backend.check.passes == "leader") and len(hosts) > 1:
         # Nobody may take replicas for servers of which any will do.
@@ -227,7 +239,9 @@ def _application(draft: Draft, backend: Backend, listen: str) -> dict[str, Any]:
 def _section(draft: Draft, backend: Backend, store: str) -> dict[str, Any]:
     """What the section checks, and how often."""
     check, servers = backend.check, backend.servers
-    found: dict[str, Any] = {"of": Sourced(store, draft.origin(*(one.line for one in servers)))}
+    found: dict[str, Any] = {
+        "of": Sourced(store, draft.origin(*(server.line for server in servers)))
+    }
     if check.kind in _CHECKS:
         found["check"] = Sourced(check.kind, draft.origin(check.line))
     elif check.kind == "tcp-check" and check.asks.startswith("role:"):
@@ -247,7 +261,7 @@ def _section(draft: Draft, backend: Backend, store: str) -> dict[str, Any]:
 
 def _checks(draft: Draft, backend: Backend) -> dict[str, Sourced]:
     """How often it looks at a server, and when that is down."""
-    given = (one for option in SERVER if (one := backend.servers[0].option(option)))
+    given = (found for option in SERVER if (found := backend.servers[0].option(option)))
     return draft.options(SERVER, given)
 
 
@@ -255,7 +269,9 @@ def _backup(draft: Draft, backend: Backend, servers: Sequence[str]) -> dict[str,
     """The servers that are used only while all others are down."""
     lines = [server.line for server in backend.servers if server.option("backup")]
     machines = [
-        draft.machines.find(one.called) for one in _servers_of(backend) if one.lines[0] in lines
+        draft.machines.find(listed.called)
+        for listed in _servers_of(backend)
+        if listed.lines[0] in lines
     ]
     hosts = [host for host in map(as_name, machines) if host in servers]
     return {"backup": Sourced(hosts, draft.origin(*lines))} if hosts else {}
@@ -280,9 +296,9 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
 
 
 def _of_server(backend: Backend, server: ServerLine, key: str, value: str) -> Edit:
-    own = [one for one in server.above if one in backend.section.inside]
+    own = [line for line in server.above if line in backend.section.inside]
     found = server.option(key)
-    if found is not None and found.mark in (server.line.mark, *(one.mark for one in own)):
+    if found is not None and found.mark in (server.line.mark, *(line.mark for line in own)):
         written = in_style(value, found.value, "ms")
         return Edit(found.mark, other_value(found.words, written), f"{key} {written}")
     # What stands in `defaults` holds for other sections, too.
@@ -298,7 +314,7 @@ _PORTS: Final = {"redis": "6379", "postgresql": "5432", "mysql": "3306"}
 
 def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
     """HAProxy with the sections that lead to this data store; without one, no section."""
-    block = next((one for one in _PORTS if store in getattr(of.design, one)), "")
+    block = next((key for key in _PORTS if store in getattr(of.design, key)), "")
     if store and not block:
         return
     for name, proxy in of.design.haproxy.items():
@@ -324,7 +340,7 @@ def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
 def _section_written(
     of: FilesOfDesign, path: Sequence[str], name: str, listen: Any, hosts: Sequence[str], block: str
 ) -> Directive:
-    options = [word for one in of.options(listen, path, SERVER) for word in one.words]
+    options = [word for line in of.options(listen, path, SERVER) for word in line.words]
     port = ("port", "8008") if block == "postgresql" and listen.check == "httpchk" else ()
     lines = []
     if listen.check != "connect":

@@ -140,7 +140,7 @@ def _asks_for_leader(deployment: Deployment, backend: Backend) -> str:
     if backend.store == "postgresql":
         return "option httpchk OPTIONS /primary"
     asked = [config.root.last("requirepass") for config in deployment.of(REDIS_FILES)]
-    login = any(one is not None and one.value for one in asked)
+    login = any(line is not None and line.value for line in asked)
     return f"option tcp-check, {_LOGIN if login else ''}{_ASK_ROLE}"
 
 
@@ -159,7 +159,9 @@ def _beside_check(deployment: Deployment, backend: Backend, *, leads: bool = Tru
         ports = rest_apis(deployment) or {"8008"}
         if not {backend.port(server) for server in backend.servers} <= ports:
             needed.append(f"port {min(ports)}")
-        secured = any(one.root.at("restapi", "certfile") for one in deployment.of(PATRONI_FILES))
+        secured = any(
+            config.root.at("restapi", "certfile") for config in deployment.of(PATRONI_FILES)
+        )
         if secured and not any(server.option("check-ssl") for server in backend.servers):
             needed.append("check-ssl verify none")
     if leads and not all(server.option("on-marked-down") for server in backend.servers):
@@ -201,9 +203,11 @@ def servers_not_checked(deployment: Deployment) -> Iterator[Breach]:
     """Several servers of a data store, and one without ``check``."""
     for backend in backends(deployment):
         left_out = [
-            one
-            for one in backend.servers
-            if not one.checked and one.has_all and not (backend.checked and one.option("backup"))
+            entry
+            for entry in backend.servers
+            if not entry.checked
+            and entry.has_all
+            and not (backend.checked and entry.option("backup"))
         ]
         if backend.store and backend.count > 1 and left_out:
             names = ", ".join(server.name for server in left_out)

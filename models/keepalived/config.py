@@ -11,6 +11,7 @@ from itertools import zip_longest
 from pathlib import Path, PurePath
 from typing import TYPE_CHECKING, Any, Final
 
+from sengu.models.base.files.containers import Container
 from sengu.models.base.files.contents import MAX_BYTES, read_bytes
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit, by_hand, in_style, line_before, other_value
@@ -47,7 +48,8 @@ TRACKED: Final = {"vrrp_script": "track_script", "vrrp_track_process": "track_pr
 
 TRACKS: Final = (*TRACKED.values(), "track_file")
 
-_OTHER_PROXY: Final = re.compile("nginx|proxysql|router|maxscale|pgpool|envoy", re.IGNORECASE)
+_PROXIES: Final = ("haproxy", "proxysql", "mysql-router", "nginx", "maxscale", "pgpool", "envoy")
+"""What an address may lead to instead of a data store; by the block of a design, if it has one."""
 
 _OWNER: Final = 255
 
@@ -102,7 +104,9 @@ class Instance:
     def addresses(self) -> frozenset[str]:
         """The addresses that move."""
         block = self.line.last("virtual_ipaddress")
-        return frozenset(one.words[0].partition("/")[0] for one in (block.inside if block else ()))
+        return frozenset(
+            entry.words[0].partition("/")[0] for entry in (block.inside if block else ())
+        )
 
     def shares(self, other: Instance) -> bool:
         """Whether both can have the same address."""
@@ -118,13 +122,17 @@ class Instance:
         """
         found: dict[str, Directive] = {}
         for tracks in self.line.inside:
-            for one in tracks.inside if tracks.words[0] in TRACKS else ():
-                given = Directive(one.words[1:3], one.mark) if "weight" in one.words[:-1] else None
+            for entry in tracks.inside if tracks.words[0] in TRACKS else ():
+                given = (
+                    Directive(entry.words[1:3], entry.mark)
+                    if "weight" in entry.words[:-1]
+                    else None
+                )
                 for kind in TRACKED:
-                    script = self.root.last(kind, one.words[0])
+                    script = self.root.last(kind, entry.words[0])
                     given = given or (script.last("weight") if script else None)
                 if given and (number(given, 0) or not is_filled_in(given)):
-                    found[one.words[0]] = given
+                    found[entry.words[0]] = given
         return found
 
     @property
@@ -144,65 +152,62 @@ def instances(deployment: Deployment) -> list[Instance]:
 
 
 def _fronts(deployment: Deployment) -> str:
-    """What the address leads to: ``haproxy``, a data ``store``, or an ``other`` program."""
-    sharing = one_address(deployment)
-    scripts = (line for found in sharing for kind in TRACKED for line in found.root.each(kind))
-    tracked = " ".join(
-        word for line in scripts for inner in line.everywhere() for word in inner.words
+    """The proxy that it tracks, else one that is in the files, else ``store``."""
+    scripts = (
+        line for own in one_address(deployment) for k in TRACKED for line in own.root.each(k)
     )
+    tracked = str([line.words for script in scripts for line in script.everywhere()]).lower()
     blocks = {config.program.block for config in deployment.configs}
-    if "haproxy" not in tracked.lower() and _OTHER_PROXY.search(tracked):
-        return "other"
-    if "haproxy" in blocks or "haproxy" in tracked.lower():
-        return "haproxy"
-    return "other" if blocks & {"proxysql", "mysql-router"} else "store"
+    found = [proxy for proxy in _PROXIES if proxy.removeprefix("mysql-") in tracked]
+    return next(iter(found or filter(blocks.__contains__, _PROXIES)), "store")
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add it on the hosts of what it fronts; an HAProxy that nothing declares is where it is."""
+    """Add it on the hosts of what it fronts; a proxy that nothing declares moves to its hosts."""
     sharing, fronts = one_address(inventory.deployment), _fronts(inventory.deployment)
     if not sharing:
         return
-    proxy = inventory.groups.get(("haproxy", "proxy")) if fronts == "haproxy" else None
+    proxy = next(iter(inventory.groups_of(fronts)), None)
     stores = inventory.groups_of("redis", "postgresql", "mysql", "galera", "group-replication")
-    places = hosts_of(sharing)
     if proxy and (proxy.hosts[0] in inventory.instances or len(proxy.known) > 1):
-        members = _beside(inventory, places, proxy, is_on_each=len(sharing) == 1)
+        members = _beside(inventory, sharing, proxy)
     elif fronts == "store" and len(stores) == 1:
-        members = _beside(inventory, places, stores[0], is_on_each=False)
+        members = _beside(inventory, sharing, stores[0])
     else:
-        members = [*_on_own_hosts(inventory, sharing, places)]
+        members = [*_on_own_hosts(inventory, sharing)]
         if proxy:
             inventory.add(replace(proxy, members=members))
     inventory.add(Group("keepalived", members, "address", title="keepalived"))
 
 
-def _beside(
-    inventory: Inventory, places: list[Server], group: Group, *, is_on_each: bool
-) -> list[Member]:
-    """Match each instance with a member of the group; ``is_on_each``: one file is for all."""
-    names = [as_name(inventory.machine(place.called)) for place in places]
-    if not {*names} <= {*group.hosts} and group.block != "haproxy":
+def _names(inventory: Inventory, sharing: list[Instance]) -> list[str]:
+    """The host of each instance and peer, by its addresses or its path; empty if unknown."""
+    configs = inventory.deployment.of(KEEPALIVED_FILES)
+    homes = inventory.hosts_by_path(configs) if len(configs) == len(sharing) else []
+    names = (inventory.machine(place.called) for place in hosts_of(sharing))
+    return [name or home or "" for name, home in zip_longest(names, homes)]
+
+
+def _beside(inventory: Inventory, sharing: list[Instance], group: Group) -> list[Member]:
+    """Match each instance with a member of the group; one file is for all proxies."""
+    names, is_proxy = [*map(as_name, _names(inventory, sharing))], group.block in _PROXIES
+    if not {*names} <= {*group.hosts} and not is_proxy:
         inventory.guesses.append("that keepalived runs on the database servers")
     members = {member.host: member._replace(settings=None) for member in group.members}
     free = (host for host in members if host not in names)
     hosts = [name if name in members else next(free, "") for name in names]
-    is_open = is_on_each and not places[1].lines and not places[0].called.names
-    return [members[host] for host in (*hosts, *(free if is_open else ())) if host]
+    hosts += free if is_proxy and len(sharing) == 1 and not sharing[0].hosts else ()
+    return [members[host] for host in hosts if host]
 
 
-def _on_own_hosts(
-    inventory: Inventory, sharing: list[Instance], places: list[Server]
-) -> Iterator[Member]:
+def _on_own_hosts(inventory: Inventory, sharing: list[Instance]) -> Iterator[Member]:
     """Each of several files shows one host, also if it does not name that."""
-    files = [instance.line.mark.source for instance in sharing]
-    configs = inventory.deployment.of(KEEPALIVED_FILES)
-    homes = inventory.hosts_by_path(configs) if len(configs) == len(files) else []
-    homes = homes if any(homes) else _folders(files)
-    names = [inventory.machine(place.called) for place in places]
-    for nth, (name, place, home, own) in enumerate(zip_longest(names, places, homes, sharing), 1):
-        origin = inventory.origin(*(place.lines or ([own.line] if files[1:] else []))) or ASSUMED
-        (host,) = [name or home] if name or home else inventory.further("proxy", names, 1, nth)
+    names, places = _names(inventory, sharing), hosts_of(sharing)
+    rows = zip_longest(names, _folders(sharing), places, sharing)
+    for nth, (name, folder, place, own) in enumerate(rows, 1):
+        lines = place.lines or ([own.line] if own and len(sharing) > 1 else [])
+        origin = inventory.origin(*lines) or ASSUMED
+        host = name or folder or inventory.further("proxy", names, 1, nth)[0]
         inventory.files |= {as_name(host): own.line.mark.source} if own else {}
         yield Member(inventory.host(host, origin), origin)
 
@@ -224,7 +229,7 @@ def _add(draft: Draft) -> None:
     }
     if scripts := dict(_looks(draft, sharing[0], "proxy" if proxy else store)):
         block["track-script"] = scripts
-    asked = {one["asks"].value for one in scripts.values() if "asks" in one}
+    asked = {script["asks"].value for script in scripts.values() if "asks" in script}
     if not proxy and "operator" in draft.blocks and "role:master" not in asked:
         draft.doubts.append(
             "keepalived moves the address to a server that nobody has promoted. Here people do "
@@ -242,9 +247,9 @@ def _add(draft: Draft) -> None:
             use["resolver"] = "keepalived"
 
 
-def _folders(files: Sequence[str]) -> list[str]:
+def _folders(sharing: Sequence[Instance]) -> list[str]:
     """The names of the folders, if each file has its own: ``lb1/keepalived.conf``."""
-    names = [PurePath(file).parent.name for file in files]
+    names = [PurePath(instance.line.mark.source).parent.name for instance in sharing]
     if len({*names}) < max(2, len(names)) or any(not word or names_site(word) for word in names):
         return []
     return names
@@ -302,7 +307,7 @@ def _nopreempt(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
     if not lines:
         return {}
     origin = draft.origin(*lines)
-    if max(sharing, key=lambda one: one.priority).keeps:
+    if max(sharing, key=lambda instance: instance.priority).keeps:
         return {"nopreempt": Sourced("yes", origin)}
     reason = "nopreempt (it has no effect: the host of the highest priority takes the address back)"
     draft.left_out.setdefault(lines[0].mark.source, []).append(reason)
@@ -334,7 +339,7 @@ def _looks(draft: Draft, instance: Instance, of: str) -> Iterator[tuple[str, Any
 def _script_of(command: Directive) -> tuple[str, str]:
     """The name and the commands of the script that a line runs, if it was copied with the file."""
     here = Path(command.mark.source).parent
-    roots = [one.parent for one in (here, *here.parents) if one.name == "etc"]
+    roots = [folder.parent for folder in (here, *here.parents) if folder.name == "etc"]
     for word in " ".join(command.words[1:]).split():
         within = (root / word.lstrip("/") for root in roots[:1] if root != Path(root.anchor))
         for file in (*within, here / PurePath(word).name):
@@ -354,13 +359,13 @@ def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
     for name, spec in of.design.keepalived.items() if not store else ():
         path = ("keepalived", name)
         scripts = []
-        for script, one in spec.track_script.items():
+        for script, own in spec.track_script.items():
             at = [*path, "track_script", script]
-            scripts.append(of.line(at, "vrrp_script", script, inside=of.options(one, at, SCRIPT)))
+            scripts.append(of.line(at, "vrrp_script", script, inside=of.options(own, at, SCRIPT)))
         common = [
             of.line(path, "virtual_router_id", "51"),
             of.line(path, "virtual_ipaddress", inside=[of.line(path, name)]),
-            of.line(path, "track_script", inside=[of.line(path, one) for one in spec.track_script]),
+            of.line(path, "track_script", inside=[of.line(path, key) for key in spec.track_script]),
             *([of.line([*path, "nopreempt"], "nopreempt")] if spec.nopreempt else []),
         ]
         for priority in spec.priority.values():
@@ -373,7 +378,7 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
     """The script of this name, or the instances that share the address of the design."""
     key, written = path[-1].replace("-", "_"), in_style(value, "", "s")
     wanted = f"{key} {written}"
-    sections = [one.line for one in one_address(deployment)]
+    sections = [instance.line for instance in one_address(deployment)]
     if "track-script" in path:
         files = (config.root for config in deployment.of(KEEPALIVED_FILES))
         scripts = (script for root in files for script in root.each("vrrp_script"))
@@ -404,9 +409,24 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """
     files = deployment.of(KEEPALIVED_FILES) if deployment else []
     versions = [config.root.at("global_defs", "vrrp_version") for config in files]
-    takes_any = bool(versions) and all(one is not None and one.value == "3" for one in versions)
+    takes_any = bool(versions) and all(
+        version is not None and version.value == "3" for version in versions
+    )
     if any(path[-1] == "advert-int" for path in values) and not takes_any:
         yield from _ADVERT_INT
+
+
+def _in_container(container: Container) -> Iterator[Directive]:
+    """The file that osixia/keepalived writes (``assets/keepalived.conf``, ``default.yaml``)."""
+    if container.image == "osixia/keepalived":
+        lines = (
+            *container.setting("KEEPALIVED_PRIORITY", "priority", default="150"),
+            *container.setting("KEEPALIVED_STATE", "state"),
+            *container.setting("KEEPALIVED_ROUTER_ID", "virtual_router_id", default="51"),
+            Directive(("nopreempt",), container.mark),
+        )
+        instance = Directive(("vrrp_instance", "VI_1"), container.mark, lines)
+        yield Directive((), container.mark, (instance,))
 
 
 KEEPALIVED_FILES: Final = ConfiguredProgram(
@@ -424,6 +444,7 @@ KEEPALIVED_FILES: Final = ConfiguredProgram(
     addresses=(("unicast_src_ip",), ("mcast_src_ip",)),
     block="keepalived",
     images="keepalived",
+    in_container=_in_container,
     locate=_locate,
     add=_add,
     before=_before,

@@ -23,9 +23,9 @@ def _compared(deployment: Deployment) -> list[Instance]:
     return [instance for instance in instances(deployment) if instance.is_filled_in]
 
 
-def _others(one: Instance, among: list[Instance]) -> list[Instance]:
+def _others(instance: Instance, among: list[Instance]) -> list[Instance]:
     """The instances of other hosts that can have the same address; each host has its file."""
-    return [other for other in among if other.root is not one.root and one.shares(other)]
+    return [other for other in among if other.root is not instance.root and instance.shares(other)]
 
 
 @rule(
@@ -38,13 +38,17 @@ def _others(one: Instance, among: list[Instance]) -> list[Instance]:
 )
 def nopreempt_without_effect(deployment: Deployment) -> Iterator[Breach]:
     """``nopreempt`` with ``state MASTER`` or ``priority 255``."""
-    for one in instances(deployment):
-        state, priority = one.line.last("state"), one.line.last("priority")
-        if one.line.last("nopreempt") and not one.keeps:
-            if one.begins_as_master and state:
-                yield Breach(state.mark, f"{one.name}: nopreempt, state MASTER", "state BACKUP")
+    for instance in instances(deployment):
+        state, priority = instance.line.last("state"), instance.line.last("priority")
+        if instance.line.last("nopreempt") and not instance.keeps:
+            if instance.begins_as_master and state:
+                yield Breach(
+                    state.mark, f"{instance.name}: nopreempt, state MASTER", "state BACKUP"
+                )
             elif priority:
-                yield Breach(priority.mark, f"{one.name}: nopreempt, priority 255", "priority 254")
+                yield Breach(
+                    priority.mark, f"{instance.name}: nopreempt, priority 255", "priority 254"
+                )
 
 
 @rule(
@@ -57,11 +61,11 @@ def nopreempt_without_effect(deployment: Deployment) -> Iterator[Breach]:
 def equal_priority(deployment: Deployment) -> Iterator[Breach]:
     """The same ``priority`` on two hosts, also by default."""
     known = _compared(deployment)
-    for place, one in enumerate(known):
-        for other in _others(one, known[:place]):
-            if other.priority == one.priority:
-                mark = (one.line.last("priority") or one.line).mark
-                values = f"{one.name}: priority {one.priority} on both hosts"
+    for place, instance in enumerate(known):
+        for other in _others(instance, known[:place]):
+            if other.priority == instance.priority:
+                mark = (instance.line.last("priority") or instance.line).mark
+                values = f"{instance.name}: priority {instance.priority} on both hosts"
                 yield Breach(
                     mark,
                     values,
@@ -117,16 +121,20 @@ def nothing_tracked(deployment: Deployment) -> Iterator[Breach]:
         for line in config.root.each(kind)
     }
     for config in deployment.of(KEEPALIVED_FILES):
-        tracks = [one for one in config.root.everywhere() if one.words and one.words[0] in TRACKS]
+        tracks = [
+            entry for entry in config.root.everywhere() if entry.words and entry.words[0] in TRACKS
+        ]
         scripts = [line for kind in TRACKED for line in config.root.each(kind)]
         instances = [*config.root.each("vrrp_instance")]
-        missing = [one for line in tracks if line.words[0] != "track_file" for one in line.inside]
-        if missing and not config.unread and not known & {one.words[0] for one in missing}:
+        missing = [
+            entry for line in tracks if line.words[0] != "track_file" for entry in line.inside
+        ]
+        if missing and not config.unread and not known & {entry.words[0] for entry in missing}:
             name = missing[0].words[0]
             values = f"track_script {name}, and no vrrp_script has that name"
             instead = f'vrrp_script {name} {{ script "..." }}'
             yield Breach(missing[0].mark, values, instead + _secured(config))
-        if any(one.inside or one.value for one in tracks) or not instances:
+        if any(entry.inside or entry.value for entry in tracks) or not instances:
             continue
         if scripts:
             values = f"no instance tracks the script {scripts[0].value}"
@@ -164,22 +172,24 @@ def _secured(config: Config) -> str:
 def both_have_the_address(deployment: Deployment) -> Iterator[Breach]:
     """``virtual_router_id`` differs, or ``advert_int`` in VRRP version 2."""
     known = _compared(deployment)
-    for place, one in enumerate(known):
-        for other in _others(one, known[:place]):
-            if one.addresses and one.router != other.router:
-                values = f"{one.name}: virtual_router_id {one.router} and {other.router}"
-                line, right = one.line.last("virtual_router_id"), other.router
-                yield Breach((line or one.line).mark, values, f"virtual_router_id {right}")
-            elif _interval(one) != _interval(other) and not _is_version_3(one):
-                values = f"{one.name}: advert_int {_interval(one)} and {_interval(other)}"
-                line = one.line.last("advert_int")
-                yield Breach((line or one.line).mark, values, "the same advert_int on all hosts")
+    for place, instance in enumerate(known):
+        for other in _others(instance, known[:place]):
+            if instance.addresses and instance.router != other.router:
+                values = f"{instance.name}: virtual_router_id {instance.router} and {other.router}"
+                line, right = instance.line.last("virtual_router_id"), other.router
+                yield Breach((line or instance.line).mark, values, f"virtual_router_id {right}")
+            elif _interval(instance) != _interval(other) and not _is_version_3(instance):
+                values = f"{instance.name}: advert_int {_interval(instance)} and {_interval(other)}"
+                line = instance.line.last("advert_int")
+                yield Breach(
+                    (line or instance.line).mark, values, "the same advert_int on all hosts"
+                )
 
 
-def _interval(one: Instance) -> str:
-    return seconds(time("advert_int", one.line.last("advert_int"), 1.0).held_s)
+def _interval(instance: Instance) -> str:
+    return seconds(time("advert_int", instance.line.last("advert_int"), 1.0).held_s)
 
 
-def _is_version_3(one: Instance) -> bool:
-    version = one.line.last("version") or one.root.at("global_defs", "vrrp_version")
+def _is_version_3(instance: Instance) -> bool:
+    version = instance.line.last("version") or instance.root.at("global_defs", "vrrp_version")
     return version is not None and version.value == "3"

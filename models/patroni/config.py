@@ -168,7 +168,7 @@ def _one_cluster(inventory: Inventory, configs: Sequence[Config]) -> list[Config
                 f"{inventory.label(config.name)} is of another cluster, {scope}, and not in this "
                 "design. Make a design of its own from the files of that cluster"
             )
-    return [one for one, scope in zip(configs, scopes, strict=True) if scope in (first, "")]
+    return [file for file, scope in zip(configs, scopes, strict=True) if scope in (first, "")]
 
 
 def _scope(config: Config) -> str:
@@ -195,16 +195,18 @@ def _sections(files: Iterable[Directive], name: str) -> Iterator[Directive]:
 
 def _servers(inventory: Inventory, configs: Sequence[Config]) -> Roster:
     """The server of each file, and those that HAProxy and applications know."""
-    own = []
+    own, is_bare = [], not any(config.root.inside for config in configs)
+    inventory.guesses += ["that Patroni has its default settings"] * (is_bare and bool(configs))
     for config in server_configs(inventory, configs):
         root = config.root
-        if not any(root.at(key) for key in ("scope", "name", "restapi")):
+        is_declared = config.instance and config.hosts and (is_bare or root.inside or config.unread)
+        if not is_declared and not any(root.at(key) for key in ("scope", "name", "restapi")):
             continue  # `patronictl show-config` is of no single host
         address, name = root.at("postgresql", "connect_address"), root.at("name")
         own.append(
             Server(
                 next(calls(config)),
-                [one for one in (address, name) if one and not is_placeholder(one.value)][:1],
+                [line for line in (address, name) if line and not is_placeholder(line.value)][:1],
                 address.value.rpartition(":")[2] if address else "",
                 settings=root.at("tags"),
             )
@@ -225,7 +227,7 @@ def _servers(inventory: Inventory, configs: Sequence[Config]) -> Roster:
 def _tags(draft: Draft, section: Directive) -> dict[str, Sourced]:
     """The tags of a member that change anything."""
     found = draft.options(TAGS, section.inside)
-    return {name: one for name, one in found.items() if one.value not in ("no", 1)}
+    return {name: tag for name, tag in found.items() if tag.value not in ("no", 1)}
 
 
 def _patroni(
@@ -233,7 +235,7 @@ def _patroni(
 ) -> dict[str, Any]:
     """Its timers and modes. What ``patronictl show-config`` says holds, not ``bootstrap.dcs``."""
     block: dict[str, Any] = {**draft.version("patroni", otherwise="4.1")}
-    for root in sorted(files, key=lambda one: one.at("bootstrap") is None):
+    for root in sorted(files, key=lambda file: file.at("bootstrap") is None):
         block |= draft.options(DYNAMIC, (root.at("bootstrap", "dcs") or root).inside)
     rewind: dict[str, Sourced] = {}
     for section in _sections(files, ""):
@@ -441,12 +443,7 @@ _LIST: Final = re.compile(r"[\s'\"\[\]]+")
 def _contained(container: Container) -> Iterator[Directive]:
     """A whole file in a variable, or its settings in several."""
     about, variables = container.service, container.variables
-    for name in _WHOLE:
-        if name in variables:
-            # Spilo's switch for what patroni.yml has as a section.
-            more = "\nkubernetes: {}\n" if "DCS_ENABLE_KUBERNETES_API" in variables else ""
-            found = variables[name]
-            yield Directive((name, found.value + more), found.mark)
+    yield from (variables[name] for name in _WHOLE if name in variables)
     runs_other = any(container.started(_OTHER)) or re.match(_OTHER, container.image.split("/")[-1])
     if _WHOLE[0] in variables or (runs_other and not any(container.started(r"patroni(?:\.py)?"))):
         return
@@ -467,7 +464,7 @@ _OF_SPILO: Final = re.compile("SCOPE|(?:ETCD3?|CONSUL|ZOOKEEPER|EXHIBITOR)_(?:HO
 
 def _of_spilo(container: Container) -> Iterator[Directive]:
     """Spilo's defaults and variables (``TEMPLATE``, ``get_dcs_config`` in configure_spilo.py)."""
-    if "spilo" in container.image:
+    if re.search("spilo|DCS_ENABLE_KUB", " ".join((container.image, *container.variables)), re.I):
         yield placed(read_yaml(_SPILO, ""), container.mark)
         variables = container.variables.items()
         own = {f"PATRONI_{name}": line for name, line in variables if _OF_SPILO.fullmatch(name)}

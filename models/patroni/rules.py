@@ -46,7 +46,7 @@ def _least_session(deployment: Deployment) -> TimeSetting:
 
 def _place(config: Config, *times: TimeSetting) -> Mark:
     """The first of these that the file sets, or its beginning."""
-    return next((one.mark for one in times if one.mark), config.root.mark)
+    return next((given.mark for given in times if given.mark), config.root.mark)
 
 
 @rule(

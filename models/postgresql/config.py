@@ -42,9 +42,9 @@ _MANAGERS: Final = ("patroni", "cloudnative-pg")
 def _read(text: str, name: str) -> Directive:
     found = ((mark, _SETTING.match(line)) for mark, line in numbered(text, name))
     lines = (
-        Directive((one[1].lower(), (one[2] or one[3] or "").replace("''", "'")), mark)
-        for mark, one in found
-        if one
+        Directive((match[1].lower(), (match[2] or match[3] or "").replace("''", "'")), mark)
+        for mark, match in found
+        if match
     )
     return Directive((), Mark(name, 1, 1), tuple(lines))
 
@@ -72,7 +72,7 @@ def _locate(inventory: Inventory) -> None:
     files = _alone(inventory.deployment)
     if not files:
         return
-    signalled = [one for one in files if Path(one.name).with_name("standby.signal").exists()]
+    signalled = [file for file in files if Path(file.name).with_name("standby.signal").exists()]
     standbys = [config for config in signalled or files if "host" in follows(config)]
     if not standbys:
         reason = "this does not say who copies from whom; add a standby's postgresql.auto.conf"
@@ -81,8 +81,8 @@ def _locate(inventory: Inventory) -> None:
     named = [follows(config)["host"].partition(",")[0] for config in standbys]
     primary = Server(host_aliases([max(named, key=named.count)]), lines[:1], first=True)
     own = (
-        Server(host_aliases((), _host_of(inventory, one)), [line], first=False)
-        for one, line in zip(standbys, lines, strict=True)
+        Server(host_aliases((), _host_of(inventory, file)), [line], first=False)
+        for file, line in zip(standbys, lines, strict=True)
     )
     servers = Roster(inventory, [primary, *own])
     for listed in inventory.before("postgresql"):
@@ -112,7 +112,7 @@ def _add(draft: Draft) -> None:
     draft.stores["postgresql"] = {"resolver": "hosts"}
     draft.employ("postgresql", "patroni")
     waits = (config.root.last("synchronous_standby_names") for config in files)
-    if line := next((one for one in waits if one and one.value), None):
+    if line := next((found for found in waits if found and found.value), None):
         draft.origin(line)
         draft.doubts.append(
             f"{draft.place(line)}: commits wait for a synchronous standby, which is not simulated "
@@ -130,8 +130,8 @@ def _is_late(config: Config) -> bool:
 
 
 def _listens(deployment: Deployment) -> Iterator[Address]:
-    for one in _alone(deployment):
-        yield Address("", follows(one).get("port", "5432"))
+    for config in _alone(deployment):
+        yield Address("", follows(config).get("port", "5432"))
 
 
 POSTGRESQL_FILES: Final = ConfiguredProgram(

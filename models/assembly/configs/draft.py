@@ -70,11 +70,11 @@ class Draft(Inventory):
             or (block == "sentinel" and name in self.stores)  # too few for their quorum
             or block in ("zookeeper", "raft")  # simulated as etcd
         }
-        fronts = [group for group in self.groups_of("haproxy", "keepalived") if group.known]
+        fronts = [g for g in self.groups_of("haproxy", "keepalived", "pgbouncer") if g.known]
         used = {word for use in self.stores.values() for word in (*use, use["resolver"])}
-        for group in fronts if self.stores else ():
-            if group.block not in used and f"bypass {group.title}" not in "".join(self.guesses):
-                self.guesses.append(f"that clients bypass {group.title}")
+        used |= {"pgbouncer"} | ({"haproxy"} if "bypass HAProxy" in str(self.guesses) else set())
+        bypassed = (group for group in fronts if self.stores and group.block not in used)
+        self.guesses += (f"that clients bypass {group.title}" for group in bypassed)
         self.groups = {
             key: group for key, group in self.groups.items() if key in simulated or group in fronts
         }

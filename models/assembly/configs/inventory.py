@@ -76,7 +76,10 @@ class Inventory:
         self._located: set[str] = set()
         self.used: set[Mark] = set()
         self.errors: list[SpecError] = []
-        self.guesses: list[str] = []
+        self.guesses = [
+            f"that the first cluster is meant, not {pods.group} ({pods.mark.source})"
+            for pods in further_clusters[:3]
+        ]
         self.doubts = self.deployment.notes
         self.omitted = [*self._describe_clusters(further_clusters)]
         declared = [(config, config.instance) for config in configs if config.instance]

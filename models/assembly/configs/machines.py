@@ -30,7 +30,10 @@ class Machines:
         self._words: dict[str, list[str]] = {}
         self._short: dict[str, set[str]] = {}
         files = [deployment.of(program) for program in IN_ORDER]
-        others = (_declared, partial(_copied, deployment), _listed)
+        declared = {
+            name for config in deployment.configs if config.instance for name in config.hosts
+        }
+        others = (_declared, partial(_copied, deployment), partial(_listed, declared))
         listed = ([own for config in of for own in who(config)] for who in others for of in files)
         for aliases in (*map(_own, files), *listed):
             for words in _certain(aliases):
@@ -205,6 +208,7 @@ def _copied(deployment: Deployment, config: Config) -> Iterator[HostAliases]:
         yield HostAliases(own.pop() if len(own) == 1 else (), names, config.name)
 
 
-def _listed(config: Config) -> Iterator[HostAliases]:
-    """The machines that a file names beside its own, as HAProxy's does."""
-    return config.program.lists(config.root)
+def _listed(declared: set[str], config: Config) -> Iterator[HostAliases]:
+    """The machines that a file lists, as HAProxy's does; its labels join no two containers."""
+    listed = config.program.lists(config.root)
+    return (own for own in listed if not (own.names and {*own.addresses, *own.names} <= declared))

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from pathlib import PurePath
 from typing import Final
 
-from sengu.models.application.config import APPLICATION_FILES
+from sengu.models.application.config import APPLICATION_FILES, PGBOUNCER
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.files.formats.lines import read_hosts
 from sengu.models.base.files.formats.mappings import is_yaml
@@ -87,6 +87,7 @@ PROGRAMS: Final = (
     HOSTS,
     KUBECTL,
     MANIFESTS,
+    PGBOUNCER,
     APPLICATION_FILES,
 )
 """All supported programs; in a tie, file type detection picks the earlier one."""

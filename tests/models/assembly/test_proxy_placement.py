@@ -71,6 +71,7 @@ OF_CONSUL = f"{SCOPE}, PATRONI_CONSUL_HOST: 'c1:8500'"
 SERVER = "{image: hashicorp/consul, command: 'agent -server -bootstrap-expect=3 -retry-join c1'}"
 UNIT = f"[Unit]\n[Service]\nExecStart=/usr/bin/etcd --name e1 \\\n --initial-cluster {MEMBERS}\n"
 WRAPPED = "name: e1\ninitial-cluster: >-\n  " + MEMBERS.replace(",", ",\n  ") + "\n"
+OSIXIA = "{image: osixia/keepalived, environment: {KEEPALIVED_PRIORITY: 100}}"
 LOCAL = "etcd3: {host: '127.0.0.1:2379'}"
 SHARE = f"""\
 services:
@@ -107,6 +108,26 @@ CASES = {
             "patroni", OF_ETCD, lb=f"{{image: patroni, command: haproxy, environment: {{{SCOPE}}}}}"
         ),
         WITH_ETCD | {"HAProxy": "lb"},
+    ),
+    "keepalived in the folders of some servers": (
+        servers()
+        | {"pg3/patroni.yml": patroni("pg3")}
+        | {f"pg{n}/keepalived.conf": keepalived(100 + n, "patroni") for n in (2, 3)},
+        WITH_ETCD | {"Patroni": "pg1 pg2 pg3", "keepalived": "pg2 pg3"},
+    ),
+    "keepalived from variables": (
+        compose("patroni", OF_ETCD, la=PROXY, lb=PROXY, ka=OSIXIA, kb=OSIXIA)
+        | {"haproxy.cfg": HAPROXY},
+        WITH_ETCD | {"HAProxy": "la lb", "keepalived": "la lb"},
+    ),
+    "HAProxy labels a pooler with the name of its server": (
+        compose("patroni", OF_ETCD, la=PROXY, pool="{image: edoburu/pgbouncer}")
+        | {"haproxy.cfg": HAPROXY.replace("pg1:5432", "pool:6432 addr pg1")},
+        WITH_ETCD | {"HAProxy": "la", "PgBouncer": "pool"},
+    ),
+    "flags of etcd in a script": (
+        servers(LOCAL) | {"start.sh": f"#!/bin/sh\netcd --initial-cluster {MEMBERS}\n"},
+        WITH_ETCD,
     ),
     "Spilo": (
         compose("zalando/spilo-16", "SCOPE: shop, ETCD3_HOST: 'e1:2379'"),

@@ -80,10 +80,14 @@ def sites_of_folders(deployment: Deployment) -> dict[str, str]:
 def _require_use(draft: Draft, names: list[str]) -> None:
     """Raise SpecError if no pattern of the user's fits a host, and note those that do not."""
     sites = draft.deployment.sites
-    idle = [f"--site {sites[one]}={one}" for one in sites if not filter_names(names, one)]
+    idle = [
+        f"--site {sites[pattern]}={pattern}"
+        for pattern in sites
+        if not filter_names(names, pattern)
+    ]
     if idle and len(idle) == len(sites):
         raise SpecError(idle[0], 0, 0, "no host in these files is called so")
-    draft.doubts += (f"{one}: no host in these files is called so" for one in idle)
+    draft.doubts += (f"{pattern}: no host in these files is called so" for pattern in idle)
 
 
 def _own_files(draft: Draft) -> dict[str, str]:
@@ -115,11 +119,11 @@ def _of_stores(draft: Draft, words: Mapping[str, tuple[str, ...]]) -> dict[str, 
 
     A room or a zone has its own. So has a layer such as the databases, but not half of one.
     """
-    found = {host: f"{one}.x" for host, of in words.items() for one in _networks(of)}
+    found = {host: f"{networks}.x" for host, of in words.items() for networks in _networks(of)}
     groups = [draft.servers_of(name) for name in draft.stores]
     groups = groups or [group.hosts for group in draft.groups_of("consul")]
     stores = [{found.get(host) for host in group} for group in groups]
-    return found if any(len(one) > 1 and None not in one for one in stores) else {}
+    return found if any(len(networks) > 1 and None not in networks for networks in stores) else {}
 
 
 def _with_those_near(
@@ -159,7 +163,7 @@ def _sites_of_files(deployment: Deployment, files: Iterable[str]) -> dict[str, s
     for config in deployment.configs:
         if config.program.store and any(aliases.addresses for aliases in calls(config)):
             of_store.setdefault(config.program.name, set()).add(above[config.name])
-    spread = any(len(one) > 1 and "" not in one for one in of_store.values())
+    spread = any(len(entry) > 1 and "" not in entry for entry in of_store.values())
     found = {file: _site_in(file) or above.get(file, "") * spread for file in files}
     return {file: site for file, site in found.items() if site}
 
@@ -169,7 +173,7 @@ def _above_host(config: Config) -> str:
     words = (word for aliases in calls(config) for word in (*aliases.addresses, *aliases.names))
     own = {*host_in_path(config.name), *(word.partition(".")[0] for word in words)}
     folders = Path(config.name).parts[:-1]
-    found = next((above for above, one in pairwise(folders) if one in own), "")
+    found = next((above for above, entry in pairwise(folders) if entry in own), "")
     return as_name(found) if found.strip("./") and not ROLE.search(found) else ""
 
 

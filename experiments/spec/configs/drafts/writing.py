@@ -82,7 +82,7 @@ def _provenance(draft: Draft) -> Iterator[str]:
 def _with_proxies(draft: Draft) -> list[str]:
     """The hosts of several proxies before MySQL and behind no address: each has its clients."""
     blocks = ["mysql-router", "proxysql", *["haproxy"] * ("galera" in draft.blocks)]
-    found = (one["hosts"].value for key in blocks for one in draft.blocks.get(key, {}).values())
+    found = (proxy["hosts"].value for key in blocks for proxy in draft.blocks.get(key, {}).values())
     several: list[str] = next((hosts for hosts in found if len(hosts) > 1), [])
     return [] if "keepalived" in draft.blocks else several
 
@@ -157,21 +157,21 @@ def _lines(key: str, item: Any, indent: str) -> Iterator[tuple[str, str]]:
     value = sourced.value
     if isinstance(value, Mapping) and (not indent or (not sourced.origin and _is_large(value))):
         yield f"{indent}{_in_one_line(key)}:", sourced.origin
-        for inner, one in value.items():
-            yield from _lines(inner, one, f"{indent}  ")
+        for inner, child in value.items():
+            yield from _lines(inner, child, f"{indent}  ")
     else:
         yield f"{indent}{_in_one_line(key)}: {_in_one_line(value)}", sourced.origin
 
 
 def _is_large(value: Mapping[str, Any]) -> bool:
-    deep = any(isinstance(one, (Mapping, Sourced)) for one in value.values())
+    deep = any(isinstance(child, (Mapping, Sourced)) for child in value.values())
     return deep or len(_in_one_line(value)) > _LONGEST
 
 
 def _in_one_line(value: Any) -> str:
     match value:
         case Mapping():
-            pairs = (f"{_in_one_line(key)}: {_in_one_line(one)}" for key, one in value.items())
+            pairs = (f"{_in_one_line(key)}: {_in_one_line(child)}" for key, child in value.items())
             return f"{{{', '.join(pairs)}}}"
         case list():
             return f"[{', '.join(map(_in_one_line, value))}]"

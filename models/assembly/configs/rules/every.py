@@ -24,8 +24,8 @@ def _of_systems() -> Iterator[ModuleType]:
 
 
 RULES: Final[tuple[Rule, ...]] = tuple(
-    one
+    value
     for file in (patroni_members, majorities, systemd, *_of_systems())
-    for one in vars(file).values()
-    if isinstance(one, Rule)
+    for value in vars(file).values()
+    if isinstance(value, Rule)
 )

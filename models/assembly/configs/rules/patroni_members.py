@@ -47,11 +47,11 @@ def _behind_proxy(deployment: Deployment) -> list[str]:
 def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
     """All servers of a cluster but one have ``nofailover``, as far as the files name them."""
     for scope, members, count in _clusters(deployment):
-        kept = [config for config in members if never_leads(config)]
-        if kept and count - len(kept) < 2:
-            tags = kept[0].root.at("tags") or kept[0].root
+        barred = [config for config in members if never_leads(config)]
+        if barred and count - len(barred) < 2:
+            tags = barred[0].root.at("tags") or barred[0].root
             tag = "nofailover: false" if tags.last("nofailover") else "failover_priority: 1"
-            values = f"{scope}: {count} servers, {len(kept)} with nofailover"
+            values = f"{scope}: {count} servers, {len(barred)} with nofailover"
             yield Breach(tags.mark, values, tag)
 
 
