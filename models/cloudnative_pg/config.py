@@ -129,11 +129,11 @@ def _synchronous(draft: Draft, root: Directive, spec: Directive) -> dict[str, An
 def _operator(draft: Draft, name: str, pods: list[str]) -> dict[str, Sourced]:
     """The operator's pods that kubectl lists; one beside a database shares that host."""
     listed = running_pods(draft.deployment)
-    beside = {one.node: one.name for one in reversed(listed) if one.name in pods}
+    beside = {pod.node: pod.name for pod in reversed(listed) if pod.name in pods}
     own = [server for server in listed if _DEPLOYED.fullmatch(server.name.rsplit("-", 2)[0])]
     if own and beside:
-        told = draft.origin(*(Directive((), one.mark) for one in own))
-        hosts = [*dict.fromkeys(draft.host(beside.get(one.node, one.name), told) for one in own)]
+        told = draft.origin(*(Directive((), pod.mark) for pod in own))
+        hosts = [*dict.fromkeys(draft.host(beside.get(pod.node, pod.name), told) for pod in own)]
         draft.pods |= {host: "" for host in hosts if host not in pods}
         return {"operator": Sourced(hosts, told)}
     roots = (config.root for config in draft.deployment.of(MANIFESTS))

@@ -47,12 +47,18 @@ def running_pods(deployment: Deployment) -> list[ListedPod]:
 
 def pod_sets(deployment: Deployment) -> list[PodSet]:
     """All sets of pods that the files make."""
-    return [*dict.fromkeys(one.pod_set for one in deployment.configs if one.pod_set is not None)]
+    return [
+        *dict.fromkeys(
+            config.pod_set for config in deployment.configs if config.pod_set is not None
+        )
+    ]
 
 
 def of_kind(deployment: Deployment, kind: str) -> list[Directive]:
     """The manifests of a kind."""
-    return [one.root for one in deployment.of(MANIFESTS) if one.root.values("kind") == (kind,)]
+    return [
+        config.root for config in deployment.of(MANIFESTS) if config.root.values("kind") == (kind,)
+    ]
 
 
 def add_control_plane(draft: Draft, told: str) -> None:
@@ -125,10 +131,10 @@ def _assume_zones(draft: Draft, sets: list[PodSet], pods: list[str], servers: li
         draft.zones |= dict.fromkeys(pods, zones[0]) | dict(
             zip(servers, cycle(zones), strict=False)
         )
-    for one in (pod_set for pod_set in sets if pod_set.pods in spread):
-        own = [as_name(zone.value) for zone in one.zones] or zones
-        draft.zones |= dict(zip(one.pods, cycle(own), strict=False))
-    together = [pod for pod in pods if not any(pod in one for one in spread)]
+    for members in (pod_set for pod_set in sets if pod_set.pods in spread):
+        own = [as_name(zone.value) for zone in members.zones] or zones
+        draft.zones |= dict(zip(members.pods, cycle(own), strict=False))
+    together = [pod for pod in pods if not any(pod in members for members in spread)]
     reason = f"For the true places give what {TABLES} print"
     if len(together) > 1:
         draft.omitted.append(

@@ -102,7 +102,7 @@ def _asked(lines: Iterable[Directive]) -> Iterator[tuple[str, Firmness]]:
             yield key.value, "required" if is_firm else "preferred"
         for term in line.inside if name.lower().endswith("podantiaffinity") else ():
             is_firm = term.words[0].startswith("required")
-            for key in (one for one in term.everywhere() if one.words[0] == "topologyKey"):
+            for key in (inner for inner in term.everywhere() if inner.words[0] == "topologyKey"):
                 yield key.value, "required" if is_firm else "preferred"
 
 
@@ -111,13 +111,13 @@ def pinned_to(about: Directive) -> tuple[Directive, ...]:
     found: dict[str, Directive] = {}
     for line in about.everywhere():
         if line.words[:1] == ("nodeSelector",):
-            found |= {one.value: one for one in line.inside if one.words[0] in _ZONES}
+            found |= {label.value: label for label in line.inside if label.words[0] in _ZONES}
         for term in (
             line.each("matchExpressions") if line.words[:1] == ("nodeSelectorTerms",) else ()
         ):
             if {*term.values("key")} & {*_ZONES} and term.values("operator") == ("In",):
-                found |= {one.value: one for one in term.each("values")}
-    return tuple(one for zone, one in found.items() if zone)
+                found |= {label.value: label for label in term.each("values")}
+    return tuple(label for zone, label in found.items() if zone)
 
 
 def said(about: Directive, *paths: str) -> tuple[str, ...]:
@@ -126,8 +126,8 @@ def said(about: Directive, *paths: str) -> tuple[str, ...]:
     off = ("", "false", "no", "off", "0", "null", "any")
     return tuple(
         path.removeprefix("spec.")
-        for path, one in found
-        if one is not None and (one.inside or one.value.lower() not in off)
+        for path, value in found
+        if value is not None and (value.inside or value.value.lower() not in off)
     )
 
 
@@ -149,4 +149,4 @@ def unknown_keys(about: Directive, known: str) -> tuple[str, ...]:
 def labels_at(resource: Directive, *keys: str) -> dict[str, str]:
     """The labels to which the keys lead."""
     above = resource.at(*keys)
-    return {one.words[0]: one.value for one in above.inside} if above is not None else {}
+    return {label.words[0]: label.value for label in above.inside} if above is not None else {}

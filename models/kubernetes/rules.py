@@ -46,9 +46,11 @@ def pods_without_sentinel(deployment: Deployment) -> Iterator[Breach]:
     if not any(config.program.block == "sentinel" for config in deployment.configs):
         own = (config for config in deployment.configs if not config.root.last("cluster-enabled"))
         servers = (config.pod_set for config in own if config.hosts)
-        for one in {one: None for one in servers if one and one.store == "redis" and one.pods[1:]}:
+        for pods in {
+            pods: None for pods in servers if pods and pods.store == "redis" and pods.pods[1:]
+        }:
             instead = "sentinel.enabled: true in Bitnami's chart, or three pods of Sentinel"
-            yield Breach(one.mark, f"{one.pods[0]} stays the master", instead)
+            yield Breach(pods.mark, f"{pods.pods[0]} stays the master", instead)
 
 
 @rule(
@@ -105,9 +107,11 @@ def _several(deployment: Deployment) -> Iterator[PodSet]:
 )
 def pods_may_share_a_node(deployment: Deployment) -> Iterator[Breach]:
     """Neither their file nor their operator asks for anti-affinity or a spread."""
-    for one in _several(deployment):
-        if not one.apart:
-            yield Breach(one.mark, f"nothing keeps {one.pods[0]} and the others apart", one.remedy)
+    for pods in _several(deployment):
+        if not pods.apart:
+            yield Breach(
+                pods.mark, f"nothing keeps {pods.pods[0]} and the others apart", pods.remedy
+            )
 
 
 @rule(
@@ -119,9 +123,9 @@ def pods_may_share_a_node(deployment: Deployment) -> Iterator[Breach]:
 )
 def pods_apart_if_possible(deployment: Deployment) -> Iterator[Breach]:
     """All anti-affinity is ``preferred``, and every spread ``ScheduleAnyway``."""
-    for one in _several(deployment):
-        if {firmness for _, firmness in one.apart} == {"preferred"}:
-            yield Breach(one.mark, f"preferred, for {one.pods[0]} and the others", one.remedy)
+    for pods in _several(deployment):
+        if {firmness for _, firmness in pods.apart} == {"preferred"}:
+            yield Breach(pods.mark, f"preferred, for {pods.pods[0]} and the others", pods.remedy)
 
 
 @rule(
@@ -147,10 +151,12 @@ def pods_in_one_zone(deployment: Deployment) -> Iterator[Breach]:
 )
 def single_pooler(deployment: Deployment) -> Iterator[Breach]:
     """A ``Pooler``, or the PgBouncer of an operator, has one pod."""
-    for one in of_kind(deployment, "Pooler"):
-        count = one.at("spec", "instances")
+    for pooler in of_kind(deployment, "Pooler"):
+        count = pooler.at("spec", "instances")
         if count is None or count.value == "1":
-            yield Breach((count or one).mark, "1 pod of PgBouncer", "2 of them, on different nodes")
+            yield Breach(
+                (count or pooler).mark, "1 pod of PgBouncer", "2 of them, on different nodes"
+            )
 
 
 @rule(
@@ -193,16 +199,16 @@ def no_eviction_allowed(deployment: Deployment) -> Iterator[Breach]:
 def _budgets(deployment: Deployment) -> Iterator[tuple[Directive, int]]:
     """Each budget, with the number of pods for which it is; 0 if the files do not have them."""
     sets = pod_sets(deployment)
-    yield from ((one.budget, len(one.pods)) for one in sets if one.budget is not None)
+    yield from ((entry.budget, len(entry.pods)) for entry in sets if entry.budget is not None)
     roots = [config.root for config in deployment.of(MANIFESTS)]
     counts = [(pod_set.labels, len(pod_set.pods)) for pod_set in sets if pod_set.labels]
-    for one in roots:
-        labels = labels_at(one, "spec", "template", "metadata", "labels")
-        counts.append((labels, number(one.at("spec", "replicas"), 1)))
-    for one in of_kind(deployment, "PodDisruptionBudget"):
-        wanted = labels_at(one, "spec", "selector", "matchLabels").items()
+    for entry in roots:
+        labels = labels_at(entry, "spec", "template", "metadata", "labels")
+        counts.append((labels, number(entry.at("spec", "replicas"), 1)))
+    for entry in of_kind(deployment, "PodDisruptionBudget"):
+        wanted = labels_at(entry, "spec", "selector", "matchLabels").items()
         found = (count for labels, count in counts if wanted and wanted <= labels.items())
-        yield one.last("spec") or one, sum(found)
+        yield entry.last("spec") or entry, sum(found)
 
 
 def _pods(value: str, count: int) -> int:

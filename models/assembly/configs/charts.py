@@ -149,7 +149,9 @@ def _bitnami_redis_cluster(values: Directive, release: str) -> Iterator[PodFile]
 def _redis_ha(values: Directive, release: str) -> Iterator[PodFile]:
     """Its master takes no writes without a replica."""
     mark, hard = values.mark, values.last("hardAntiAffinity")
-    own = replace(values, inside=tuple(one for one in values.inside if one.words[0] != "haproxy"))
+    own = replace(
+        values, inside=tuple(entry for entry in values.inside if entry.words[0] != "haproxy")
+    )
     pods = pods_named("redis", f"{_called(values, release, 'redis-ha')}-server", own, "replicas", 3)
     spread = values.at("topologySpreadConstraints", "enabled")
     volume = values.at("persistentVolume", "enabled")
@@ -163,6 +165,8 @@ def _redis_ha(values: Directive, release: str) -> Iterator[PodFile]:
         remedy="hardAntiAffinity: true",
         hands_over="plain",
         budget=values.last("podDisruptionBudget"),
+        guesses=("that clients ask the Sentinels (the chart's HAProxy is not simulated)",)
+        * on(values.at("haproxy", "enabled")),
         unsimulated=(
             *unknown_keys(values, _OF_REDIS_HA),
             *said(values, *_UNREAD_OF_REDIS_HA),
@@ -173,7 +177,8 @@ def _redis_ha(values: Directive, release: str) -> Iterator[PodFile]:
     server = {key: directive(mark, key, value) for key, value in defaults.items()}
     server |= {line.words[0]: line for line in values.section("redis", "config").inside}
     texts = (
-        directive(one.mark, key, f"{key} {one.value or 2 * chr(34)}") for key, one in server.items()
+        directive(entry.mark, key, f"{key} {entry.value or 2 * chr(34)}")
+        for key, entry in server.items()
     )
     yield from pod_files.redis(pods, lines_in(*texts))
     config = values.section("sentinel", "config")

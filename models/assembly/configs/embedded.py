@@ -128,17 +128,19 @@ def _connections(
     """Yield the database connections in variables; ``near``: hosts on the same machine."""
     if serves_nobody("".join(about.words[:1])):
         return
-    found = connections_in((one.mark, f"{name}={one.value}") for name, one in variables)
+    found = connections_in((line.mark, f"{name}={line.value}") for name, line in variables)
     if found:
-        root = Directive((), about.mark, tuple(_placed(one, near) for one in found))
+        root = Directive((), about.mark, tuple(_placed(line, near) for line in found))
         yield EmbeddedConfig("container", about.mark, program=APPLICATION_FILES, root=root)
 
 
-def _placed(one: Directive, near: Collection[str]) -> Directive:
+def _placed(line: Directive, near: Collection[str]) -> Directive:
     """A connection that says so if it leads to its own machine."""
-    hosts = [host.partition(":")[0] for host in one.inside[0].words[1:]]
+    hosts = [host.partition(":")[0] for host in line.inside[0].words[1:]]
     is_near = bool(hosts) and all(host in near for host in hosts)
-    return replace(one, inside=(*one.inside, Directive(("near",), one.mark))) if is_near else one
+    return (
+        replace(line, inside=(*line.inside, Directive(("near",), line.mark))) if is_near else line
+    )
 
 
 def environment_of(about: Directive, key: str = "environment") -> Iterator[tuple[str, Directive]]:

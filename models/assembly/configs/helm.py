@@ -91,7 +91,8 @@ def _parse(text: str, *, marked: bool = False) -> list[_Node]:
 
 @lru_cache(maxsize=16)
 def _load(text: str) -> dict[str, Any]:
-    from ruamel.yaml import YAML, YAMLError
+    from ruamel.yaml import YAML
+    from ruamel.yaml.error import YAMLError
 
     try:
         found = YAML(typ="safe", pure=True).load(text)

@@ -84,7 +84,10 @@ def _build(file: str, used: set[str]) -> tuple[dict[str, list[Patch]], list[Patc
     for key in ("resources", "bases", "components"):
         for path in (os.path.normpath(folder / word) for word in root.values(key)):
             inner = (os.path.join(path, name) for name in _NAMES)
-            below = next((os.path.normpath(one) for one in inner if os.path.isfile(one)), None)
+            below = next(
+                (os.path.normpath(candidate) for candidate in inner if os.path.isfile(candidate)),
+                None,
+            )
             if below is not None and below not in used:
                 more, own = _build(below, used)
                 resources |= more

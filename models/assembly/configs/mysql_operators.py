@@ -25,6 +25,7 @@ _HAPROXY: Final = (
     "timeout server 28800s\nlisten galera-nodes\nbind *:3306\noption external-check\n"
     "external-check command haproxy_check_pxc.sh\ndefault-server check inter 10000 rise 1 fall 2\n"
 )
+_RECOVERY: Final = ("that the operator does not restart the cluster after all its pods stopped",)
 _HARMLESS: Final = (
     r"pxc|haproxy|proxysql|crVersion|\w*[uU]nsafe\w+|size|configuration|backup\w*|pmm|logcollector"
     r"|upgradeOptions|expose|instances|router|version|mycnf|myCnf|podSpec|tls\w+|datadir\w+"
@@ -55,7 +56,9 @@ def percona(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile
         for proxy in (haproxy, proxysql)
         if proxy.last("configuration")
     )
-    yield from galera(replace(pods, unsimulated=(*unknown, *own)), pxc.last("configuration"))
+    yield from galera(
+        replace(pods, unsimulated=(*unknown, *own), guesses=_RECOVERY), pxc.last("configuration")
+    )
     first, *backups = pods.pods
     if on(haproxy.last("enabled")):
         servers = "".join(f"server {pod} {pod}:3306 backup\n" for pod in reversed(backups))
@@ -72,7 +75,7 @@ def innodb_cluster(resource: Directive, spec: Directive, name: str) -> Iterator[
     pods = pods_named("mysql", name, own, "instances", 1)
     seeds = f"group_replication_group_seeds={','.join(f'{pod}:3306' for pod in pods.pods)}"
     aborts = "group_replication_exit_state_action=ABORT_SERVER"
-    pods = replace(pods, unsimulated=unknown_keys(spec, _HARMLESS))
+    pods = replace(pods, unsimulated=unknown_keys(spec, _HARMLESS), guesses=_RECOVERY)
     yield from pod_files.mysql(pods, spec.last("mycnf"), seeds, aborts, "super_read_only=${SHELL}")
     if (router := spec.section("router")).text("instances") != "0":
         yield from copies(
@@ -89,8 +92,8 @@ def mariadb(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile
     pods = pods_named("mysql", name, spec, "replicas", 1)
     if on(spec.at("affinity", "antiAffinityEnabled") or spec.at("affinity", "enableAntiAffinity")):
         pods = replace(pods, apart=(*pods.apart, (NODE, "required")))
-    guess = "that clients try each Galera node (the operator's primary Service is not simulated)"
-    pods = replace(pods, unsimulated=unknown_keys(spec, _HARMLESS), guesses=(guess,))
+    guess = "that clients try each Galera node (its primary Service and MaxScale are not simulated)"
+    pods = replace(pods, unsimulated=unknown_keys(spec, _HARMLESS), guesses=(guess, *_RECOVERY))
     options = ";".join(
         "=".join(line.words) for line in spec.section("galera").inside_of("providerOptions")
     )

@@ -76,7 +76,7 @@ def cloudnative_pg(resource: Directive, spec: Directive, name: str) -> Iterator[
     names = running if len(running) == len(pods.pods) else pods.pods
     pods = replace(
         pods,
-        pods=tuple(sorted(map(as_name, names), key=lambda one: one not in leads)),
+        pods=tuple(sorted(map(as_name, names), key=lambda pod: pod not in leads)),
         apart=(*pods.apart, *own),
         remedy="affinity: {enablePodAntiAffinity: true, podAntiAffinityType: required}",
         hands_over="safely" if budget is None or on(budget) else "",
@@ -90,7 +90,9 @@ def cloudnative_pg(resource: Directive, spec: Directive, name: str) -> Iterator[
 def _patroni(pods: PodSet, dynamic: list[Directive]) -> Iterator[PodFile]:
     """All three operators let an old primary be rewound."""
     mark = pods.mark
-    own = [line for one in dynamic if one.words[0] == "postgresql" for line in one.inside]
+    own = [
+        line for section in dynamic if section.words[0] == "postgresql" for line in section.inside
+    ]
     rewinds = directive(mark, "postgresql", inside=[directive(mark, "use_pg_rewind", "true"), *own])
     dcs = directive(mark, "dcs", inside=[*dynamic, rewinds])
     return pod_files.patroni(
@@ -128,7 +130,7 @@ def _crunchy(resource: Directive, spec: Directive, name: str) -> Iterator[PodFil
     own = {"ttl": "leaderLeaseDurationSeconds", "loop_wait": "syncPeriodSeconds"}
     patroni = spec.section("patroni")
     written = patroni.inside_of("dynamicConfiguration")
-    dynamic = [one for one in written if one.words[0] not in own]
+    dynamic = [setting for setting in written if setting.words[0] not in own]
     for key, field in own.items():
         dynamic += (directive(line.mark, key, line.value) for line in patroni.each(field))
     spread: Apart = (*PREFERS_NODES, (ZONE, "preferred"))
@@ -149,9 +151,9 @@ def _crunchy(resource: Directive, spec: Directive, name: str) -> Iterator[PodFil
         unsimulated=(
             *unknown_keys(spec, _OF_CRUNCHY),
             *(
-                f"{one.words[0]}, which the operator overwrites with patroni.{own[one.words[0]]}"
-                for one in written
-                if one.words[0] in own
+                f"{setting.words[0]}, which the operator overwrites with patroni.{own[setting.words[0]]}"
+                for setting in written
+                if setting.words[0] in own
             ),
         ),
     )

@@ -42,7 +42,7 @@ _RELEVANT: Final = re.compile(
 _UNREAD: Final = re.compile("maxscale|pgpool|proxysql|haproxy|orchestrator|twemproxy|predixy")
 _LEADS: Final = re.compile("master|primary|source|leader|seed|bootstrap")
 _ROLE: Final = re.compile(
-    rf"(?:{_LEADS.pattern}|slave|replica|secondary|tertiary|follower|node)s?|\d+|-[a-e]$"
+    rf"(?:{_LEADS.pattern}|slave|replica|secondary|tertiary|follower|node|standby|read|write)s?|\d+|-[a-e]$"
 )
 _HOOKS: Final = {"safely": re.compile(r"prestop-(?:redis|valkey)"), "plain": re.compile("failover")}
 """Patterns of ``preStop`` hooks that fail over; Bitnami's script pauses writes first."""
@@ -70,10 +70,12 @@ def with_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Conf
     containers = [own.container for workload in (*servers, *beside) for own in workload.first]
     found = [config for workload in beside for config in _files_beside(workload, others)]
     others += scripted([command for container in containers for command in container.commands])
-    idle = (own.name for own in beside if not own.programs and _UNREAD.search(own.image))
-    unread = [f"that the workload {name} plays no part" for name in idle]
     for cluster, guesses in clusters:
-        found[:0] = _cluster_files(cluster, others, (*guesses, *unread))
+        found[:0] = _cluster_files(cluster, others, guesses)
+    unread = tuple(own.name for own in beside if not own.programs and _UNREAD.search(own.image))
+    found[:1] = (
+        replace(c, instance=c.instance and replace(c.instance, unread=unread)) for c in found[:1]
+    )
     placed, sources = {config.program for config in found}, {own.name for own in manifests}
     has_store = any(config.pod_set for config in (*found, *others))
     seen = {config.program for own in workloads for config in own.programs if has_store}
@@ -91,7 +93,7 @@ def with_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Conf
 def _files_beside(workload: Workload, others: Sequence[Config]) -> list[Config]:
     if "pgbouncer" in workload.image:
         return [pod_config(pooler(workload.root.section("spec"), "replicas", 1))]
-    return _adopted(workload, others)
+    return [*_adopted(workload, others)]
 
 
 def _workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iterator[Workload]:
@@ -204,26 +206,23 @@ def _beside(workloads: Sequence[Workload], servers: Sequence[Workload]) -> list[
     return [*found.values()]
 
 
-def _adopted(workload: Workload, others: Sequence[Config]) -> list[Config]:
+def _adopted(workload: Workload, others: Sequence[Config]) -> Iterator[Config]:
     """A program whose file is out of reach gets the nearest loose ones, by its role if possible."""
 
     def rank(file: Config) -> tuple[int, int]:
         roles = {*_ROLE.findall(workload.name)} & {*_ROLE.findall(file.name)}
         return len(roles), closeness(str(PurePath(file.name).parent), workload.source)
 
-    found = []
     for config in workload.configs() if workload.kind != "Job" else ():
+        assert config.instance is not None
         loose = [file for file in others if file.program is config.program and _is_loose(file)]
-        if loose and config.instance and not config.instance.files:
-            files = [file for file in loose if rank(file) == max(map(rank, loose))]
-            root = replace(
-                files[0].root, inside=tuple(x for file in files for x in file.root.inside)
-            )
-            config = replace(config, name=files[0].name, root=overlaid(root, config.root))  # noqa: PLW2901
-        found.append(
-            replace(config, instance=config.instance and replace(config.instance, files=()))
-        )
-    return found
+        best = None if config.instance.files else max(map(rank, loose), default=None)
+        # A manifest among its files would hide the other resources in it.
+        own = replace(config, instance=replace(config.instance, files=()))
+        for file in (file for file in reversed(loose) if rank(file) == best):
+            note = f"{file.name}: assumed to configure {workload.name}, whose file was not found"
+            own = replace(own, root=overlaid(file.root, own.root), unread=(*own.unread, note))
+        yield own
 
 
 def _pod_set(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> PodSet:
@@ -240,7 +239,7 @@ def _pod_set(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> PodSet:
         store=_store(workloads[0]),
         pods=pods,
         called="|".join(own.called for own in sets),
-        apart=(*(pair for own in sets for pair in own.apart), *pinned),  # type: ignore[arg-type]
+        apart=(*(pair for own in sets for pair in own.apart), *pinned),
         zones=tuple(zone for own in sets for zone in own.zones) * all(own.zones for own in sets),
         hands_over=next((way for way, signature in _HOOKS.items() if signature.search(runs)), ""),
         is_guess=any(own.is_guess for own in sets),
@@ -253,11 +252,14 @@ def _cluster_files(
 ) -> Iterator[Config]:
     """Yield the files of a cluster's pods, with their roles at the first start."""
     configs = [config for workload in cluster for config in _adopted(workload, others)]
+    watchers = [config for config in configs if config.program is SENTINEL_FILES]
+    if watchers and not watchers[0].root.last("sentinel", "monitor"):
+        guesses += ("that the quorum of the Sentinels is a majority (no file sets it)",)
     pods = apart = _pod_set([own for own in cluster if not _only_watches(own)], guesses)
     if watching := [*filter(_only_watches, cluster)]:
         apart = replace(_pod_set(watching, ()), group=pods.group, more="")
     files: list[PodFile] = []
-    if watchers := [config for config in configs if config.program is SENTINEL_FILES]:
+    if watchers:
         hosts = tuple(config.hosts[0] for config in watchers)
         files += _watching(watchers, replace(apart, pods=hosts), pods.pods[0])
     has_source = watchers or any(master_line(config.root) for config in configs)

@@ -47,11 +47,11 @@ _SIGNS: Final = (
 )
 """What ``PORTS /NAME IMAGE`` of a container shows, if its command is hidden in the image."""
 
-_OF_PORTS: Final = {
-    REDIS_FILES: [("16379", "cluster-enabled yes")],
-    MYSQL_FILES: [("4567", "[mysqld]\nwsrep_on=ON")],
-}
-"""The setting that the port of Redis Cluster's bus or of Galera's replication implies."""
+_IMPLIED: Final = (
+    (REDIS_FILES, r"\b16379 ", "cluster-enabled yes"),
+    (MYSQL_FILES, r"\b4567 |/\S*galera", "[mysqld]\nwsrep_on=ON"),
+)
+"""The settings that it implies: the bus of Redis Cluster, and Galera's port or name."""
 
 _WEB_PORTS: Final = {"80", "443", "3000", "5000", "8000", "8080"}
 
@@ -116,8 +116,8 @@ class Workload:
         is_tool = TOOLS.search(label) or "operator" in name or (ports and ports <= _WEB_PORTS)
         if entry.words != ("containers",) or is_tool or not image:
             return
+        signs = " ".join((*sorted(ports), f"/{entry.text('name')}", image))
         if not processes.own and all(program.store for program in processes.programs):
-            signs = " ".join((*sorted(ports), f"/{entry.text('name')}", image))
             evident = [program for program, pattern in _SIGNS if re.search(pattern, signs)]
             is_proxy = re.search("proxy|router|scale", label)
             processes.programs = evident[:1] * (not is_proxy) or processes.programs
@@ -125,12 +125,12 @@ class Workload:
         scripts = tuple({command.mark.source: None for command in processes.container.commands})
         instance = Instance(self.pod_set.mark, (), release, is_container=True, inputs=scripts)
         for config in processes.configs(instance):
-            implied = (text for port, text in _OF_PORTS.get(config.program, ()) if port in ports)
-            lines = (
-                parsed(config.program, "".join(implied), entry.mark)
-                if config.program in _OF_PORTS
-                else ()
+            implied = (
+                text
+                for of, sign, text in _IMPLIED
+                if of is config.program and re.search(sign, signs)
             )
+            lines = (line for text in implied for line in parsed(config.program, text, entry.mark))
             root = replace(config.root, inside=(*lines, *config.root.inside))
             is_server = ports & {"3306", "6379", "26379"} or _SERVERS.fullmatch(name)
             if root.inside or is_server or not config.program.store:

@@ -80,9 +80,9 @@ def pods_named(
 def lines_in(*texts: Directive | None) -> list[Directive]:
     """The lines of ``redis.conf`` that these values hold, each at the place of its value."""
     return [
-        replace(line, mark=one.mark)
-        for one in filter(None, texts)
-        for line in read_lines(one.value, one.mark.source).inside
+        replace(line, mark=text.mark)
+        for text in filter(None, texts)
+        for line in read_lines(text.value, text.mark.source).inside
     ]
 
 
@@ -117,8 +117,10 @@ def patroni(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
         own = directive(
             mark, "postgresql", inside=[directive(mark, "connect_address", f"{pod}:5432")]
         )
-        said = [one for one in common if one.words[0] == "postgresql"]
-        own = replace(own, inside=(*(line for one in said for line in one.inside), *own.inside))
+        said = [section for section in common if section.words[0] == "postgresql"]
+        own = replace(
+            own, inside=(*(line for section in said for line in section.inside), *own.inside)
+        )
         lines = [*common, directive(mark, "scope", pods.group), directive(mark, "name", pod), own]
         yield PodFile(PATRONI_FILES, directive(mark, inside=lines), pods, pod)
 
@@ -143,19 +145,21 @@ def sentinels(
     """A Sentinel in each pod, which knows all others; a number among ``options`` is a default."""
     mark = pods.mark
     said = {
-        key: directive(mark, key, one) if isinstance(one, int) else one
-        for key, one in options.items()
+        key: directive(mark, key, entry) if isinstance(entry, int) else entry
+        for key, entry in options.items()
     }
     quorum = said.pop("quorum")
     common = [directive(quorum.mark, "sentinel", "monitor", name, master, 6379, quorum.value)]
-    common += (directive(one.mark, "sentinel", key, name, one.value) for key, one in said.items())
+    common += (
+        directive(entry.mark, "sentinel", key, name, entry.value) for key, entry in said.items()
+    )
     common += more
-    ids = {one: f"{place:040x}" for place, one in enumerate(pods.pods, 1)}
+    ids = {entry: f"{place:040x}" for place, entry in enumerate(pods.pods, 1)}
     for pod, own in ids.items():
         others = (
-            directive(mark, "sentinel", "known-sentinel", name, one, 26379, known_as)
-            for one, known_as in ids.items()
-            if one != pod
+            directive(mark, "sentinel", "known-sentinel", name, entry, 26379, known_as)
+            for entry, known_as in ids.items()
+            if entry != pod
         )
         lines = [directive(mark, "sentinel", "myid", own), *common, *others]
         yield PodFile(SENTINEL_FILES, directive(mark, inside=lines), pods, pod)

@@ -62,8 +62,8 @@ def _as_zalando_is_set(configs: list[Config]) -> list[Config]:
     }
     failsafe = keys.get("enable_patroni_failsafe_mode")
     found = []
-    for one in configs:
-        root, own = one.root, one.pod_set
+    for file in configs:
+        root, own = file.root, file.pod_set
         dcs = root.at("bootstrap", "dcs")
         if own in sets and dcs and failsafe and on(failsafe) and not dcs.last("failsafe_mode"):
             dcs = replace(
@@ -72,19 +72,23 @@ def _as_zalando_is_set(configs: list[Config]) -> list[Config]:
             root = replace(
                 root, inside=(*root.inside, directive(dcs.mark, "bootstrap", inside=[dcs]))
             )
-        found.append(replace(one, root=root, pod_set=changed.get(own, own) if own else None))
+        found.append(replace(file, root=root, pod_set=changed.get(own, own) if own else None))
     return found
 
 
 def _as_listed(configs: list[Config]) -> list[Config]:
     """Call the pods as kubectl does, if it lists as many; the primary comes first."""
-    listed = [pod for one in configs if one.program is KUBECTL for pod in listed_pods(one.root)]
+    listed = [
+        pod for entry in configs if entry.program is KUBECTL for pod in listed_pods(entry.root)
+    ]
     names: dict[str, str] = {}
     changed: dict[PodSet | None, PodSet] = {}
     for own in dict.fromkeys(config.pod_set for config in configs if config.pod_set and listed):
         found = {server.name: server for server in listed if re.fullmatch(own.called, server.name)}
         places = {pod: place for place, pod in enumerate(own.pods)}
-        pods = sorted(found, key=lambda one: (not found[one].leads, places.get(one, len(places))))
+        pods = sorted(
+            found, key=lambda entry: (not found[entry].leads, places.get(entry, len(places)))
+        )
         if len(pods) == len(own.pods):
             names |= zip(own.pods, pods, strict=True)
             changed[own] = replace(own, pods=tuple(pods))
@@ -101,7 +105,7 @@ def _as_listed(configs: list[Config]) -> list[Config]:
     ]
 
 
-def _renamed(one: Directive, names: Mapping[str, str]) -> Directive:
-    parts = (word.partition(":") for word in one.words)
+def _renamed(line: Directive, names: Mapping[str, str]) -> Directive:
+    parts = (word.partition(":") for word in line.words)
     words = tuple(names.get(host, host) + colon + port for host, colon, port in parts)
-    return Directive(words, one.mark, tuple(_renamed(inner, names) for inner in one.inside))
+    return Directive(words, line.mark, tuple(_renamed(inner, names) for inner in line.inside))
