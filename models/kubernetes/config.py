@@ -106,7 +106,7 @@ def _place(draft: Draft) -> None:
         return
     draft.guesses.append(f"that a pod starts in {BOOT}")
     tables = [line for config in draft.deployment.of(KUBECTL) for line in config.root.each("node")]
-    zone_of = {one.words[1]: one.words[2] for one in tables}
+    zone_of = {row.words[1]: row.words[2] for row in tables}
     node_of = {pod.name: pod.node for pod in running_pods(draft.deployment)}
     nodes = [node_of.get(pod, "") for pod in pods]
     zones = [zone_of.get(node, "") for node in nodes]

@@ -196,8 +196,11 @@ class _Chart:
                 _overrides(folder),
                 values,
             ),
-            "Chart": {key[:1].upper() + key[1:]: about[key] for key in map(str, about)}
-            | {"Name": name},
+            "Chart": {
+                "Name": name,
+                "Version": about.get("version"),
+                "AppVersion": about.get("appVersion"),
+            },
             "Release": {"Name": name, "Namespace": "default", "IsInstall": True},
         }
         helpers = (_parse(text_or_nothing(file)) for file in sorted(folder.glob("**/templates/_*")))
@@ -240,7 +243,7 @@ class _Chart:
                 value = "" if is_block or is_alone or "indent" in source else "<value>"
             variables |= dict.fromkeys(names, value)
             if keyword == "define":
-                self.named[value] = node.body
+                self.named[_text(value)] = node.body
             elif keyword == "range" and value and isinstance(value, dict | list):
                 for pair in value.items() if isinstance(value, dict) else enumerate(value):
                     variables |= zip(reversed(names), reversed(pair), strict=False)

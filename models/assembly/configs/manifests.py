@@ -68,7 +68,11 @@ def pod_manifests(resources: Iterable[Directive], name: str, text: str) -> list[
         "ConfigMap|Secret|Service|Pod|Job|StatefulSet|Deployment.*|Replica.+",
     )
     own = (resource for resource in resources if re.fullmatch(kinds, resource.text("kind")))
-    return [Manifest(MANIFESTS, name, resource, lines=lines) for resource in own]
+    return [
+        Manifest(MANIFESTS, name, resource, lines=lines)
+        for resource in own
+        if resource.last("metadata")
+    ]
 
 
 def rendered_documents(

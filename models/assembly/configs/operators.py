@@ -130,7 +130,7 @@ def _crunchy(resource: Directive, spec: Directive, name: str) -> Iterator[PodFil
     own = {"ttl": "leaderLeaseDurationSeconds", "loop_wait": "syncPeriodSeconds"}
     patroni = spec.section("patroni")
     written = patroni.inside_of("dynamicConfiguration")
-    dynamic = [setting for setting in written if setting.words[0] not in own]
+    dynamic = [item for item in written if item.words[0] not in own]
     for key, field in own.items():
         dynamic += (directive(line.mark, key, line.value) for line in patroni.each(field))
     spread: Apart = (*PREFERS_NODES, (ZONE, "preferred"))
@@ -151,9 +151,9 @@ def _crunchy(resource: Directive, spec: Directive, name: str) -> Iterator[PodFil
         unsimulated=(
             *unknown_keys(spec, _OF_CRUNCHY),
             *(
-                f"{setting.words[0]}, which the operator overwrites with patroni.{own[setting.words[0]]}"
-                for setting in written
-                if setting.words[0] in own
+                f"{item.words[0]}, which the operator overwrites with patroni.{own[item.words[0]]}"
+                for item in written
+                if item.words[0] in own
             ),
         ),
     )
