@@ -156,6 +156,8 @@ LAYOUTS = {
       dest: /etc/patroni.yml
       content: "scope: shop\\nname: {{ inventory_hostname }}\\netcd3: {host: 127.0.0.1:2379}"
     when: inventory_hostname != 'c'
+  - copy: {dest: /etc/pgbouncer.ini, content: "[databases]"}
+    run_once: true
   - copy:
       dest: /etc/systemd/system/etcd.service
       content: |
@@ -164,7 +166,7 @@ LAYOUTS = {
         ExecStart=/usr/bin/etcd --name {{ inventory_hostname }} \\
           --initial-cluster a=http://a:2380,b=http://b:2380,c=http://c:2380
 """),
-        {"Patroni": "a b", "etcd": "a b c"},
+        {"Patroni": "a b", "etcd": "a b c", "PgBouncer": "a"},
     ),
 }
 
@@ -222,6 +224,13 @@ def test_a_missing_template_is_reported(tmp_path: Path) -> None:
     site = INSTALL + "  - template: src=gone.j2 dest=/etc/mysql/conf.d/z.cnf\n"
     (guess,) = summarise(read(tmp_path, CLUSTER | {"site.yml": site})).uncertain
     assert guess.startswith("that /etc/mysql/conf.d/z.cnf on a, b, c plays no part")
+
+
+def test_aliases_of_one_machine_are_reported(tmp_path: Path) -> None:
+    """Three servers on one machine would silently survive its loss."""
+    hosts = "[db]\n" + "".join(f"{name} ansible_host=192.0.2.1\n" for name in "abc")
+    guesses = summarise(read(tmp_path, CLUSTER | {"hosts": hosts})).guesses
+    assert "that the 3 hosts at 192.0.2.1 are separate machines" in guesses
 
 
 def test_a_missing_role_is_reported(tmp_path: Path) -> None:

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
+from sengu.models.application.config import PGBOUNCER
 from sengu.models.assembly.configs.config import Config, Instance
 from sengu.models.assembly.configs.parsing import Parser, parse_lines
 from sengu.models.assembly.configs.processes import CONFIG_NAME, Processes, overlaid, scripted
@@ -84,6 +85,9 @@ def _on(host: Host, instance: Instance, parse: Parser) -> list[Config]:
     if rows := [row for command in host.shell.commands for row in _rows(command)]:
         root = Directive((), rows[0].mark, (*rows,))
         started.append(Config(PROXYSQL_FILES, root.mark.source, root, instance=instance))
+    for path, lines in host.shell.files.written.items():
+        if lines and re.search(r"pgbouncer[^/]*\.ini$", path):
+            started.append(Config(PGBOUNCER, lines[0].mark.source, Directive((), lines[0].mark)))
     for config in (*files, *containers_of(host.shell), *started):
         program = config.program
         if config.instance and config.instance.is_container and config.hosts:
