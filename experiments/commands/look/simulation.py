@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from shlex import join
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.api.arguments import read_workers
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.display import Verbatim, format_notes
 from sengu.experiments.api.evidence import describe_evidence
@@ -47,7 +48,7 @@ class FirstLook:
         profile: ProfileLike | None,
         workers: int,
     ) -> None:
-        self._design, self._typed, self._workers = design, typed, workers
+        self._design, self._typed, self._workers = design, typed, read_workers(workers)
         self._profile = choose_profile(design, profile)
         self._called = [word, *option_for(given_files())]
 

@@ -83,8 +83,8 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
 
 
 def test_a_design_is_simulated_as_it_is(capsys: pytest.CaptureFixture[str]) -> None:
-    """A second file would be written, or the answer would not fit a screen."""
-    assert main(["sentinel-2-hosts", "--workers", "1"]) == 0
+    """Without options it would fail, write a second file, or not fit a screen."""
+    assert main(["sentinel-2-hosts"]) == 0
     out = capsys.readouterr().out
     assert out.startswith("design sentinel-2-hosts, ")
     assert "error: No failover once one host is lost" in out
