@@ -101,6 +101,8 @@ def _listed(seeds: Directive) -> Iterator[str]:
 def _version(draft: Draft) -> dict[str, Sourced]:
     """8.0 for releases before 8.4; of all others, 8.4 is the nearest."""
     nearest = "8.0" if draft.deployment.older("mysql", "8.4") else "8.4"
+    if draft.deployment.older("mysql", "8"):
+        draft.guesses.append("that Group Replication 5.7 acts as 8.0")
     return {"version": Sourced(nearest, release_origin(draft) or ASSUMED)}
 
 

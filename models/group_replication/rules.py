@@ -53,7 +53,8 @@ def never_comes_back(deployment: Deployment) -> Iterator[Breach]:
         name = "group_replication_autorejoin_tries"
         found = server.last("group-replication-autorejoin-tries")
         if found is None and old:
-            yield Breach(server.mark, f"{name} = 0 (default)", f"{name} = 3")
+            upgrade = " (needs MySQL 8.0.16)" * bool(deployment.older("mysql", "8.0.16"))
+            yield Breach(server.mark, f"{name} = 0 (default)", f"{name} = 3{upgrade}")
         elif found is not None and is_filled_in(found) and number(found, 3) == 0:
             yield Breach(found.mark, f"{name} = 0", f"{name} = 3")
 

@@ -232,8 +232,8 @@ def _add(draft: Draft) -> None:
     asked = {script["asks"].value for script in scripts.values() if "asks" in script}
     if not proxy and "operator" in draft.blocks and "role:master" not in asked:
         draft.doubts.append(
-            "keepalived moves the address to a server that nobody has promoted. Here people do "
-            "that; if yours takes writes at once, its outages are shorter"
+            "keepalived moves the address to a server that nobody has promoted. Here an operator "
+            "does; if yours takes writes at once, its outages are shorter"
         )
     further = {word for instance in instances(draft.deployment) for word in instance.addresses}
     if further := further - {word for instance in sharing for word in instance.addresses}:
@@ -256,9 +256,11 @@ def _folders(sharing: Sequence[Instance]) -> list[str]:
 
 
 def one_address(deployment: Deployment) -> list[Instance]:
-    """The instances of all hosts that share the first address."""
+    """The instances that share the first address, if possible one beside a database or proxy."""
+    parts = (c for c in deployment.configs if c.program.store or c.program.block in _PROXIES)
+    hosts = {host for config in parts for host in config.hosts}
     found: list[Instance] = []
-    for instance in instances(deployment):
+    for instance in sorted(instances(deployment), key=lambda own: hosts.isdisjoint(own.hosts)):
         is_new = all(instance.root is not old.root or instance.hosts != old.hosts for old in found)
         if is_new and all(map(instance.shares, found)):
             found.append(instance)

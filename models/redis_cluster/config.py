@@ -111,11 +111,15 @@ def clusters(deployment: Deployment) -> Iterator[tuple[ShardLines, ...]]:
 
 def _locate(inventory: Inventory) -> None:
     """Add each cluster whose nodes are known; only its masters vote."""
+    files = inventory.deployment.of(CLUSTER_NODES)
     for number, config in enumerate(_answers(inventory.deployment), 1):
         shards = shards_of(config)
         if not shards:
             raise config.root.mark.error("no master here has slots, so there is no cluster as yet")
-        if not inventory.deployment.of(CLUSTER_NODES):
+        if len(shards) < 3 and any(f.root.last("create") for f in files):
+            reason = "redis-cli would refuse fewer than 3 masters"
+            inventory.uncertain.append(f"the nodes of Redis Cluster ({reason})")
+        if not files:
             counts = f"{len(shards)} masters and {len(config.root.inside) - len(shards)} replicas"
             inventory.guesses.append(f"that Redis Cluster has {counts} (no file creates it)")
         nodes = {node: inventory.origin(node) for shard in shards for node in shard.nodes}

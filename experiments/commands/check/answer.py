@@ -147,8 +147,10 @@ def describe_findings(findings: Findings, deployment: Deployment) -> Iterator[st
     for config in deployment.configs:  # one file may hold several
         read.setdefault(config.name, {})[config.program.name] = None
     files = ", ".join(f"{name} ({', '.join(programs)})" for name, programs in read.items())
-    if findings or not (obstacle := summarise(deployment).obstacle):
+    obstacle = summarise(deployment).obstacle
+    if findings or not obstacle:
         yield Verbatim(f"{counted(findings)} in {files}")
+        yield from [Verbatim(f"inconclusive: {printable(obstacle)}")] * bool(obstacle)
     else:
         yield Verbatim(f"inconclusive: {printable(obstacle)}; no rule is broken in {files}")
 

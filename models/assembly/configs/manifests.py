@@ -87,7 +87,8 @@ def rendered_documents(
                 line.mark.line for line in output if re.match(r"(?!.*checksum).*<value>", line.text)
             )
             return documents or [_stub(Mark(name, 1, 1), "List")], next(open_lines, None)
-    given, template = strip_template(text)
+    # Flux and envsubst fill in the default of a variable that the cluster does not set.
+    given, template = strip_template(re.sub(r"(?m)(?<=: )\"?\$\{\w+:[-=](\d+)\}\"?$", r"\1", text))
     # A template often has a whole file in a condition.
     texts = (given, strip_template(text, perhaps=True).text)
     return next(filter(None, ([*documents_in(own, name, unread)] for own in texts)), []), template

@@ -146,6 +146,7 @@ def _crunchy(resource: Directive, spec: Directive, name: str) -> Iterator[PodFil
         ),
         zones=pinned_to(directive(spec.mark, inside=sets)) if all(map(pinned_to, sets)) else (),
         more="replicas: 3",
+        is_guess=not all((own.text("replicas") or "1").isdecimal() for own in sets),
         labels={"postgres-operator.crunchydata.com/cluster": name},
         budget=sets[0] if len(sets) == 1 else None,
         unsimulated=(

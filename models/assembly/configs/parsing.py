@@ -111,8 +111,8 @@ def _of_any_branch(program: ConfiguredProgram, template: str, name: str) -> _Rea
         with contextlib.suppress(SpecError):  # both branches of a condition may not go together
             more = _roots(program, strip_template(text, perhaps=True).text, name)
         return [*zip_longest(roots, more[: len(roots)])]
-    reason = "a template that leaves too much open; give the file that it makes"
-    raise SpecError(name, wrong.line, wrong.column, reason)
+    reason = f"a template that is broken or leaves too much open: {wrong.message.partition(';')[0]}"
+    raise SpecError(name, wrong.line, wrong.column, f"{reason}; give the file that it makes")
 
 
 def _roots(program: ConfiguredProgram, text: str, name: str) -> list[Directive]:

@@ -134,7 +134,7 @@ class Processes:
         return [program for program in _RUNNABLE if re.search(program.images, base)] or by_name
 
     def _commands(self, program: ConfiguredProgram) -> Iterator[Command]:
-        return self.container.started("|".join(program.started_as) + r"(?:\.py)?")
+        return self.container.started(rf"(?:{'|'.join(program.started_as) or '(?!)'})(?:\.py)?")
 
     def _in(self, path: str, program: ConfiguredProgram | None = None) -> list[Config]:
         """Parse a file, by its content or as one of this program."""

@@ -146,11 +146,15 @@ _OTHERS: Final = re.compile(
 _SOURCE: Final = re.compile(r"^(?:from [\w.]+ )?import [\w.*({'\"]", re.MULTILINE)
 """The first lines of Python, Java and JavaScript, in which other programs' words mean nothing."""
 
+_SAMPLE: Final = 250_000
+"""The characters that decide: twice the size of Redis' sample file, and not a whole SQL dump."""
+
 _SOURCE_FILES: Final = (".js", ".jsx", ".ts", ".tsx", ".py", ".java", ".go", ".php", ".rb", ".cs")
 
 
 def program_of(text: str, name: str) -> ConfiguredProgram | None:
     """Detect the program by its signature keywords; None for a design or anything else."""
+    text = text[:_SAMPLE]
     if _OTHERS.search(text):
         return None
     if _SOURCE.search(text) or name.endswith(_SOURCE_FILES):

@@ -271,7 +271,7 @@ def test_a_url_needs_no_file(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["design", url]) == 0
     assert SECRET not in "".join(capsys.readouterr())
     code, _, err = checked(capsys, f"ftp://a:{SECRET}@files")
-    assert (code, err.startswith("URL: is of no program")) == (2, True)
+    assert (code, err.startswith("URL: belongs to no supported")) == (2, True)
 
 
 @pytest.mark.parametrize(

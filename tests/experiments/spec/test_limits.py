@@ -12,7 +12,7 @@ from sengu.experiments.commands.sensitivity.answer import MOST_SAMPLES
 from sengu.experiments.spec import yaml_document
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.study.analysis.sweep import MOST_POINTS
-from sengu.models.assembly.configs import reading
+from sengu.models.assembly.configs import includes, reading
 from sengu.models.assembly.configs import text as config_text
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files import contents
@@ -32,7 +32,7 @@ PAGE = (ROOT / "docs/reference/limits.md").read_text()
         f"{yaml_document.MAX_DEPTH} levels",
         f"| {config_text.MAX_BYTES / 1e6:.0f} MB, {reading.MAX_LINES:,} lines, "
         f"blocks {hcl._DEEPEST} deep; in YAML {yaml_document.MAX_CHARACTERS / 1e6:.0f} MB "
-        f"and {mappings._MOST:,} values; {reading._MOST_INCLUDED} files",
+        f"and {mappings._MOST:,} values; {includes._MOST_INCLUDED} files",
         f"| {MOST_HOSTS} hosts |",
         f"| {mapping._LARGEST_TRACE_BYTES / 1e6:.0f} MB: a million",
         f"| {LONGEST_NS // YEAR_NS} years |",

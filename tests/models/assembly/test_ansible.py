@@ -223,7 +223,7 @@ def test_a_missing_template_is_reported(tmp_path: Path) -> None:
     """The settings of a server would be left out silently."""
     site = INSTALL + "  - template: src=gone.j2 dest=/etc/mysql/conf.d/z.cnf\n"
     (guess,) = summarise(read(tmp_path, CLUSTER | {"site.yml": site})).uncertain
-    assert guess.startswith("that /etc/mysql/conf.d/z.cnf on a, b, c plays no part")
+    assert guess.startswith("what /etc/mysql/conf.d/z.cnf does on a, b, c")
 
 
 def test_aliases_of_one_machine_are_reported(tmp_path: Path) -> None:
@@ -237,9 +237,9 @@ def test_a_missing_role_is_reported(tmp_path: Path) -> None:
     """A proxy from Galaxy would vanish, and a refusal would blame the inventory."""
     site = INSTALL + "- hosts: lb\n  roles: [acme.haproxy]\n"
     guesses = summarise(read(tmp_path / "proxy", CLUSTER | {"site.yml": site})).guesses
-    assert "that acme.haproxy on front plays no part (it is not here)" in guesses
-    with pytest.raises(SpecError, match=r"needs acme\.galera"):
-        read(tmp_path / "all", {"hosts": HOSTS, "site.yml": "- hosts: db\n  roles: [acme.galera]"})
+    assert "what acme.haproxy does on front (it is not here)" in guesses
+    with pytest.raises(SpecError, match=r"needs acme\.redis"):
+        read(tmp_path / "all", {"hosts": HOSTS, "site.yml": "- hosts: db\n  roles: [acme.redis]"})
 
 
 def test_endless_includes_are_cut_short(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -266,3 +266,21 @@ def test_a_broken_task_stops_no_other(task: str, tmp_path: Path) -> None:
     """One odd task would end in a traceback."""
     summary = summarise(read(tmp_path, CLUSTER | {"site.yml": f"{INSTALL}  - {task}\n"}))
     assert summary.programs[0][1].hosts == ["a", "b", "c"]
+
+
+def test_an_external_role_installs_the_program_of_its_name(tmp_path):
+    """A repository with only Galaxy roles would be refused, although it lists all hosts."""
+    site = "- hosts: db\n  roles: [acme.mariadb-galera]\n- hosts: lb\n  roles: [acme.haproxy]\n"
+    summary = summarise(read(tmp_path, {"hosts": CLUSTER["hosts"], "site.yml": site}))
+    assert summary.read == ["Galera on a, b, c (hosts)", "HAProxy on front (hosts)"]
+    assert "what acme.mariadb-galera does on a, b, c (it is not here)" in summary.uncertain
+
+
+def test_the_address_of_the_database_counts_before_that_of_the_web_tier(tmp_path):
+    """The database would lose its virtual IP to that of hosts which are not simulated."""
+    vrrp = "vrrp_instance a {{\n virtual_ipaddress {{\n 192.0.2.{}\n }}\n}}\n"
+    play = "- hosts: {0}\n  tasks:\n  - template: src={0}.j2 dest=/etc/keepalived.conf\n"
+    files = CLUSTER | {"web.j2": vrrp.format(8), "db.j2": vrrp.format(9)}
+    files |= {"hosts": "[web]\nw1\nw2\n" + HOSTS}
+    files |= {"site.yml": play.format("web") + INSTALL + play.format("db")}
+    assert summarise(read(tmp_path, files)).read[-1].startswith("keepalived on a, b, c")

@@ -83,7 +83,7 @@ def test_a_program_is_told_by_its_file(name: str, text: str, program: str, tmp_p
         ("#!/bin/sh\ncat > a <<E\nserver = true\ndatacenter = 1\nE\n", "a script that writes"),
         (
             '{"datacenter": {% if a %}"b"{% endif %}, {% if c %}1{% endif %}',
-            "a template that leaves",
+            "a template that is broken or leaves",
         ),
     ],
 )
@@ -247,7 +247,7 @@ def test_templates_of_all_kinds(text: str, left: str) -> None:
 def test_a_template_that_breaks_off_is_called_one() -> None:
     """People would look for a missing bracket in a file that has all of them."""
     text = '{"server": true, "retry_join":\n{% if a %}\n["b"],\n{% endif %}\n"ui": true}'
-    with pytest.raises(SpecError, match="a template that leaves too much open"):
+    with pytest.raises(SpecError, match="a template that is broken or leaves too much open"):
         parse_configs(text, "consul.json.j2")
 
 

@@ -13,6 +13,7 @@ from sengu.models.application.config import connections
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.draft import Draft
 from sengu.models.assembly.configs.programs import OF_STORES
+from sengu.models.assembly.configs.reading import NOISE
 from sengu.models.assembly.configs.summary import Summary
 from sengu.models.base.files.errors import SpecError
 from sengu.models.galera.config import GALERA_FILES
@@ -71,7 +72,9 @@ def _format(draft: Draft) -> str:
     read = [config for config in configs if config.root.inside or config.program.store] or configs
     programs = [*dict.fromkeys(config.program.name for config in read)]
     if not draft.stores and not draft.called:
-        wanted = ", ".join(program.name for program in OF_STORES)
+        wanted = ", ".join(program.name for program in OF_STORES if program.name not in programs)
+        causes = (*draft.deployment.unread, *Summary(draft).uncertain)
+        wanted += "".join([f". Note: {cause}" for cause in causes if not NOISE.search(cause)][:1])
         what = f"{' and '.join(programs)} alone"
         if any(connection.is_near for connection in connections(draft.deployment)):
             what = "an application beside its database, in one file of Docker Compose,"

@@ -45,12 +45,16 @@ class Hosts:
             self.members.setdefault(group, []).append(host)
             self.host_vars.setdefault(host, {}).update(variables)
 
-    def assume(self, names: list[str]) -> None:
+    def assume(self, names: list[str], servers: int = 3) -> None:
         """Add the host of each name, or a group: of the hosts named alike, or of the usual size."""
         for name in names:
             hosts = [n for n in names if _SINGLE.search(n) and n[:5] == name[:5]]
             if len(hosts := [name] if name in hosts else hosts) < 2 and name not in hosts:
-                size = 2 if re.search("slave|replica|standby|proxy|lb|balanc|keepal", name) else 3
+                size = (
+                    2
+                    if re.search("slave|replica|standby|proxy|lb|balanc|keepal", name)
+                    else servers
+                )
                 hosts = [f"{'node' if name == 'all' else name}[1:{size}]"]
                 self.assumed.append(name)
             for host in hosts:

@@ -138,7 +138,9 @@ def _attempts(
     names = _patterns(sources) if playbooks else []
     if playbooks and not (inventories and all(map(inventories[0].matching, names))):
         assumed = Hosts(playbooks[0])
-        assumed.assume([name for name in names[:20] if not names_nobody(name)] or ["all"])
+        is_sharded = any("--cluster-replicas" in sources.text(file) for file in sources.yaml)
+        groups = [name for name in names[:20] if not names_nobody(name)]
+        assumed.assume(groups or ["all"], 6 if is_sharded else 3)
         yield assumed, {file: sources.load(file) for file in playbooks}
     for inventory in inventories[:1]:
         guess = "which hosts get the templates that no task installs"

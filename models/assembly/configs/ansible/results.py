@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.application.config import PGBOUNCER
 from sengu.models.assembly.configs.config import Config, Instance
 from sengu.models.assembly.configs.parsing import Parser, parse_lines
+from sengu.models.assembly.configs.pod_files import parsed
 from sengu.models.assembly.configs.processes import CONFIG_NAME, Processes, overlaid, scripted
 from sengu.models.assembly.configs.programs import SYSTEMD
 from sengu.models.assembly.configs.repository import is_false_match
@@ -21,6 +22,9 @@ from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.hosts import is_address, names_nobody
 from sengu.models.base.files.shell.files import Span, Text, joined
 from sengu.models.base.files.shell.utilities import Command
+from sengu.models.haproxy.config import HAPROXY_FILES
+from sengu.models.mysql.config import MYSQL_FILES
+from sengu.models.patroni.config import PATRONI_FILES
 from sengu.models.proxysql.config import ADMIN_SQL, PROXYSQL_FILES
 
 if TYPE_CHECKING:
@@ -33,6 +37,14 @@ PART: Final = re.compile(
 )
 """Roles that matter; those in the group leave the kind and size of the data store as they are."""
 
+_ROLES: Final = (
+    ("galera|xtradb.cluster|pxc", MYSQL_FILES, "[mysqld]\nwsrep_on=ON"),
+    ("patroni", PATRONI_FILES, ""),
+    ("haproxy", HAPROXY_FILES, ""),
+    ("proxysql", PROXYSQL_FILES, ""),
+)
+"""Names of roles, each with its program and the settings that the name implies."""
+
 _OTHER: Final = re.compile(r"\.(?:sh|py|repo|list|bak|orig)$|/(?:s?bin|init\.d|logrotate\.d)/")
 
 
@@ -40,9 +52,31 @@ def configs_of(run: Run, parse: Parser) -> list[Config]:
     """Return the configurations of all hosts, and what their commands set up."""
     marks = {name: mark for name, mark in run.inventory.marks.items() if not names_nobody(name)}
     found = [c for name in marks for c in _on(run.hosts[name], Instance(marks[name]), parse)]
+    found += _of_missing_roles(run, found)
     commands = ((name, c) for name, host in run.hosts.items() for c in host.shell.commands)
     others = [replace(command, host=name) for name, command in commands if not _rows(command)]
     return [*dict.fromkeys(found), *scripted(others)]
+
+
+def _of_missing_roles(run: Run, found: list[Config]) -> list[Config]:
+    """A role that is not in the repository installs the program of its name, with defaults."""
+    present = {config.program for config in found if config.root.inside}
+    marks = run.inventory.marks
+    configs = {
+        (program, host): Config(
+            program,
+            marks[host].source,
+            Directive((), marks[host], parsed(program, text, marks[host]) if text else ()),
+            hosts=run.hosts[host].names,
+            instance=Instance(marks[host]),
+        )
+        for role, hosts in run.missing.items()
+        for pattern, program, text in _ROLES
+        if re.search(pattern, role) and program not in present and not role.endswith("ml")
+        for host in hosts
+        if host in marks
+    }
+    return [*configs.values()]
 
 
 def _rows(command: Command) -> tuple[Directive, ...]:
@@ -65,7 +99,7 @@ def doubts(run: Run, configs: list[Config]) -> tuple[tuple[str, ...], tuple[str,
         for name, hosts in parts.items():
             if part := PART.search(name.replace("my.cnf", "mysql")):
                 listed = ", ".join(dict.fromkeys(hosts))
-                found[f"that {name} on {listed} plays no part ({why})"] = not part[1]
+                found[f"what {name} does on {listed} ({why})"] = not part[1]
     found |= {f"that {later} runs last (it overwrites {path})": True for path, later in run.rivals}
     given = Counter(str(own.get("ansible_host")) for own in run.inventory.host_vars.values())
     for address in (a for a in given if given[a] > 1 and is_address(a) and not names_nobody(a)):
