@@ -72,7 +72,8 @@ def locate_etcd(inventory: Inventory) -> None:
 def _member_lists(configs: Sequence[Config]) -> list[Directive]:
     """The ``initial-cluster`` lines of the largest cluster; of templates, only one."""
     every = [line for config in configs if (line := config.root.last("initial-cluster"))]
-    lines = [line for line in every if not is_placeholder("".join(line.words))] or every[:1]
+    filled = [line for line in every if not is_placeholder("".join(line.words))]
+    lines = filled or sorted(every, key=lambda line: -len(line.words))[:1]
     longest = max((line.words[1:] for line in lines), key=len, default=())
     if len(longest) == 1 and len({line.words for line in lines}) > 1:
         return []  # each names only itself; Patroni's files show which belong together

@@ -126,6 +126,9 @@ def _add(draft: Draft) -> None:
     if not recovers(root):
         origin = draft.origin(*root.each(FILTERS)) or f"{draft.label(files[0].name)} has none"
         found["recover-master-cluster-filters"] = Sourced("no", origin)
+    elif not {"*", ".*"} & {*root.values(FILTERS)} and root.inside:
+        filters = ", ".join(root.values(FILTERS))
+        draft.guesses.append(f"that RecoverMasterClusterFilters ({filters}) matches this cluster")
     if not any(root.values(name) for name in ("datacenterpattern", "detectdatacenterquery")):
         found.pop("prevent-cross-data-center-master-failover", None)  # all are in the same one
     draft.blocks["orchestrator"] = {STORE: {**found, **draft.restart("orchestrator")}}

@@ -47,7 +47,13 @@ def replicated(inventory: Inventory, configs: Sequence[Config], *, others: bool)
             if len(several) == len(configs) and not others:
                 raise line.mark.error("KeyDB with several masters is not simulated")
             leave_out(inventory, config, line, "KeyDB with several masters, which is not simulated")
-    return [config for config in configs if id(config) not in several]
+    plain = [config for config in configs if id(config) not in several]
+    is_sharded = any(c.program.block == "redis-cluster" for c in inventory.deployment.configs)
+    replicates = others or any(master_line(config.root) for config in plain)
+    # Beside a cluster, containers without a master are its nodes or its tools.
+    if (is_sharded or several) and not replicates:
+        return [config for config in plain if not config.instance]
+    return plain
 
 
 def leave_out(inventory: Inventory, config: Config, line: Directive, what: str) -> None:

@@ -76,8 +76,11 @@ def created(deployment: Deployment, command: Directive | None) -> Directive | No
     tutorial of Redis Cluster.
     """
     files = node_files(deployment)
+    if command and not files and not (command.words[4:] and all(map(is_known, command.words))):
+        files = deployment.of(REDIS_FILES)
     own = [deployment.machines.find(next(calls(file))) or "".join(file.hosts[:1]) for file in files]
     declared = [host for host, file in zip(own, files, strict=True) if file.hosts]
+    declared = [host for host in declared if not re.search("init|creat|setup", host)]
     replicas, *addresses = command.words[1:] if command else ("",)
     hosts = [deployment.machines.name(host_of(address)) for address in addresses]
     # Published ports and addresses that Docker hands out lead to the declared containers.

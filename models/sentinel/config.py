@@ -176,7 +176,8 @@ def _locate_sentinels(inventory: Inventory, watch: Watch, servers: list[str]) ->
         )
     members = [*map(Member, hosts, [evidence] * len(machines) + [ASSUMED] * missing)]
     line = watch.monitor if is_declared or has_run else None
-    origin = inventory.origin(*peers) if peers and not missing else ASSUMED
+    origin = evidence if is_declared and all(machines) else ASSUMED
+    origin = inventory.origin(*peers) if peers and not missing else origin
     title = f"Sentinels of {watch.monitor.words[2]}"
     voters = hosts[: len(machines)]
     inventory.add(Group("sentinel", members, watch.name, line, voters, title, origin))

@@ -7,6 +7,7 @@ import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from shlex import join, quote
+from typing import Final
 
 from sengu.experiments.api.answer import Answer, ExitStatus
 from sengu.experiments.api.configs import Findings, check_configs, check_design, require_use
@@ -19,6 +20,8 @@ from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import URL, ForeignFileError
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.quantities import printable
+
+_MOST_FILES: Final = 8
 
 
 class Checked(Findings, Answer):
@@ -146,7 +149,9 @@ def describe_findings(findings: Findings, deployment: Deployment) -> Iterator[st
     read: dict[str, dict[str, None]] = {}
     for config in deployment.configs:  # one file may hold several
         read.setdefault(config.name, {})[config.program.name] = None
-    files = ", ".join(f"{name} ({', '.join(programs)})" for name, programs in read.items())
+    names = [f"{name} ({', '.join(programs)})" for name, programs in read.items()]
+    more = f" and {len(names) - _MOST_FILES} more files" * (len(names) > _MOST_FILES + 1)
+    files = ", ".join(names[:_MOST_FILES] if more else names) + more
     obstacle = summarise(deployment).obstacle
     if findings or not obstacle:
         yield Verbatim(f"{counted(findings)} in {files}")

@@ -19,6 +19,8 @@ from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.helm import is_values_file
 from sengu.models.assembly.configs.kustomize import Patch, read_overlays
+from sengu.models.assembly.configs.manifests import IS_MANIFEST
+from sengu.models.assembly.configs.overlooked import find_overlooked
 from sengu.models.assembly.configs.pod_clusters import with_pods
 from sengu.models.assembly.configs.programs import resembles_design
 from sengu.models.assembly.configs.reading import (
@@ -46,6 +48,10 @@ _VENDORED: Final = ("node_modules", "__pycache__", "site-packages")
 _SHARED: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")
 """Formats of many programs: a broken file stops the run only if it is named after a known one."""
 
+_NO_SETTINGS: Final = "has only documents and files of tools such as Vagrant or Terraform"
+
+_CODE: Final = re.compile(r"\.(?:sh|bash|bat|ps1)(?:\.j2)?$|(?:Dockerfile|compose|stack)[^/]*$")
+
 _CONFIGURATION: Final = re.compile(r"\.(?:conf|cnf|cfg|ya?ml|hcl|json|ini|service)$")
 """A file of another name that cannot be parsed only has some words in common with a program's."""
 
@@ -60,6 +66,7 @@ class FileSet:
         skipped: files of other programs.
         errors: configuration files that cannot be read, and empty folders.
         paths: the files in the folders, relative to these.
+        code: the scripts, Dockerfiles and Compose files, which are not read line by line.
     """
 
     configs: list[Config] = field(default_factory=list)
@@ -67,6 +74,7 @@ class FileSet:
     skipped: list[ForeignFileError] = field(default_factory=list)
     errors: list[SpecError] = field(default_factory=list)
     paths: list[str] = field(default_factory=list)
+    code: list[str] = field(default_factory=list)
 
     def deployment(
         self,
@@ -76,7 +84,10 @@ class FileSet:
     ) -> Deployment:
         """Return the deployment that the configurations describe."""
         configs, unread = read_by(self.configs, clients), describe_skipped(self.skipped)
-        return Deployment(configs, sites or {}, versions or {}, unread, find_mentions(self.paths))
+        mentions, overlooked = find_mentions(self.paths), [*find_overlooked(self.code, configs)]
+        return Deployment(
+            configs, sites or {}, versions or {}, unread, mentions, overlooked=overlooked
+        )
 
     def require_readable(self) -> FileSet:
         """Return itself; raise the first error, or that of a skipped file if there is no other."""
@@ -114,9 +125,10 @@ def read_files(words: Iterable[str | Path]) -> FileSet:
             listed[word] = False
         else:
             selected = select_files(files)
-            found.skipped += [ForeignFileError(word, 0, 0, "has only documents")] * (not selected)
+            found.skipped += [ForeignFileError(word, 0, 0, _NO_SETTINGS)] * (not selected)
             listed |= dict.fromkeys(selected, True)
             found.paths += (os.path.relpath(file, word) for file in selected)
+    found.code = [file for file in listed if _CODE.search(file) and "test" not in Path(file).name]
     overlays = read_overlays([*listed])
     roles = read_project([*listed], parse_configs)
     found.configs += roles.configs
@@ -154,6 +166,9 @@ def _add(found: FileSet, word: str, patches: Sequence[Patch], *, in_folder: bool
         text = read_text(Path(word)) if in_folder else None
     except SpecError as error:  # a dump or an archive, or a file of another user
         found.skipped.append(ForeignFileError(*error.args))
+        return
+    if text and word.endswith(".log") and IS_MANIFEST.search(text):
+        found.skipped.append(ForeignFileError(word, 0, 0, "saved output of kubectl or Helm"))
         return
     try:
         configs = read_configs(word, text, patches)

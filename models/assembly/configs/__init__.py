@@ -27,6 +27,7 @@ deployment.py     all configurations that belong together
 machines.py       the names and addresses of each host
 inventory.py      which program runs on which hosts; the rules and the draft both ask it
 draft.py          the design that the systems build from the inventory
+overlooked.py     timers in files that no reader understood
 summary.py        the "Read as" line: programs, hosts and guesses
 rules/            rules on the settings of several programs
 from_design.py    the files that a design stands for, so that the same rules apply

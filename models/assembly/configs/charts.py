@@ -10,6 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import replace
+from functools import reduce
+from pathlib import Path
 from typing import Final
 
 from sengu.models.assembly.configs import mysql_operators, pod_files
@@ -21,6 +23,8 @@ from sengu.models.assembly.configs.pod_files import (
     pod_count,
     pods_named,
 )
+from sengu.models.assembly.configs.processes import overlaid
+from sengu.models.assembly.configs.text import text_or_nothing
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.mappings import read_documents
 from sengu.models.base.files.sourced import as_name
@@ -315,5 +319,16 @@ def charts_of_release(resource: Directive) -> Iterator[tuple[str, Directive]]:
         if values is not None and values.value:
             texts = read_documents(values.value, values.mark.source, values.mark.line)
             values = next(iter(texts), None)
+        files = [root for name in about.values("valueFiles") for root in _value_file(name, about)]
+        if files:
+            values = reduce(overlaid, [*files, *filter(None, [values])])
         if chart or values is not None:
             yield chart.rpartition("/")[2], values or directive(source.mark)
+
+
+def _value_file(name: str, about: Directive) -> list[Directive]:
+    """Read ``$values/path`` of Argo CD: the path starts at the root of the repository."""
+    folders = Path(about.mark.source).parents if name.startswith("$") and ".." not in name else ()
+    files = (folder / name.partition("/")[2] for folder in folders)
+    file = str(next(filter(Path.is_file, files), ""))
+    return read_documents(text_or_nothing(file), file)[:1]

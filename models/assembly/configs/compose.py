@@ -11,6 +11,7 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import cached_property
 from pathlib import Path, PurePosixPath
 from typing import Final
 
@@ -41,6 +42,13 @@ _PARTS: Final = re.compile(
     r"router|proxy|maxscale|orchestrator|patroni|garb|pgpool|repmgr|keepalived|predixy|\bmha"
 )
 """Names of proxies and failover managers."""
+
+_PUBLIC: Final = (
+    r"(?:bitnami\w*|library|mysql|percona\w*|proxysql|coreos|hashicorp)/.*|redis|mysql|mariadb"
+)
+"""Images of the programs' own makers, and Docker's official ones."""
+
+_SCALE: Final = re.compile(r"(?:--scale[ =]|compose scale |(?<=\d ))([\w-]+)=(\d{1,2})\b")
 
 _GATEWAYS: Final = re.compile(r"nginx|traefik|envoy|caddy|pgbouncer|pgcat|odyssey")
 """Proxies that may lead to anything; they matter where their files name a data store's server."""
@@ -117,6 +125,20 @@ class _Project:
         owners = Counter(alias for alias, _ in pairs)
         self.aliases = {alias: owner for alias, owner in sorted(pairs) if owners[alias] == 1}
 
+    @cached_property
+    def scaled(self) -> dict[str, tuple[str, str]]:
+        """The first count that a Makefile or script gives a service, with that file."""
+        patterns = ("[Mm]akefile", "*.sh")
+        files = (file for pattern in patterns for file in sorted(self.folder.glob(pattern)))
+        found = [
+            (name, (count, file.name))
+            for file in files
+            for line in text_or_nothing(file).split("\n")
+            for name, count in (_SCALE.findall(line) if "scale" in line else ())
+            if int(count) > 1
+        ]
+        return dict(reversed(found))
+
     def _read(self, file: Path) -> Directive:
         try:
             return interpolated(
@@ -176,15 +198,27 @@ class _Service(Processes):
     def _image(self, entry: Directive) -> Image:
         """The image that it builds, or that another service builds under the same name."""
         build = entry.last("build") or self.project.builds.get(entry.text("image") or "?")
-        if build is None:  # a folder that is named after it may be built by hand
-            name = split_image(entry.text("image"))[0].rpartition("/")[2]
-            file = self.project.folder / name / "Dockerfile"
-            image = read_dockerfile(file, file.parent, {}) if name else Image()
-            return Image() if split_image(image.base) == split_image(entry.text("image")) else image
+        if build is None:
+            return self._built_by_hand(split_image(entry.text("image"))[0])
         context = self.project.folder / (build.value or build.text("context"))
         self.inputs.append(file := context / (build.text("dockerfile") or "Dockerfile"))
         arguments = {name: line.value for name, line in environment_of(build, "args")}
         return read_dockerfile(file, context, arguments)
+
+    def _built_by_hand(self, name: str) -> Image:
+        """The image of the folder with its name, or the only one on a base of a similar name."""
+        folder, last = self.project.folder, name.rpartition("/")[2]
+        if not last or re.fullmatch(_PUBLIC, name) or TOOLS.search(last):
+            return Image()
+        files = (file for depth in range(3) for file in folder.glob(f"{'*/' * depth}Dockerfile"))
+        images = {
+            "-".join(file.parent.relative_to(folder).parts): read_dockerfile(file, file.parent, {})
+            for file in sorted(files)[:20]
+        }
+        bases = ((image, split_image(image.base)[0]) for image in images.values())
+        alike = [image for image, base in bases if base != name and base[:5] == last[:5]]
+        own = images.get(last) or (alike[0] if len(alike) == 1 else Image())
+        return Image() if split_image(own.base)[0] == name else own
 
     def _mount(self, entry: Directive, image: Image) -> None:
         mounts = [
@@ -250,6 +284,18 @@ class _Service(Processes):
             for config in super().configs(instance or self._instance())
         ]
         count = entry.text("deploy", "replicas") or entry.text("scale")
+        guesses = ["that a crashed container is restarted (restart: no)"] * (
+            entry.text("restart") == "no"
+        )
+        if count in ("", "0", "1") and (scaled := self.project.scaled.get(entry.words[0])):
+            count = scaled[0]
+            guesses.append(f"that {entry.words[0]} is scaled as in {scaled[1]}")
+        configs = [
+            replace(
+                config, instance=config.instance and replace(config.instance, guesses=(*guesses,))
+            )
+            for config in configs
+        ]
         if not count.isdecimal() or count in ("0", "1"):  # none: it is scaled up by hand
             return configs
         if len(count) > 9 or int(count) > MOST_HOSTS:

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config, Release
 from sengu.models.assembly.configs.inventory import Inventory, take_inventory
 from sengu.models.assembly.configs.machines import Machines
+from sengu.models.assembly.configs.overlooked import Overlooked
 from sengu.models.assembly.configs.placement import choose_platform, place_files
 from sengu.models.assembly.configs.programs import PROGRAMS, STORES, SYSTEMD
 from sengu.models.assembly.configs.units import program_started
@@ -35,6 +36,7 @@ class Deployment:
         mentions: programs after which files in the given folders are named, each with a path.
         copies: folders with the files of one host each, named after that host.
         by_login: prefer the host names of folders and /etc/hosts to Patroni's or HAProxy's.
+        overlooked: timers in files that no reader understood.
     """
 
     configs: Sequence[Config]
@@ -44,6 +46,7 @@ class Deployment:
     mentions: Mapping[str, str] = field(default_factory=dict)
     copies: Sequence[PurePath] = ()
     by_login: bool = False
+    overlooked: Sequence[Overlooked] = ()
 
     def host_in(self, path: str) -> tuple[str, ...]:
         """The host that a file was copied from, if its folder names one."""

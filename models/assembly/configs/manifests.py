@@ -159,7 +159,7 @@ def unknown_kinds(documents: Iterable[Directive]) -> list[str]:
                 found["patches of a Kustomization: give what kubectl kustomize prints"] = None
         elif kind in _RELEASES:
             if not any(_charts(document)):
-                found[f"{kind} of another chart: give what helm template prints"] = None
+                found[f"{kind}s of charts that sengu does not know"] = None
         elif not (
             kind_of(document) in RESOURCES or _PLUMBING.fullmatch(kind) or _HOLDERS.fullmatch(kind)
         ):

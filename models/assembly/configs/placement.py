@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
@@ -31,7 +32,24 @@ def place_files(configs: Sequence[Config]) -> list[Config]:
         if config.instance or not (key[0] in held or key in seen):
             kept.append(config)
         seen.add(key)
-    return _without_cache(_without_spare_files(_adopt_files(_first_deployment(kept))))
+    return _without_cache(_without_spare_files(_adopt_files(_by_folder(_first_deployment(kept)))))
+
+
+def _by_folder(configs: list[Config]) -> list[Config]:
+    """A service that numbered folders repeat runs on a host for each folder."""
+    folders = {id(c): PurePath(_source_of(c)).parent for c in configs if c.hosts and _source_of(c)}
+    keys: dict[int, tuple[object, ...]] = {
+        id(config): (config.program, config.hosts[0], re.sub(r"\d", "", str(folders[id(config)])))
+        for config in configs
+        if id(config) in folders
+    }
+    counts = Counter(key for key, _ in {(key, folders[own]) for own, key in keys.items()})
+    return [
+        replace(config, hosts=(folders[id(config)].name,))
+        if counts[keys.get(id(config), ())] > 1
+        else config
+        for config in configs
+    ]
 
 
 def _without_cache(configs: list[Config]) -> list[Config]:

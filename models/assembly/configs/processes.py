@@ -25,7 +25,9 @@ from sengu.models.base.files.shell.utilities import Command
 from sengu.models.redis.config import REDIS_FILES
 from sengu.models.sentinel.config import SENTINEL_FILES
 
-TOOLS: Final = re.compile(r"exporter|insight|commander|admin|shell|backup|client|_ui\b|-ui\b")
+TOOLS: Final = re.compile(
+    r"exporter|insight|-stat\b|monitor|commander|admin|shell|backup|client|_ui\b|-ui\b"
+)
 """Images that are named after a program and do not run it."""
 
 CONFIG_NAME: Final = re.compile(r"\.(?:cnf|conf|cfg|ya?ml|hcl|json|ini)(?:\.\w+)?$")
@@ -64,8 +66,10 @@ def release_of(reference: str, line: Directive) -> Release | None:
     """Return the version that the tag of an image states."""
     image, tag = split_image(reference)
     version = re.split(r"[^\d.]", tag)[0].strip(".")
+    owner, _, name = image.rpartition("/")
+    is_public = not re.match(r"[01](?:\.|$)", version) and "$" not in owner  # else: its own version
     for program, pattern in _VERSIONED.items():
-        if pattern.fullmatch(image.rpartition("/")[2]) and (version or program == "mariadb"):
+        if is_public and pattern.fullmatch(name) and (version or program == "mariadb"):
             return Release(program, version, line, floating=version.count(".") < 2)
     return None
 

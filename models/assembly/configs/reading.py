@@ -167,7 +167,7 @@ def parse_configs(text: str, name: str, patches: Sequence[Patch] = ()) -> list[C
         return []
     is_code = text.startswith("#!") or Path(name).name.startswith("Dockerfile")
     if is_code and found_program not in _IN_SCRIPTS:
-        reason = f"a script that writes files of {found_program.name}; give these files"
+        reason = f"a script that sengu cannot follow; give the files of {found_program.name}"
         raise ForeignFileError(name, 1, 1, reason)
     return parse_detected(found_program, text, name)
 

@@ -17,7 +17,7 @@ from sengu.models.assembly.configs.text import text_or_nothing
 from sengu.models.base.files.programs import ConfiguredProgram
 
 _NEVER: Final = re.compile(
-    r"\.(?:md|rst|adoc|html|css|svg|png|jpe?g|gif|pdf|ipynb|jar|lock|tf|tfvars|schema\.json)$"
+    r"\.(?:md|rst|adoc|html|css|svg|png|jpe?g|gif|pdf|ipynb|jar|rpm|deb|lock|tf|tfvars|schema\.json)$"
     r"|(?:[~#]|\.(?:bak|orig|old|swp|rpmsave|rpmnew|dpkg-\w+))$"
     r"|(?:^|/)(?:licen[sc]e[\w.]*|vagrantfile\w*|notes\.txt|_[\w-]+\.tpl)$"
     r"|(?:^|/)package(?:-lock)?\.json$",

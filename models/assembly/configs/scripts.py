@@ -91,8 +91,12 @@ def configs_of(shell: Shell, parse: Parser) -> list[Config]:
 
 def containers_of(shell: Shell) -> list[Config]:
     """Read the ``docker run`` commands as the services of one Compose file."""
-    runs = (command for command in shell.commands if command.name in ("docker", "podman"))
-    services = {entry.words: entry for command in runs for entry in _service(command)}
+    services: dict[str, Directive] = {}
+    for command in (command for command in shell.commands if command.name in ("docker", "podman")):
+        services |= {entry.words[0]: entry for entry in _service(command)}
+        if command.arguments[:1] in (["kill"], ["stop"], ["rm"]):  # of one that only bootstraps
+            helpers = {name for name in command.operands if re.search("boot|init|seed|te?mp", name)}
+            services = {name: entry for name, entry in services.items() if name not in helpers}
     if not services:
         return []
     mark = next(iter(services.values())).mark

@@ -69,6 +69,8 @@ class Summary:
             is_absent = _MANAGERS.search(name.lower()) and any(i.is_container for i in instances)
             level = guesses if name in _PROXIES or is_absent else uncertain
             level.append(f"that {name} plays no part (see {path})")
+        timers = (timer for timer in draft.deployment.overlooked if timer.block in draft.blocks)
+        guesses += [f"that {timer.setting} ({timer.place}) is not in force" for timer in timers][:3]
         guesses += self._version_guesses()
         if any(instance.is_container for instance in instances):
             guesses.append("that each container has a host of its own")

@@ -55,6 +55,7 @@ class Roster:
     def __init__(self, inventory: Inventory, own: Iterable[Server]) -> None:
         self.inventory = inventory
         self.servers: list[Server] = []
+        self._listed: set[int] = set()
         servers = [(server, self._declare(server)) for server in own]
         self.closed = sum(is_declared for _, is_declared in servers) > 1
         for entry, is_declared in servers:
@@ -125,7 +126,7 @@ class Roster:
             met.append(alike or entry)
 
     def _report_unknown(self, listed: Server) -> None:
-        if listed.addresses and listed.lines:
+        if listed.addresses and listed.lines and listed.addresses[0][:1].isalnum():
             name, place = listed.addresses[0], self.inventory.place(listed.lines[0])
             self.inventory.guesses.append(f"that {name} ({place}) is no further server")
 
@@ -137,6 +138,7 @@ class Roster:
             self.inventory.machines.join(*names)
         elif entry.addresses:  # an own file that leaves its address open takes the listed one
             known.called = known.called._replace(addresses=(), names=())
+        self._listed.add(id(known))
         known.lines += entry.lines
         known.port = known.port or entry.port
         known.first = known.first if entry.first is None else entry.first
@@ -166,6 +168,10 @@ class Roster:
         The first primary comes first.
         """
         used: set[str] = set()
+        unlisted = [server for server in self.servers if id(server) not in self._listed]
+        if self.closed and len(unlisted) == 1 < len(self._listed):
+            name = self.inventory.machine(unlisted[0].called)
+            self.inventory.guesses.append(f"that {name} is a server too (no list names it)")
         ports = {server.port for server in self.servers if not server.addresses}
         if len(ports - {""}) > 1:
             self.inventory.guesses.append("that each server has a host of its own")

@@ -80,7 +80,10 @@ def test_a_program_is_told_by_its_file(name: str, text: str, program: str, tmp_p
         ("primary_conninfo 'host=192.0.2.11 user=a'\n", "of PostgreSQL itself"),
         ("local all all peer\nhost all all 192.0.2.0/24 md5\n", "of PostgreSQL itself"),
         ("DATABASES = {\n'ENGINE' 'django.db.backends.mysql' {}}", "file:2:1: not valid Python"),
-        ("#!/bin/sh\ncat > a <<E\nserver = true\ndatacenter = 1\nE\n", "a script that writes"),
+        (
+            "#!/bin/sh\ncat > a <<E\nserver = true\ndatacenter = 1\nE\n",
+            "a script that sengu cannot follow",
+        ),
         (
             '{"datacenter": {% if a %}"b"{% endif %}, {% if c %}1{% endif %}',
             "a template that is broken or leaves",

@@ -62,8 +62,21 @@ SENTINELS = {
         "compose.override.yaml": "services:\n  watch:\n"
         "    environment: {REDIS_SENTINEL_DOWN_AFTER_MILLISECONDS: 4000}\n",
     },
+    "here-document inside another": {
+        "compose.yaml": f"{SERVERS}{WATCH}    image: bitnami/redis-sentinel\n    entrypoint: |\n"
+        "      bash -c 'bash -s <<EOF\n      sh -c \"cat <<EOF > /s.conf\n"
+        + "".join(f"      {line}\n" for line in WRITES.format(4000).splitlines())
+        + "      EOF\"\n      redis-sentinel /s.conf\n      EOF'\n"
+    },
+    "scaled by hand, from an image that is built by hand": {
+        "compose.yaml": f"{SERVERS}  watch: {{image: shop/redis-watch}}\n",
+        "Makefile": "up:\n\tdocker compose up --scale watch=3\n",
+        "docker/Dockerfile": "FROM redis\nCOPY s.conf /\nCMD redis-sentinel /s.conf\n",
+        "docker/s.conf": WRITES.format(4000),
+    },
     "docker run": {
         "up.sh": f"cat > s.conf <<EOF\n{WRITES.format(4000)}EOF\n"
+        "docker run -d --name seed redis redis-server --port 1\ndocker kill seed\n"
         "docker run -d --name main redis\n"
         "docker run -d --name copy redis redis-server --replicaof main 6379\n"
         "for i in 1 2 3; do\n"
@@ -189,3 +202,43 @@ def test_a_refused_deployment_is_never_called_sound(tmp_path, capsys):
     output = capsys.readouterr().out
     assert "inconclusive: sengu cannot simulate" in output
     assert "no findings" not in output
+
+
+@pytest.mark.parametrize(
+    ("files", "guess"),
+    [
+        (
+            SENTINELS["arguments"] | {"win.bat": "redis-cli sentinel set failover-timeout 900\n"},
+            "that failover-timeout 900 (",
+        ),
+        (
+            {
+                "compose.yaml": "services:\n"
+                + "".join(f"  {n}: {{image: mysql, command: --log-bin}}\n" for n in "abc"),
+                "haproxy.cfg": "listen db\n server a a:3306\n server b b:3306\n",
+            },
+            "that c is a server too",
+        ),
+    ],
+)
+def test_evidence_against_a_reading_is_reported(files, guess, tmp_path):
+    """A timer in a file that no reader follows, or a server too many, would pass in silence."""
+    assert guess in str(summarise(deployment_of([write(tmp_path, files)])))
+
+
+def test_each_folder_with_the_same_service_is_a_host(tmp_path):
+    """The proxies of two hosts would be one single point of failure."""
+    proxy = "services: {front: {image: haproxy}}\n"
+    files = {"compose.yaml": SERVERS, "lb1/compose.yaml": proxy, "lb2/compose.yaml": proxy}
+    assert programs(deployment_of([write(tmp_path, files)]))["HAProxy"] == "lb1 lb2"
+
+
+def test_argo_cd_takes_values_from_the_repository(tmp_path):
+    """The chart's defaults, which have no Sentinel, would stand for the release."""
+    application = (
+        "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: redis}\n"
+        "spec: {sources: [{chart: redis, helm: {valueFiles: [$values/redis/own.yaml]}}]}\n"
+    )
+    values = "sentinel: {enabled: true}\nreplica: {replicaCount: 2}\n"
+    files = {"apps/redis.yaml": application, "redis/own.yaml": values}
+    assert programs(deployment_of([write(tmp_path, files)]))["Sentinel"].count("redis-node") == 2

@@ -14,6 +14,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, lru_cache
+from itertools import takewhile
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
@@ -306,9 +307,12 @@ class Shell:
     def _here_document(self, node: Node) -> Text:
         parts = {child.type: child for child in node.children}
         body = parts.get("heredoc_body")
-        if body is None or "heredoc_end" not in parts:
+        if body is None:
             return ()
-        lines = self._script[body.start_point.row : parts["heredoc_end"].start_point.row]
+        # The grammar ends it at any line that begins with the delimiter.
+        delimiter = _source(parts.get("heredoc_start")).strip("'\"\\")
+        rest = self._script[body.start_point.row :]
+        lines = takewhile(lambda line: line.text.strip() != delimiter, rest)
         is_quoted = re.search(r"['\"\\]", _source(parts.get("heredoc_start")))
         expand = str if is_quoted else self.expander.text
         return tuple(
