@@ -16,8 +16,10 @@ compose.py        Docker Compose: the container of each service; dockerfile.py: 
 scripts.py        set-up scripts: the files that they write and the containers that they run
 ansible/          Ansible: the files and commands that playbooks give each host
 helm.py           rendering the templates of a Helm chart; kustomize.py: overlays and patches
+helm_functions.py the functions that Helm templates call
 manifests.py      the documents of a Kubernetes file; workloads.py: the pods of all files
 pod_containers.py the containers of a StatefulSet or Deployment; pod_clusters.py: their clusters
+pod_groups.py     which workloads form a cluster; pod_names.py: the pods behind DNS names
 operators.py      resources of operators, mysql_operators.py: those for MySQL
 charts.py         values of well-known charts
 pod_files.py      the files that their pods would have

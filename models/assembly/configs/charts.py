@@ -76,6 +76,7 @@ _OF_CLUSTER: Final = (
 _ELSEWHERE_IN_CLUSTER: Final = r"services|roles|initdb|additionalLabels|annotations|console"
 """The other keys under ``cluster`` in its ``values.yaml``."""
 
+_NO_HAPROXY: Final = "that clients ask the Sentinels (the chart's HAProxy is not simulated)"
 _VOLATILE: Final = "persistence that is off: a pod that is deleted comes back without its data"
 
 
@@ -90,15 +91,17 @@ def _bitnami_pods(name: str, about: Directive, key: str, default: int) -> PodSet
     pods = pods_named("redis", name, about, key, default)
     preset = about.last("podAntiAffinityPreset")
     presets: dict[str, Apart] = {"soft": PREFERS_NODES, "hard": ((NODE, "required"),)}
-    own = () if about.inside_of("affinity") else presets.get(preset.value if preset else "soft", ())
-    kept = about.at("persistence", "enabled")
+    apart = (
+        () if about.inside_of("affinity") else presets.get(preset.value if preset else "soft", ())
+    )
+    persistence = about.at("persistence", "enabled")
     return replace(
         pods,
         called=rf"(?:.+-)?{pods.called}",
-        apart=(*pods.apart, *own),
+        apart=(*pods.apart, *apart),
         remedy="podAntiAffinityPreset: hard, and no affinity beside it",
         budget=about.last("pdb"),
-        unsimulated=(_VOLATILE,) if kept is not None and not on(kept) else (),
+        unsimulated=(_VOLATILE,) if persistence is not None and not on(persistence) else (),
     )
 
 
@@ -151,12 +154,14 @@ def _bitnami_redis_cluster(values: Directive, release: str) -> Iterator[PodFile]
 
 
 def _redis_ha(values: Directive, release: str) -> Iterator[PodFile]:
-    """Its master takes no writes without a replica."""
+    """The chart ``redis-ha``, whose master takes no writes without a replica."""
     mark, hard = values.mark, values.last("hardAntiAffinity")
-    own = replace(
+    servers = replace(
         values, inside=tuple(entry for entry in values.inside if entry.words[0] != "haproxy")
     )
-    pods = pods_named("redis", f"{_called(values, release, 'redis-ha')}-server", own, "replicas", 3)
+    pods = pods_named(
+        "redis", f"{_called(values, release, 'redis-ha')}-server", servers, "replicas", 3
+    )
     spread = values.at("topologySpreadConstraints", "enabled")
     volume = values.at("persistentVolume", "enabled")
     pods = replace(
@@ -169,8 +174,7 @@ def _redis_ha(values: Directive, release: str) -> Iterator[PodFile]:
         remedy="hardAntiAffinity: true",
         hands_over="plain",
         budget=values.last("podDisruptionBudget"),
-        guesses=("that clients ask the Sentinels (the chart's HAProxy is not simulated)",)
-        * on(values.at("haproxy", "enabled")),
+        guesses=(_NO_HAPROXY,) if on(values.at("haproxy", "enabled")) else (),
         unsimulated=(
             *unknown_keys(values, _OF_REDIS_HA),
             *said(values, *_UNREAD_OF_REDIS_HA),
@@ -181,7 +185,7 @@ def _redis_ha(values: Directive, release: str) -> Iterator[PodFile]:
     server = {key: directive(mark, key, value) for key, value in defaults.items()}
     server |= {line.words[0]: line for line in values.section("redis", "config").inside}
     texts = (
-        directive(entry.mark, key, f"{key} {entry.value or 2 * chr(34)}")
+        directive(entry.mark, key, f"{key} " + (entry.value or '""'))
         for key, entry in server.items()
     )
     yield from pod_files.redis(pods, lines_in(*texts))
@@ -213,8 +217,9 @@ def _cloudnative_pg(values: Directive, release: str) -> Iterator[PodFile]:
             for line in cluster.inside
             if not re.fullmatch(f"{_OF_CLUSTER}|{_ELSEWHERE_IN_CLUSTER}", line.words[0])
         )
-        mode = ("mode: replica, which accepts no writes",) * (values.text("mode") == "replica")
-        unsimulated = (*file.pod_set.unsimulated, *mode)
+        unsimulated = file.pod_set.unsimulated
+        if values.text("mode") == "replica":
+            unsimulated += ("mode: replica, which accepts no writes",)
         yield file._replace(pod_set=replace(file.pod_set, dropped=dropped, unsimulated=unsimulated))
     for entry in values.each("poolers"):
         if entry.inside:

@@ -2,22 +2,26 @@
 
 The release is named after the chart. What cannot be evaluated becomes a placeholder.
 
-Sources: Go's ``text/template``; Helm's "Chart Template Guide" and "Template Function List".
+Sources: Go's ``text/template``; Helm's "Chart Template Guide".
 """
 
 from __future__ import annotations
 
-import base64
 import contextlib
-import io
 import json
-import math
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from functools import lru_cache
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
+from sengu.models.assembly.configs.helm_functions import (
+    FUNCTIONS,
+    as_text,
+    index,
+    load_values,
+    merged,
+)
 from sengu.models.assembly.configs.text import text_or_nothing
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.shell.files import Span, Text
@@ -28,8 +32,13 @@ _MOST_CHARACTERS: Final = 1_000_000
 _STRING: Final = r'"(?:\\.|[^"\\\n])*+"|`[^`]*+`'
 _ACTION: Final = rf"/\*.{{0,9000}}?\*/|(?:{_STRING}|(?!\s-\}})[^\"`{{}}])*+"
 _TAG: Final = re.compile(rf"\{{\{{(-\s)?\s*+({_ACTION})(\s-)?\s*+\}}\}}", re.DOTALL)
+"""``{{- action -}}``; its groups are the left trim marker, the action, and the right marker."""
+
 _TOKEN: Final = re.compile(rf"{_STRING}|\)[.\w]*|[(|]|[^\s()|]+")
-_ASSIGNMENT: Final = re.compile(r"\s*((?:\$\w*\s*,?\s*)+):?=")
+"""A string, ``)`` with the fields after it, ``(``, ``|``, or a word."""
+
+_ASSIGNMENT: Final = re.compile(r"\s*((?:\$\w*\s*,?\s*)+):?=")  # $key, $value :=
+_BLOCKS: Final = ("if", "with", "range", "define")
 _PLACE: Final = re.compile("\0(\\d+)\0")
 """Marks the output with the line of the template that it comes from."""
 
@@ -50,7 +59,8 @@ def is_values_file(path: str) -> bool:
 
 def render(text: str, path: str) -> Text | None:
     """Return the output of a template, each line with its origin; None if it is in no chart."""
-    folder = next((own for own in Path(path).absolute().parents if own.name == "templates"), None)
+    parents = Path(path).absolute().parents
+    folder = next((parent for parent in parents if parent.name == "templates"), None)
     if folder is None or "{{" not in text or not folder.with_name(_VALUES).is_file():
         return None
     lines, number = [], 1
@@ -63,134 +73,70 @@ def render(text: str, path: str) -> Text | None:
 
 @lru_cache(maxsize=64)
 def _parse(text: str, *, marked: bool = False) -> list[_Node]:
+    """Parse a template; ``marked`` adds line numbers to the text outside ``define``."""
     top: list[_Node] = []
+    # The open blocks, each with the branch that is being filled.
     blocks: list[tuple[list[_Node], _Node | None]] = [(top, None)]
-    parts, number = _TAG.split(text), 1
+    parts, number = [*_TAG.split(text), "", ""], 1  # the last text has no tag after it
     for place in range(0, len(parts), 4):
-        before, trims, action = [*parts[place : place + 3], "", ""][:3]
-        is_marked = marked and not any(n and n.action.startswith("define") for _, n in blocks)
+        before, trims, action = parts[place : place + 3]
         plain = before.lstrip() if place and parts[place - 1] else before
-        lines = (plain.rstrip() if trims else plain).split("\n")
-        first = number + before.count("\n") - plain.count("\n")
-        marks = (
-            f"{line}\0{n}\0" if is_marked and line else line for n, line in enumerate(lines, first)
-        )
-        blocks[-1][0].append(_Node("", "\n".join(marks), [], []))
+        first_line = number + before.count("\n") - plain.count("\n")
+        if trims:
+            plain = plain.rstrip()
+        if marked and not any(block and block.action.startswith("define") for _, block in blocks):
+            plain = _with_line_numbers(plain, first_line)
+        branch, opened = blocks[-1]
+        branch.append(_Node("", plain, [], []))
         number += before.count("\n") + action.count("\n")
-        keyword, rest = [*action.split(None, 1), "", ""][:2]
+        keyword, rest = _split_keyword(action)
         node = _Node(rest if keyword == "else" else action, "", [], [])
-        if keyword in ("else", "end") and (opened := blocks[-1][1]):
+        if keyword in ("else", "end") and opened:
             blocks.pop()
-            opened.otherwise.extend([node] * bool(rest))
-            blocks += [(node.body if rest else opened.otherwise, node)] * (keyword == "else")
+            if rest:  # "else if" nests a block in the other branch
+                opened.otherwise.append(node)
+            if keyword == "else":
+                blocks.append((node.body if rest else opened.otherwise, node))
         elif not action.startswith("/*"):
-            blocks[-1][0].append(node)
-            blocks += [(node.body, node)] * (keyword in ("if", "with", "range", "define"))
+            branch.append(node)
+            if keyword in _BLOCKS:
+                blocks.append((node.body, node))
     return top
 
 
-@lru_cache(maxsize=16)
-def _load(text: str) -> dict[str, Any]:
-    from ruamel.yaml import YAML
-    from ruamel.yaml.error import YAMLError
-
-    try:
-        found = YAML(typ="safe", pure=True).load(text)
-    except (YAMLError, ValueError, TypeError, RecursionError):
-        return {}
-    return found if isinstance(found, dict) else {}
+def _with_line_numbers(text: str, first: int) -> str:
+    lines = enumerate(text.split("\n"), first)
+    return "\n".join(f"{line}\0{number}\0" if line else "" for number, line in lines)
 
 
-def _dump(value: Any) -> str:
-    from ruamel.yaml import YAML
-
-    yaml, stream = YAML(typ="safe", pure=True), io.StringIO()
-    yaml.default_flow_style = False
-    yaml.dump(value, stream)
-    return stream.getvalue().removesuffix("...\n").strip()
-
-
-def _text(value: Any) -> str:
-    return "" if value is None else str(value).lower() if isinstance(value, bool) else str(value)
-
-
-def _kind(value: Any) -> str:
-    """The first letters of Go's name for the type."""
-    return {dict: "map", list: "sli", str: "str", bool: "boo"}.get(type(value), "inv")
-
-
-def _merged(first: Any, *others: Any) -> Any:
-    """Merge mappings; the earlier one wins."""
-    maps = [own for own in (first, *others) if isinstance(own, dict)]
-    keys = {key: None for own in maps for key in own} if isinstance(first, dict) else None
-    return first if keys is None else {k: _merged(*(m[k] for m in maps if k in m)) for k in keys}
-
-
-def _index(value: Any, *keys: Any) -> Any:
-    for key in keys:
-        value = value.get(key) if isinstance(value, dict) else value and value[key]
-    return value
-
-
-def _indent(count: int, text: str) -> str:
-    return re.sub("(?m)^", " " * min(count, 99), text)
-
-
-# fmt: off
-_FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
-    "default": lambda default, value=None: value or default, "required": lambda why, value: value,
-    **dict.fromkeys(("or", "coalesce"), lambda *values: next(filter(None, values), values[-1])),
-    "and": lambda *values: next((value for value in values if not value), values[-1]),
-    **dict.fromkeys(("not", "empty"), lambda value: not value),
-    "ternary": lambda yes, no, holds: yes if holds else no,
-    "eq": lambda a, *others: a in others, "ne": lambda a, b: a != b,
-    "lt": lambda a, b: a < b, "le": lambda a, b: a <= b,
-    "gt": lambda a, b: a > b, "ge": lambda a, b: a >= b,
-    **dict.fromkeys(("int", "int64", "atoi", "float64"), lambda value: int(value or 0)),
-    "add": lambda *numbers: sum(map(int, numbers)), "add1": lambda a: int(a) + 1,
-    "sub": lambda a, b: int(a) - int(b), "div": lambda a, b: int(a) // int(b),
-    "mul": lambda *numbers: math.prod(map(int, numbers)) % 2**63,
-    "until": lambda end: [*range(end)[:1000]], "untilStep": lambda *ends: [*range(*ends)[:1000]],
-    "toString": _text, "print": lambda *values: "".join(map(_text, values)),
-    "printf": lambda form, *values: re.sub(r"%[\d.]*[a-z]", "%s", form) % (*map(_text, values),),
-    "quote": lambda value: json.dumps(_text(value)), "squote": lambda value: f"'{_text(value)}'",
-    "toYaml": _dump, "toJson": json.dumps, "fromYaml": _load,
-    "indent": _indent, "nindent": lambda count, text: "\n" + _indent(count, text),
-    "lower": str.lower, "upper": str.upper, "trim": str.strip, "trunc": lambda n, text: text[:n],
-    "trimSuffix": lambda end, text: text.removesuffix(end), "contains": lambda a, b: a in b,
-    "replace": lambda old, new, text: text.replace(old, new),
-    "b64enc": lambda text: base64.b64encode(_text(text).encode()).decode(),
-    "list": lambda *items: [*items], "append": lambda items, item: [*items, item], "len": len,
-    "dict": lambda *items: dict(zip(items[::2], items[1::2], strict=False)), "merge": _merged,
-    **dict.fromkeys(("typeIs", "kindIs"), lambda kind, value: kind[:3] == _kind(value)),
-    "omit": lambda mapping, *keys: {key: mapping[key] for key in mapping if key not in keys},
-    "pick": lambda mapping, *keys: {key: mapping[key] for key in mapping if key in keys},
-    "index": _index, "get": _index, "hasKey": lambda mapping, key: key in mapping,
-    "join": lambda glue, items: glue.join(map(_text, items)), "semverCompare": lambda *_: True,
-}
-# fmt: on
+def _split_keyword(action: str) -> tuple[str, str]:
+    """Split an action into its first word and the rest."""
+    keyword, *rest = action.split(None, 1) or [""]
+    return keyword, "".join(rest)
 
 
 def _overrides(folder: Path) -> dict[str, Any]:
     """The values for production, or else those on which several environments agree."""
     files = sorted(folder.glob("*values?*.yaml"), key=lambda file: "prod" not in file.name)
-    first, *others = [_load(text_or_nothing(file)) for file in files] or [{}]
+    first, *others = [load_values(text_or_nothing(file)) for file in files] or [{}]
     if files and "prod" in files[0].name:
         return first
-    return {k: v for k, v in first.items() if others and all(own.get(k) == v for own in others)}
+    agreed = (key for key in first if all(other.get(key) == first[key] for other in others))
+    return {key: first[key] for key in agreed} if others else {}
 
 
 class _Chart:
     """The values and named templates of a chart; a subchart also gets values from its parent."""
 
     def __init__(self, folder: Path) -> None:
-        about, values = (_load(text_or_nothing(folder / name)) for name in ("Chart.yaml", _VALUES))
+        about = load_values(text_or_nothing(folder / "Chart.yaml"))
+        values = load_values(text_or_nothing(folder / _VALUES))
         name = about.get("name") or folder.name
         parent = folder.parent.with_name(_VALUES)
-        above = _load(text_or_nothing(parent)) if folder.parent.name == "charts" else {}
+        above = load_values(text_or_nothing(parent)) if folder.parent.name == "charts" else {}
         self.folder, self.steps = folder, 0
         self.root = {
-            "Values": _merged(
+            "Values": merged(
                 above.get(name) or {},
                 {"global": above.get("global") or {}},
                 _overrides(folder),
@@ -204,10 +150,9 @@ class _Chart:
             "Release": {"Name": name, "Namespace": "default", "IsInstall": True},
         }
         helpers = (_parse(text_or_nothing(file)) for file in sorted(folder.glob("**/templates/_*")))
-        self.named = {
-            n.action.split()[-1].strip('"'): n.body for own in helpers for n in own if n.body
-        }
-        self.functions = _FUNCTIONS | {
+        blocks = (node for nodes in helpers for node in nodes if node.body)
+        self.named = {node.action.split()[-1].strip('"'): node.body for node in blocks}
+        self.functions = FUNCTIONS | {
             **dict.fromkeys(("include", "template"), self._include),
             "tpl": lambda text, dot: self.run(_parse(text), dot),
             **dict.fromkeys((".Files.Get", "$.Files.Get"), self._file),
@@ -219,7 +164,7 @@ class _Chart:
 
     def _include(self, name: str, dot: Any = None) -> str:
         if name not in self.named and name.endswith("name"):  # of a library that is not here
-            return _text(self.root["Release"]["Name"])
+            return as_text(self.root["Release"]["Name"])
         return self.run(self.named[name], dot)
 
     def run(self, nodes: list[_Node], dot: Any = None) -> str:
@@ -228,10 +173,12 @@ class _Chart:
         return "".join(self._output(nodes, dot, {"$": dot}))
 
     def _output(self, nodes: list[_Node], dot: Any, variables: dict[str, Any]) -> Iterator[str]:
-        for place, node in enumerate(nodes if self.steps < _MOST_STEPS else ()):
+        if self.steps >= _MOST_STEPS:
+            return
+        for place, node in enumerate(nodes):
             self.steps += 1 + len(node.text) // 100
-            keyword, rest = [*node.action.split(None, 1), "", ""][:2]
-            is_block = keyword in ("if", "with", "range", "define")
+            keyword, rest = _split_keyword(node.action)
+            is_block = keyword in _BLOCKS
             source = rest if is_block else node.action
             assigned = _ASSIGNMENT.match(source)
             names = re.findall(r"\$\w*", assigned[1]) if assigned else []
@@ -239,11 +186,12 @@ class _Chart:
                 tokens = _TOKEN.findall(source[assigned.end() if assigned else 0 :])[::-1]
                 value = self._pipeline(tokens, dot, variables) if node.action else node.text
             except (LookupError, TypeError, ValueError, AttributeError, ArithmeticError):
+                # A placeholder on a line of its own would break the YAML.
                 is_alone = re.search(r"(?:^|\n) *(?:\0\d+\0)?$", nodes[place - 1].text)
                 value = "" if is_block or is_alone or "indent" in source else "<value>"
             variables |= dict.fromkeys(names, value)
             if keyword == "define":
-                self.named[_text(value)] = node.body
+                self.named[as_text(value)] = node.body
             elif keyword == "range" and value and isinstance(value, dict | list):
                 for pair in value.items() if isinstance(value, dict) else enumerate(value):
                     variables |= zip(reversed(names), reversed(pair), strict=False)
@@ -252,7 +200,7 @@ class _Chart:
                 inner = value if value and keyword == "with" else dot
                 yield from self._output(node.body if value else node.otherwise, inner, variables)
             elif not names:
-                yield _text(value)
+                yield as_text(value)
 
     def _pipeline(self, tokens: list[str], dot: Any, variables: dict[str, Any]) -> Any:
         """Evaluate tokens, the last one first, up to a closing parenthesis."""
@@ -260,24 +208,28 @@ class _Chart:
         while True:
             function = self.functions.get(tokens[-1])
             words, end = [], ""
-            del tokens[len(tokens) - bool(function) :]
+            if function:
+                tokens.pop()
             while tokens and not (end := tokens.pop()).startswith(("|", ")")):
-                is_group = end == "("
-                words.append(
-                    self._pipeline(tokens, dot, variables)
-                    if is_group
-                    else _operand(end, dot, variables)
-                )
+                if end == "(":
+                    words.append(self._pipeline(tokens, dot, variables))
+                else:
+                    words.append(_operand(end, dot, variables))
             (value,) = [function(*words, *piped)] if function else words
             if isinstance(value, str | list) and len(value) > _MOST_CHARACTERS:
                 raise ValueError
             if end != "|":
-                return _index(value, *end.split(".")[1:]) if end.startswith(")") else value
+                return index(value, *end.split(".")[1:]) if end.startswith(")") else value
             piped = [value]
 
 
 def _operand(word: str, dot: Any, variables: dict[str, Any]) -> Any:
+    """Evaluate a literal, a field such as ``.Values.name``, or a variable."""
+    if word == "nil":
+        return None
+    if word[0] == "`":
+        return word[1:-1]
     if word[0] not in ".$":
-        return word[1:-1] if word[0] == "`" else None if word == "nil" else json.loads(word)
+        return json.loads(word)
     name, *keys = word.split(".")
-    return _index(variables[name] if name else dot, *filter(None, keys))
+    return index(variables[name] if name else dot, *filter(None, keys))

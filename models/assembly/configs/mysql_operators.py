@@ -41,7 +41,10 @@ def galera(pods: PodSet, options: Directive | None, *more: str) -> Iterator[PodF
 
 
 def percona(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """Unless unsafe sizes are allowed, the operator runs 3 or 5 nodes. HAProxy writes to pod 0."""
+    """Percona XtraDB Cluster: 3 or 5 nodes, unless unsafe sizes are allowed.
+
+    HAProxy sends writes to pod 0.
+    """
     pxc = spec.section("pxc")
     pods = pods_named("mysql", f"{name}-pxc", pxc, "size", 3)
     if not (on(spec.last("allowUnsafeConfigurations")) or on(spec.at("unsafeFlags", "pxcSize"))):
@@ -51,13 +54,13 @@ def percona(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile
         pods = replace(pods, apart=(*pods.apart, (key, "required")))
     unknown = (key for section in (spec, pxc) for key in unknown_keys(section, _HARMLESS))
     haproxy, proxysql = spec.section("haproxy"), spec.section("proxysql")
-    own = (
+    custom = (
         f"{proxy.words[0]}.configuration"
         for proxy in (haproxy, proxysql)
         if proxy.last("configuration")
     )
     yield from galera(
-        replace(pods, unsimulated=(*unknown, *own), guesses=_RECOVERY), pxc.last("configuration")
+        replace(pods, unsimulated=(*unknown, *custom), guesses=_RECOVERY), pxc.last("configuration")
     )
     first, *backups = pods.pods
     if on(haproxy.last("enabled")):
@@ -70,9 +73,9 @@ def percona(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile
 
 
 def innodb_cluster(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """The operator has a member abort when it is expelled; MySQL Shell sets the other options."""
-    own = replace(spec, inside=tuple(line for line in spec.inside if line.words != ("router",)))
-    pods = pods_named("mysql", name, own, "instances", 1)
+    """InnoDB Cluster: an expelled member aborts; MySQL Shell sets the other options."""
+    servers = replace(spec, inside=tuple(line for line in spec.inside if line.words != ("router",)))
+    pods = pods_named("mysql", name, servers, "instances", 1)
     seeds = f"group_replication_group_seeds={','.join(f'{pod}:3306' for pod in pods.pods)}"
     aborts = "group_replication_exit_state_action=ABORT_SERVER"
     pods = replace(pods, unsimulated=unknown_keys(spec, _HARMLESS), guesses=_RECOVERY)
@@ -84,7 +87,7 @@ def innodb_cluster(resource: Directive, spec: Directive, name: str) -> Iterator[
 
 
 def mariadb(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """Only its Galera mode is simulated."""
+    """MariaDB of mariadb-operator; only its Galera mode is simulated."""
     if not on(spec.at("galera", "enabled")):
         raise spec.mark.error(
             "of mariadb-operator, only a cluster with galera.enabled is simulated"
@@ -97,6 +100,5 @@ def mariadb(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile
     options = ";".join(
         "=".join(line.words) for line in spec.section("galera").inside_of("providerOptions")
     )
-    yield from galera(
-        pods, spec.last("myCnf"), *[f'wsrep_provider_options="{options}"'] * bool(options)
-    )
+    provider = [f'wsrep_provider_options="{options}"'] if options else []
+    yield from galera(pods, spec.last("myCnf"), *provider)

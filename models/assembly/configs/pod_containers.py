@@ -69,15 +69,17 @@ class Workload:
         pod_set: its pods; the only pod of a Deployment has the name of that.
     """
 
-    def __init__(self, own: Manifest, others: Sequence[Manifest], files: Sequence[str]) -> None:
-        self.root, self.source, self._lines = own.root, own.name, own.lines
+    def __init__(
+        self, manifest: Manifest, others: Sequence[Manifest], files: Sequence[str]
+    ) -> None:
+        self.root, self.source, self._lines = manifest.root, manifest.name, manifest.lines
         self._others, self._files = others, files
-        self.name, self.kind = name_of(own.root), own.root.text("kind")
-        self.namespace = own.root.text("metadata", "namespace")
-        self._template = own.root.at("spec", "template") or own.root
+        self.name, self.kind = name_of(manifest.root), manifest.root.text("kind")
+        self.namespace = manifest.root.text("metadata", "namespace")
+        self._template = manifest.root.at("spec", "template") or manifest.root
         self.spec = self._template.section("spec")
         self.image = self.spec.text("containers", "image")
-        pods = pods_named("", self.name, own.root.section("spec"), "replicas", 1)
+        pods = pods_named("", self.name, manifest.root.section("spec"), "replicas", 1)
         is_single = len(pods.pods) == 1 and self.kind != "StatefulSet"
         called = rf"{re.escape(self.name)}-(?:\d+|(?:\w+-)?\w{{5}})"
         self.pod_set = replace(pods, pods=(self.name,) if is_single else pods.pods, called=called)
@@ -86,8 +88,8 @@ class Workload:
         """Return those of its pods that a Service leads to."""
         wanted = labels_at(service, "spec", "selector").items()
         labels = labels_at(self._template, "metadata", "labels")
-        own = {pod: labels | {"statefulset.kubernetes.io/pod-name": pod} for pod in self.pods}
-        return [pod for pod in self.pods if wanted and wanted <= own[pod].items()]
+        of_pod = {pod: labels | {"statefulset.kubernetes.io/pod-name": pod} for pod in self.pods}
+        return [pod for pod in self.pods if wanted and wanted <= of_pod[pod].items()]
 
     @property
     def pods(self) -> tuple[str, ...]:
@@ -102,12 +104,13 @@ class Workload:
     @cached_property
     def programs(self) -> list[Config]:
         """The configuration of each program in its first pod."""
-        return [config for own in self.first for config in self._configs(own)]
+        return [config for processes in self.first for config in self._configs(processes)]
 
     def configs(self) -> list[Config]:
         """Return the configuration of each program in each pod."""
-        further = (own for pod in self.pods[1:] for own in self._start(pod))
-        return [*self.programs, *(config for own in further for config in self._configs(own))]
+        further = (processes for pod in self.pods[1:] for processes in self._start(pod))
+        configs = (config for processes in further for config in self._configs(processes))
+        return [*self.programs, *configs]
 
     def _configs(self, processes: Processes) -> Iterator[Config]:
         entry, image = processes.container.service, processes.container.image
@@ -120,15 +123,16 @@ class Workload:
         if not processes.own and all(program.store for program in processes.programs):
             evident = [program for program, pattern in _SIGNS if re.search(pattern, signs)]
             is_proxy = re.search("proxy|router|scale", label)
-            processes.programs = evident[:1] * (not is_proxy) or processes.programs
+            if evident and not is_proxy:
+                processes.programs = evident[:1]
         release = release_of(entry.text("image"), entry.section("image"))
         scripts = tuple({command.mark.source: None for command in processes.container.commands})
         instance = Instance(self.pod_set.mark, (), release, is_container=True, inputs=scripts)
         for config in processes.configs(instance):
             implied = (
                 text
-                for of, sign, text in _IMPLIED
-                if of is config.program and re.search(sign, signs)
+                for implying, sign, text in _IMPLIED
+                if implying is config.program and re.search(sign, signs)
             )
             lines = (line for text in implied for line in parsed(config.program, text, entry.mark))
             root = replace(config.root, inside=(*lines, *config.root.inside))
@@ -155,8 +159,9 @@ class Workload:
                 image.files.written |= _moved(volume, inner, target)
             container = self._container(entry, image, pod)
             processes = Processes(container, (pod,), self._lines)
-            for volume, inner, target in mounts if container.commands else ():
-                volume.update(_moved(image.files.written, target, inner))
+            if container.commands:
+                for volume, inner, target in mounts:
+                    volume.update(_moved(image.files.written, target, inner))
             yield processes
 
     def _container(self, entry: Directive, image: Image, pod: str) -> Container:
@@ -171,20 +176,22 @@ class Workload:
             [Span(_expanded(line.value, variables), line.mark) for line in entry.each(key)]
             for key in ("command", "args")
         )
-        start = [*(command or image.entrypoint), *(arguments or image.command * (not command))]
+        start = [*command, *arguments]
+        if not command:
+            start = [*image.entrypoint, *(arguments or image.command)]
         base = split_image(image.base or entry.text("image"))[0]
         folder = entry.text("workingDir") or image.folder
         return Container(entry, base, variables, image.files, folder, start)
 
     def _value_from(self, variable: Directive, pod: str) -> Directive:
-        """The name of a pod stands for its IP address."""
+        """Evaluate ``valueFrom``; the name of a pod stands for its IP address."""
         source = next(iter(variable.inside_of("valueFrom")), variable)
         fields = {
             **dict.fromkeys(("metadata.name", "status.podIP"), pod),
             "metadata.namespace": self.namespace or "default",
             "metadata.labels['apps.kubernetes.io/pod-index']": pod.rpartition("-")[2],
         }
-        unknown = f"${{{variable.text('name')}}}" * (source is not variable)
+        unknown = "" if source is variable else f"${{{variable.text('name')}}}"
         found = (line for line in self._data(source) if line.words[0] == source.text("key"))
         return next(found, _line(source, "value", fields.get(source.text("fieldPath"), unknown)))
 
@@ -200,14 +207,16 @@ class Workload:
         return entries_of(manifest.root) if manifest else []
 
     def _volume(self, volume: Directive) -> Iterator[tuple[str, Text]]:
-        """A ConfigMap that no manifest defines is made of the files that the workload names."""
-        sources = (volume, *volume.section("projected").each("sources"))
-        for source in filter(
-            None, (own.last("configMap") or own.last("secret") for own in sources)
-        ):
+        """Yield a volume's files; for an undefined ConfigMap, those that the workload names."""
+        parts = (volume, *volume.section("projected").each("sources"))
+        sources = (part.last("configMap") or part.last("secret") for part in parts)
+        for source in filter(None, sources):
             if manifest := self._manifest(source):
                 lines = manifest.lines
-                data = {e.words[0]: block_at(e.value, e.mark, lines) for e in self._data(source)}
+                data = {
+                    entry.words[0]: block_at(entry.value, entry.mark, lines)
+                    for entry in self._data(source)
+                }
             else:
                 data = dict(self._named_files()) if source.words == ("configMap",) else {}
             paths = {item.text("key"): item.text("path") for item in source.each("items")}
@@ -228,8 +237,9 @@ class Workload:
         """The image of the Dockerfile whose folder has the longest ending of its name."""
         name = split_image(reference)[0]
         files = [Path(file) for file in self._nearest(self._files) if file.endswith("Dockerfile")]
-        own = [file for file in files if name.endswith(file.absolute().parent.name.lower())]
-        for file in sorted(own, key=lambda file: len(file.parent.name))[-1:]:
+        matching = [file for file in files if name.endswith(file.absolute().parent.name.lower())]
+        if matching:
+            file = max(reversed(matching), key=lambda file: len(file.parent.name))
             image = read_dockerfile(file, file.parent, {})
             if split_image(image.base)[0] != name:
                 return image

@@ -23,16 +23,19 @@ def is_true(value: object) -> bool:
 
 def flatten(items: Iterable[Any], levels: int = 9) -> list[Any]:
     """Flatten nested lists."""
-    parts = (flatten(x, levels - 1) if levels and isinstance(x, list) else [x] for x in items)
+    parts = (
+        flatten(entry, levels - 1) if levels and isinstance(entry, list) else [entry]
+        for entry in items
+    )
     return [item for part in parts for item in part]
 
 
 def _combine(*tables: Any, recursive: bool = False, **_: Any) -> dict[Any, Any]:
-    found: dict[Any, Any] = {}
+    combined: dict[Any, Any] = {}
     for key, value in (pair for table in flatten(tables) for pair in table.items()):
-        merges = recursive and isinstance(value, dict) and isinstance(found.get(key), dict)
-        found[key] = _combine(found[key], value, recursive=True) if merges else value
-    return found
+        merges = recursive and isinstance(value, dict) and isinstance(combined.get(key), dict)
+        combined[key] = _combine(combined[key], value, recursive=True) if merges else value
+    return combined
 
 
 def _version(value: object, other: object, sign: str = "eq", **named: Any) -> Any:

@@ -21,6 +21,10 @@ from sengu.models.base.spec.host_ranges import is_range, names_of
 
 _GROUP: Final = re.compile(r"\[([\w.-]+)(?::(vars|children))?\]")
 _HOST: Final = re.compile(r"[\w.:\[\]-]+(?:\s+\w+ ?=.*)?")
+"""A line such as ``db[1:3] port=3306``."""
+
+_SUBSCRIPT: Final = re.compile(r"(?P<first>-?\d{1,9}|)(?P<colon>:?)(?P<last>\d{0,9})")
+_USUALLY_TWO: Final = re.compile("slave|replica|standby|proxy|lb|balanc|keepal")
 _SINGLE: Final = re.compile(r"(?:\d|[-_][a-c]|master|primary|leader)$|\.", re.IGNORECASE)
 """The name of one host, rather than of a group."""
 
@@ -48,26 +52,25 @@ class Hosts:
     def assume(self, names: list[str], servers: int = 3) -> None:
         """Add the host of each name, or a group: of the hosts named alike, or of the usual size."""
         for name in names:
-            hosts = [n for n in names if _SINGLE.search(n) and n[:5] == name[:5]]
-            if len(hosts := [name] if name in hosts else hosts) < 2 and name not in hosts:
-                size = (
-                    2
-                    if re.search("slave|replica|standby|proxy|lb|balanc|keepal", name)
-                    else servers
-                )
+            hosts = [other for other in names if _SINGLE.search(other) and other[:5] == name[:5]]
+            if name in hosts:
+                hosts = [name]
+            elif len(hosts) < 2:
+                size = 2 if _USUALLY_TWO.search(name) else servers
                 hosts = [f"{'node' if name == 'all' else name}[1:{size}]"]
                 self.assumed.append(name)
             for host in hosts:
                 self.add(name, host, {})
 
     def absorb(self, other: Hosts) -> bool:
-        """Add another file of an inventory folder, unless it is an alternative; return which."""
+        """Add another file of an inventory folder; return False if it is an alternative."""
         folder = Path(self.file).parent
         is_part = folder == Path(other.file).parent and folder.name.startswith("inventor")
-        if is_part := is_part and not self.members.keys() & other.members.keys():
-            for table in ("marks", "members", "children", "group_vars", "host_vars"):
-                setattr(self, table, getattr(other, table) | getattr(self, table))
-        return is_part
+        if not is_part or self.members.keys() & other.members.keys():
+            return False
+        for table in ("marks", "members", "children", "group_vars", "host_vars"):
+            setattr(self, table, getattr(other, table) | getattr(self, table))
+        return True
 
     def groups(self) -> dict[str, list[str]]:
         """Return the hosts of each group, parents before their children."""
@@ -76,8 +79,10 @@ class Hosts:
             below = [group]
             for name in below:
                 below += (child for child in self.children.get(name, ()) if child not in below)
-            found[group] = [*dict.fromkeys(h for name in below for h in self.members.get(name, ()))]
-        return {"all": [*self.marks]} | {name: of for name, of in found.items() if name != "all"}
+            hosts = (host for name in below for host in self.members.get(name, ()))
+            found[group] = [*dict.fromkeys(hosts)]
+        found.pop("all", None)
+        return {"all": [*self.marks]} | found
 
     def matching(self, pattern: object) -> list[str]:
         """Return the hosts of a pattern such as ``db[0]:&east:!db3``."""
@@ -85,10 +90,12 @@ class Hosts:
         hosts: list[str] = []
         for word in words_of(pattern):
             name, _, index = word.lstrip("!&").rstrip("]").partition("[")
-            named = [host for key, of in every.items() if fnmatchcase(key, name) for host in of]
-            if span := re.fullmatch(r"(-?\d{1,9}|)(:?)(\d{0,9})", index):
-                last = span[3] if span[2] else span[1]
-                named = named[int(span[1] or 0) : int(last or -1) + 1 or None]
+            named = [
+                host for key, members in every.items() if fnmatchcase(key, name) for host in members
+            ]
+            if span := _SUBSCRIPT.fullmatch(index):
+                last = span["last"] if span["colon"] else span["first"]
+                named = named[int(span["first"] or 0) : int(last or -1) + 1 or None]
             if word[0] in "!&":
                 hosts = [host for host in hosts if (host in named) == (word[0] == "&")]
             else:
@@ -104,35 +111,37 @@ def words_of(pattern: object) -> list[str]:
 
 def read_hosts(file: str, text: str, terraform: str = "") -> Hosts | None:
     """Parse an inventory; None if the file is none. ``terraform``: the code that renders it."""
-    found = Hosts(file)
+    inventory = Hosts(file)
     try:
         if file.endswith("Vagrantfile"):
-            _add_machines(found, text)
+            _add_machines(inventory, text)
         elif re.search(r"(?m)^\s+(?:hosts|children):", text):
             lines = reversed([*enumerate(text.split("\n"), 1)])
             numbers = {line.strip().partition(":")[0]: number for number, line in lines}
             for group, content in mapping(load_yaml(text)).items():
-                _add_group(found, str(group), mapping(content), numbers)
+                _add_group(inventory, str(group), mapping(content), numbers)
         else:
-            _add_lines(found, text, terraform)
+            _add_lines(inventory, text, terraform)
     except (ValueError, RecursionError):
         return None
-    hosts = [host for host in found.marks if not names_nobody(host)]  # a role's test has localhost
-    return found if 0 < len(hosts) <= MOST_HOSTS else None
+    hosts = [
+        host for host in inventory.marks if not names_nobody(host)
+    ]  # a role's test has localhost
+    return inventory if 0 < len(hosts) <= MOST_HOSTS else None
 
 
-def _add_group(found: Hosts, group: str, content: Variables, lines: dict[str, int]) -> None:
-    found.group_vars.setdefault(group, {}).update(mapping(content.get("vars")))
+def _add_group(inventory: Hosts, group: str, content: Variables, lines: dict[str, int]) -> None:
+    inventory.group_vars.setdefault(group, {}).update(mapping(content.get("vars")))
     for host, variables in mapping(content.get("hosts")).items():
         if re.search(r"[${]", str(host)):
             raise ValueError(host)
-        found.add(group, str(host), mapping(variables), lines.get(host, 1))
+        inventory.add(group, str(host), mapping(variables), lines.get(host, 1))
     for child, inner in mapping(content.get("children")).items():
-        found.children.setdefault(group, []).append(str(child))
-        _add_group(found, str(child), mapping(inner), lines)
+        inventory.children.setdefault(group, []).append(str(child))
+        _add_group(inventory, str(child), mapping(inner), lines)
 
 
-def _add_lines(found: Hosts, text: str, terraform: str) -> None:
+def _add_lines(inventory: Hosts, text: str, terraform: str) -> None:
     """Read the INI format; raises ValueError for a line that no inventory has."""
     group, kind, loop = "ungrouped", None, ""
     for number, raw in enumerate(text.split("\n"), 1):
@@ -141,60 +150,72 @@ def _add_lines(found: Hosts, text: str, terraform: str) -> None:
             loop = line if line[:1] == "%" else loop
         elif head := _GROUP.fullmatch(line):
             group, kind = head[1], head[2]
-            found.children.setdefault(group, [])
+            inventory.children.setdefault(group, [])
         elif kind == "vars":
-            found.group_vars.setdefault(group, {}).update(_assigned([line]))
+            inventory.group_vars.setdefault(group, {}).update(_assigned([line]))
         elif kind == "children":
-            found.children.setdefault(group, []).append(line)
+            inventory.children.setdefault(group, []).append(line)
         elif "<terraform>" in line.split()[0]:
             names = [*_instances(f"{loop} {raw}", terraform)]
             for name in names:
-                found.add(group, name, _assigned(shlex.split(line)[1:]), number)
+                inventory.add(group, name, _assigned(shlex.split(line)[1:]), number)
             if not names:
-                found.assume([group])
+                inventory.assume([group])
         elif _HOST.fullmatch(line := re.sub(r"^<(.*?)>", r"\1", line)):
             host, *pairs = shlex.split(re.sub(r"\{\{ *(.*?) *\}\}", r"{{\1}}", line))
-            found.add(group, host, _assigned(pairs), number)
+            inventory.add(group, host, _assigned(pairs), number)
         else:
             raise ValueError(line)
 
 
 def _assigned(pairs: Iterable[str]) -> Variables:
-    """Python literals, as far as settings have them; any other value is a string."""
-    texts = {name.strip(): text.strip() for name, _, text in (p.partition("=") for p in pairs)}
+    """Parse ``name=value`` words; a value is a string unless it is a simple Python literal."""
     literal = re.compile(r"True|False|[1-9]\d{0,9}|0|\[.*\]")
-    return {k: load_yaml(v) if literal.fullmatch(v) else v.strip("\"'") for k, v in texts.items()}
+    variables = {}
+    for pair in pairs:
+        name, _, text = map(str.strip, pair.partition("="))
+        variables[name] = load_yaml(text) if literal.fullmatch(text) else text.strip("\"'")
+    return variables
 
 
 def _instances(words: str, terraform: str) -> Iterator[str]:
     """Yield the machines of the resource that a line of a Terraform template refers to."""
-    for word in re.findall(r"(?: in |\$\{)\s*(\w+)", words)[:1]:
-        given = re.search(rf"\b{word}\"?\s*=.*?\b(\w+_\w+)\.([\w-]+)", terraform)
-        head = given and f'resource "{given[1]}" "{given[2]}"'
-        if given and (block := re.search(rf"(?s){head}.*?\n\}}", terraform)):
-            count = [*re.findall(r"(?m)^  (?:count|for_each) *= *(\S+)", block[0]), "1"][0]
-            name = [*re.findall(r'(?m)^  (?:host)?name *= *"(.*)"', block[0]), ""][0]
-            for index in range(min(int(count), MOST_HOSTS + 1) if count.isdecimal() else 0):
-                own = name.replace("${count.index}", str(index))
-                own = re.sub(r"\$\{count.index *\+ *1\}", str(index + 1), own)
-                yield own if re.fullmatch(r"[\w.-]+", own) else f"{given[2]}{index + 1}"
+    variable = re.search(r"(?: in |\$\{)\s*(\w+)", words)  # "for x in NAME", or "${NAME"
+    if not variable:
+        return
+    resource = re.search(rf"\b{variable[1]}\"?\s*=.*?\b(\w+_\w+)\.([\w-]+)", terraform)
+    if not resource:
+        return
+    kind, label = resource.groups()
+    if not (block := re.search(rf'(?s)resource "{kind}" "{label}".*?\n\}}', terraform)):
+        return
+    count_line = re.search(r"(?m)^  (?:count|for_each) *= *(\S+)", block[0])
+    name_line = re.search(r'(?m)^  (?:host)?name *= *"(.*)"', block[0])
+    count = count_line[1] if count_line else "1"
+    for index in range(min(int(count), MOST_HOSTS + 1) if count.isdecimal() else 0):
+        name = name_line[1].replace("${count.index}", str(index)) if name_line else ""
+        name = re.sub(r"\$\{count.index *\+ *1\}", str(index + 1), name)
+        yield name if re.fullmatch(r"[\w.-]+", name) else f"{label}{index + 1}"
 
 
-def _add_machines(found: Hosts, text: str) -> None:
+def _add_machines(inventory: Hosts, text: str) -> None:
     """Read the literal ``vm.define``, ``groups`` and ``host_vars`` of a Vagrantfile."""
     text = re.sub(r"(?m)^\s*#.*", "", text)
     parts = text.split(".vm.define")[1:]
     names = [*filter(None, (re.match(r"""[ (]*["':]([\w.-]+)["',\s]""", part) for part in parts))]
     for name in names if len(names) == len(parts) else ():  # else a loop defines further ones
         addresses = re.findall(r"""\bip\W+([\d.]+)["']""", name.string)[:1]
-        found.add("ungrouped", name[1], {"ansible_host": "".join(addresses)})
+        inventory.add("ungrouped", name[1], {"ansible_host": "".join(addresses)})
     tables = re.findall(r"\.(groups|host_vars) *= *(\{(?:[^{}]|\{[^{}]*\})*\})", text)
     for kind, table in tables:
         for key, value in mapping(load_yaml(re.sub(r"\s*=>", ": ", table))).items():
             group, _, part = str(key).partition(":")
-            variables = found.host_vars if kind == "host_vars" else found.group_vars
+            variables = inventory.host_vars if kind == "host_vars" else inventory.group_vars
             variables.setdefault(group, {}).update(mapping(value))
             items = [*map(str, value)] if isinstance(value, list) else []
-            found.children.setdefault(group, []).extend(items if part else ())
-            for item in () if part else items:
-                found.add(group, item, {})
+            children = inventory.children.setdefault(group, [])
+            if part:  # "group:children"
+                children += items
+            else:
+                for host in items:
+                    inventory.add(group, host, {})

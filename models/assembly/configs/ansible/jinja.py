@@ -27,6 +27,8 @@ _LINE: Final = re.compile("\x1e(\\d+)\x1f")
 """Marks the line of the template; control characters are gone from text that sengu has read."""
 
 _EXPRESSION: Final = re.compile(r"\{\{-?((?:(?!\{\{|\}\}).)*?)-?\}\}\n?", re.DOTALL)
+"""A template that is a single ``{{ expression }}``."""
+
 _FAILURES: Final = (
     *(TemplateError, ArithmeticError, LookupError, TypeError, ValueError, SyntaxError),
     *(RecursionError, AttributeError, re.error),
@@ -50,7 +52,8 @@ class Renderer:
 
     def __init__(self, include: Callable[[str, str], str]) -> None:
         self.undefined: dict[str, None] = {}
-        self.lacking, self.file = set[str](), ""
+        self.lacking: set[str] = set()
+        self.file = ""
         self.answers: Iterator[bool] = repeat(False)
         self.work = 0
         self.environment = environment = SandboxedEnvironment(
@@ -64,12 +67,12 @@ class Renderer:
             extensions=["jinja2.ext.loopcontrols", "jinja2.ext.do"],
         )
         tables: Any = (environment.filters, FILTERS), (environment.tests, TESTS)
-        for table, own in tables:
-            for name, function in (table | own).items():
+        for table, of_ansible in tables:
+            for name, function in (table | of_ansible).items():
                 is_aware = name in ("default", "d", "defined", "undefined", "ternary")
                 table[name] = function if is_aware else _passing_undefined(function)
-        environment.tests["defined"] = lambda x: _is_open(x) or not isinstance(x, Undefined)
-        environment.tests["undefined"] = lambda x: isinstance(x, Undefined) and not _is_open(x)
+        environment.tests["defined"] = lambda value: not _is_undefined(value)
+        environment.tests["undefined"] = _is_undefined
         self._compiled = cache(self._compile)
 
     def unknown(self, name: str) -> Undefined:
@@ -115,7 +118,9 @@ class Scope(Mapping[str, Any]):
     """Layers of variables, the strongest first; a template among them is evaluated when read."""
 
     def __init__(self, renderer: Renderer, *layers: dict[str, Any]) -> None:
-        self._renderer, self._values, self._known = renderer, ChainMap(*layers), dict[str, Any]()
+        self._renderer = renderer
+        self._values = ChainMap(*layers)
+        self._known: dict[str, Any] = {}
 
     def __getitem__(self, name: str) -> Any:
         if name not in self._known:
@@ -175,11 +180,17 @@ class Scope(Mapping[str, Any]):
         return texts[0], texts[-1], [*renderer.undefined]
 
 
-def _is_open(value: object) -> bool:
+def _is_set_at_run_time(value: object) -> bool:
     return isinstance(value, Undefined) and value._undefined_hint == _AT_RUN_TIME
 
 
+def _is_undefined(value: object) -> bool:
+    return isinstance(value, Undefined) and not _is_set_at_run_time(value)
+
+
 def _placeholder_type(renderer: Renderer) -> type[Undefined]:
+    """Build the class of undefined values, which report each use to the renderer."""
+
     class Placeholder(ChainableUndefined):
         unsafe_callable = alters_data = False  # the sandbox asks before a call
 
@@ -189,14 +200,14 @@ def _placeholder_type(renderer: Renderer) -> type[Undefined]:
             return f"<{name}>"
 
         def __bool__(self) -> bool:
-            if not re.search("ansible|distribution", name := str(self)[1:-1]) and not _is_open(
-                self
-            ):
+            name = str(self)[1:-1]
+            is_fact = re.search("ansible|distribution", name)
+            if not is_fact and not _is_set_at_run_time(self):
                 renderer.lacking.add(name)
             return next(renderer.answers)
 
         def __iter__(self) -> Iterator[Any]:
-            str(self)
+            str(self)  # records the name
             return iter(())
 
     for name in ("eq", "lt", "le", "gt", "ge", "contains"):
@@ -207,6 +218,8 @@ def _placeholder_type(renderer: Renderer) -> type[Undefined]:
 
 
 def _passing_undefined(function: Callable[..., Any]) -> Callable[..., Any]:
+    """Wrap a filter or test, so that an undefined argument becomes its result."""
+
     @wraps(function)
     def call(*arguments: Any, **named: Any) -> Any:
         unknown = [value for value in arguments if isinstance(value, Undefined)]

@@ -77,7 +77,8 @@ def _copy(call: Call) -> None:
         is_folder = re.search(folder, target)
         shell.write(f"{target}/{Path(file).name}" if is_folder else target, _content(call, file))
     else:
-        call.host.unread += [target] * target.endswith((".cnf", ".conf", ".cfg", ".yml"))
+        if target.endswith((".cnf", ".conf", ".cfg", ".yml")):
+            call.host.unread.append(target)
         for file in call.sources.glob(f"{source}/*", call.folders):
             call.sources.used.add(file)
             shell.write(f"{target}/{Path(file).name}", _content(call, file))
@@ -97,7 +98,8 @@ def _editor(edit: Callable[[Call, list[Span]], None]) -> Callable[[Call], None]:
     def module(call: Call) -> None:
         shell, path = call.host.shell, call.text("path", "dest", "destfile", "name")
         is_mysql = path.endswith(".cnf") and call.module != "ini_file"
-        lines = [*(shell.files.get(shell.path(path)) or [Span("[mysqld]" * is_mysql, call.mark)])]
+        first_line = Span("[mysqld]" if is_mysql else "", call.mark)
+        lines = [*(shell.files.get(shell.path(path)) or [first_line])]
         with contextlib.suppress(re.error, IndexError), warnings.catch_warnings(action="ignore"):
             edit(call, lines)
             shell.write(path, tuple(lines))
@@ -106,26 +108,30 @@ def _editor(edit: Callable[[Call, list[Span]], None]) -> Callable[[Call], None]:
 
 
 def _matches(pattern: str, lines: list[Span]) -> list[int]:
-    return [n for n, line in enumerate(lines) if pattern and re.search(pattern, line.text)]
+    return [index for index, line in enumerate(lines) if pattern and re.search(pattern, line.text)]
 
 
 def _is_of_package(call: Call, lines: list[Span]) -> bool:
+    """Whether a task edits a file that a package installed, so that its content is unknown."""
     return lines[0].text in ("", "[mysqld]") and lines[0].mark.source.endswith((".yml", ".yaml"))
 
 
 def _line_in_file(call: Call, lines: list[Span]) -> None:
-    """Also ``blockinfile``: a block replaces no line."""
+    """Apply ``lineinfile``, or ``blockinfile``, whose block replaces no line."""
     new = call.text("line", "value", "block", "content")
     pattern = call.text("regexp", "regex") or re.escape(call.text("search_string"))
-    found = _matches(pattern, lines) or _matches(f"^{re.escape(new)}$", lines)
+    matching = _matches(pattern, lines) or _matches(f"^{re.escape(new)}$", lines)
     if call.text("state") == "absent":
-        lines[1:] = [line for n, line in enumerate(lines) if n and n not in found]
-    elif found:
-        match = is_true(call.text("backrefs")) and re.search(pattern, lines[found[-1]].text)
-        lines[found[-1] : found[-1] + 1] = lines_at(match.expand(new) if match else new, call.mark)
+        lines[1:] = [line for index, line in enumerate(lines) if index and index not in matching]
+    elif matching:
+        match = is_true(call.text("backrefs")) and re.search(pattern, lines[matching[-1]].text)
+        lines[matching[-1] : matching[-1] + 1] = lines_at(
+            match.expand(new) if match else new, call.mark
+        )
     elif not is_true(call.text("backrefs")) or (_is_of_package(call, lines) and "\\" not in new):
-        after = [n + 1 for n in _matches(call.text("insertafter"), lines)]
-        place = [len(lines), *after, *_matches(call.text("insertbefore"), lines)][-1]
+        after = [index + 1 for index in _matches(call.text("insertafter"), lines)]
+        before = _matches(call.text("insertbefore"), lines)
+        place = (before or after or [len(lines)])[-1]
         lines[place:place] = lines_at(new, call.mark)
 
 
@@ -174,8 +180,9 @@ def _sql(call: Call) -> None:
     statement = ";".join(map(str, listed(call.arguments.get("query"))))
     if call.text("mode") in ("changemaster", "changeprimary"):
         host = call.text("primary_host", "master_host")
-        by_gtid = is_true(call.text("primary_auto_position", "master_auto_position"))
-        statement = f"CHANGE MASTER TO MASTER_HOST='{host}'" + ", MASTER_AUTO_POSITION=1" * by_gtid
+        statement = f"CHANGE MASTER TO MASTER_HOST='{host}'"
+        if is_true(call.text("primary_auto_position", "master_auto_position")):
+            statement += ", MASTER_AUTO_POSITION=1"
     elif call.module == "mysql_variables" and call.text("value"):
         statement = f"SET GLOBAL {call.text('variable')} = '{call.text('value')}'"
     elif call.module == "proxysql_global_variables" and call.text("value"):
@@ -184,7 +191,7 @@ def _sql(call: Call) -> None:
         row = {key: call.text(key) for key in call.arguments if _COLUMN.fullmatch(key)}
         values = ", ".join(f"'{value}'" for value in row.values())
         statement = f"INSERT INTO {_TABLES[call.module]} ({', '.join(row)}) VALUES ({values})"
-    port = ["-P6032"] * call.module.startswith("proxysql")
+    port = ["-P6032"] if call.module.startswith("proxysql") else []
     if statement:
         call.run("mysql", "-h", call.text("login_host") or "localhost", *port, "-e", statement)
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 from sengu.models.assembly.configs.ansible.filters import flatten, is_true
 from sengu.models.assembly.configs.ansible.hosts import Hosts
@@ -28,9 +28,15 @@ _SOURCES: Final = {"template": "templates", "include_vars": "vars"}
 _OF_ROLE: Final = ("defaults", "vars", "meta")
 _ACTIONS: Final = {*MODULES, *_INCLUDES, "block", "set_fact", "include_vars", "group_by"}
 _MATTERS: Final = rf"\b(?:{'|'.join(sorted(_ACTIONS - {'block'}))}):"
+"""A file of tasks without any of these modules is not worth loading."""
+
 _STORE: Final = re.compile(r"(?:my|server|mysqld)\.cnf$|redis\.conf$")
 _CHOICE: Final = re.compile("template|import|include")
+"""Modules whose condition decides which configuration a host gets."""
+
 _PAIR: Final = re.compile(r"""(\w+)=("[^"]*"|'[^']*'|(?:\{\{.*?\}\}|\S)*)""")
+"""An argument ``name=value``; the value may have spaces inside quotes or ``{{ }}``."""
+
 _ASKS_ADDRESS: Final = re.compile(r"hostname -[iI]|\bifconfig|\bip (?:-\w+ )*(?:a|addr|route)\b")
 
 
@@ -47,23 +53,21 @@ class Run(State):
         super().__init__(inventory, sources, (inventory.file, *playbooks))
         self.missing: dict[str, list[str]] = {}
         self._done: dict[tuple[Path, str, str], str] = {}
-        self.rivals, self.lacking = list[tuple[str, str]](), set[str]()
+        self.rivals: list[tuple[str, str]] = []
+        self.lacking: set[str] = set()
         for file, plays in playbooks.items():
             self._top, before = file, self._origins()
             self._playbook(file, plays)
-            changed = (
-                key for key, origin in self._origins().items() if before.get(key, origin) != origin
-            )
-            self.rivals += ((path, Path(file).name) for _, path in changed)
+            for (host, path), origin in self._origins().items():
+                if before.get((host, path), origin) != origin:
+                    self.rivals.append((path, Path(file).name))
 
     def _origins(self) -> dict[tuple[str, str], str]:
-        """The template of each data store's file on each host."""
-        files = (
-            (n, *file) for n, h in self.hosts.items() for file in h.shell.files.written.items()
-        )
+        """The template of each data store's file, by host and path."""
         return {
-            (n, path): text[0].mark.source
-            for n, path, text in files
+            (name, path): text[0].mark.source
+            for name, host in self.hosts.items()
+            for path, text in host.shell.files.written.items()
             if text and _STORE.search(path)
         }
 
@@ -79,16 +83,23 @@ class Run(State):
             if "hosts" in play:
                 self._play(play, frame)
             elif not self.is_exhausted and any(self._rounds(play, "localhost", frame)):
-                name = next((play[k] for k in play if re.search("playbook$|^include", str(k))), "")
+                name = next(
+                    (play[key] for key in play if re.search("playbook$|^include", str(key))), ""
+                )
                 other = self.find(self.scope("localhost", frame).value(name), frame.folders)
                 self._playbook(other, self.sources.load(other), depth + 1)
 
     def _play(self, play: Variables, frame: Frame) -> None:
-        own = {k: v for part in listed(play.get("vars")) for k, v in mapping(part).items()}
-        frame, self.role_defaults = frame._replace(variables=frame.variables | own), {}
+        variables = {
+            key: value for part in listed(play.get("vars")) for key, value in mapping(part).items()
+        }
+        frame, self.role_defaults = frame._replace(variables=frame.variables | variables), {}
         pattern = self.scope("localhost", frame).value(play["hosts"])
         pattern = "all" if re.fullmatch(r"<\w+>", str(pattern)) else pattern  # given with -e
-        if not (hosts := self.inventory.matching(pattern) or [pattern] * (pattern == "localhost")):
+        hosts = self.inventory.matching(pattern)
+        if not hosts and pattern == "localhost":
+            hosts = ["localhost"]
+        if not hosts:
             return
         names = ("play_hosts", "ansible_play_hosts", "ansible_play_hosts_all", "ansible_play_batch")
         self.special |= dict.fromkeys(names, hosts)
@@ -103,22 +114,34 @@ class Run(State):
             self._tasks(tasks, hosts, frame)
 
     def _tasks(self, tasks: object, hosts: list[str], frame: Frame) -> None:
-        for task in map(mapping, listed(tasks) if hosts and frame.depth < _MOST_DEPTH else ()):
+        if not hosts or frame.depth >= _MOST_DEPTH:
+            return
+        for task in map(mapping, listed(tasks)):
             if self.is_exhausted or "never" in listed(task.get("tags")):
                 continue
             self.renderer.work += len(hosts)
-            if key := next((k for k in task if str(k).rpartition(".")[2] in _ACTIONS), None):
+            key = next((word for word in task if str(word).rpartition(".")[2] in _ACTIONS), "")
+            if key:
                 self._task(task, key, hosts[:1] if is_true(task.get("run_once")) else hosts, frame)
-            for host in map(self.hosts.__getitem__, hosts if "register" in task else ()):
-                name, address = str(task["register"]), {"stdout": host.names[:2][-1]}
-                is_known = _ASKS_ADDRESS.search(str(task.get(key or "")))
-                host.facts[name] = address if is_known else self.renderer.unknown(name)
+            if "register" in task:
+                self._register(str(task["register"]), str(task.get(key)), hosts)
+
+    def _register(self, variable: str, command: str, hosts: list[str]) -> None:
+        """Register a task's result, which is unknown unless it is the host's address."""
+        for name in hosts:
+            host = self.hosts[name]
+            if _ASKS_ADDRESS.search(command):
+                host.facts[variable] = {"stdout": host.names[:2][-1]}
+            else:
+                host.facts[variable] = self.renderer.unknown(variable)
 
     def _task(self, task: Variables, key: str, hosts: list[str], frame: Frame) -> None:
         module = key.rpartition(".")[2]
-        layer = "parameters" if module in _INCLUDES else "variables"
-        own: Any = {layer: getattr(frame, layer) | mapping(task.get("vars"))}
-        frame = frame._replace(depth=frame.depth + 1, **own)
+        frame, variables = frame._replace(depth=frame.depth + 1), mapping(task.get("vars"))
+        if module in _INCLUDES:
+            frame = frame._replace(parameters=frame.parameters | variables)
+        else:
+            frame = frame._replace(variables=frame.variables | variables)
         included: dict[object, tuple[Variables, Frame, list[str]]] = {}
         for host in hosts:
             for number, (inner, scope) in enumerate(self._rounds(task, host, frame)):
@@ -135,12 +158,16 @@ class Run(State):
                 mark = Mark(frame.file, getattr(task, "line", 1), 1)
                 folders = frame.search(_SOURCES.get(module, "files"))
                 call = Call(module, arguments, mark, target, scope, self.sources, folders)
-                MODULES[module](call) if module in MODULES else self._set(call, task)
+                if module in MODULES:
+                    MODULES[module](call)
+                else:
+                    self._set(call, task)
         for arguments, inner, members in included.values():
             if module == "block":
                 self._tasks([*listed(task[key]), *listed(task.get("always"))], members, inner)
             else:
-                (self._role if "role" in module else self._include)(arguments, members, inner)
+                follow = self._role if "role" in module else self._include
+                follow(arguments, members, inner)
 
     def _rounds(self, task: Variables, host: str, frame: Frame) -> Iterator[tuple[Frame, Scope]]:
         """Yield the context of each item of a task's loop for which its condition may hold."""
@@ -148,7 +175,8 @@ class Run(State):
         for key in (key for key in task if key == "loop" or str(key).startswith("with_")):
             scope = self.scope(host, frame)
             items = listed(scope.value(task[key]))
-            items = items if key == "loop" else listed(self.lookup(key[5:], items, scope, frame))
+            if key != "loop":
+                items = listed(self.lookup(key.removeprefix("with_"), items, scope, frame))
             name, index = str(control.get("loop_var", "item")), str(control.get("index_var"))
             frames = [
                 frame._replace(parameters=frame.parameters | {name: item, index: number})
@@ -190,10 +218,14 @@ class Run(State):
             return self.missing.setdefault(name, []).extend(hosts)
         top = self._top  # later playbooks repeat roles of the main one
         hosts = [host for host in hosts if self._done.setdefault((role, start, host), top) == top]
-        defaults, own, meta = (self.sources.variables(role / kind / "main") for kind in _OF_ROLE)
-        self.role_defaults |= defaults | own
-        own = frame.variables | own | {"role_path": f"/{role}"}
-        frame = frame._replace(folders=(role, *frame.folders), variables=own, defaults=defaults)
+        defaults, variables, meta = (
+            self.sources.variables(role / kind / "main") for kind in _OF_ROLE
+        )
+        self.role_defaults |= defaults | variables
+        variables = frame.variables | variables | {"role_path": f"/{role}"}
+        frame = frame._replace(
+            folders=(role, *frame.folders), variables=variables, defaults=defaults
+        )
         self._tasks(_as_tasks(meta.get("dependencies")), hosts, frame)
         file = self.sources.find(start, [role / "tasks"])
         return self._tasks(self.sources.load(file, _MATTERS), hosts, frame._replace(file=file))
@@ -215,9 +247,11 @@ def _arguments(task: Variables, key: str, scope: Scope) -> Variables:
     given = task[key]
     if isinstance(given, str):
         is_script = key.endswith(("shell", "command", "raw", "script"))
-        pairs = [p for p in _PAIR.finditer(given) if not is_script or p[1] in ("chdir", "creates")]
-        for pair in pairs:
-            given = given.replace(pair[0], "", 1)
-        values = {p[1]: p[2][1:-1] if p[2][:1] in ("'", '"') else p[2] for p in pairs}
-        given = {"free_form": given.strip()} | values
+        values, rest = {}, given
+        for pair in _PAIR.finditer(given):
+            name, value = pair.groups()
+            if not is_script or name in ("chdir", "creates"):
+                values[name] = value[1:-1] if value.startswith(("'", '"')) else value
+                rest = rest.replace(pair[0], "", 1)
+        given = {"free_form": rest.strip()} | values
     return mapping(scope.value(mapping(task.get("args")) | mapping(given)))

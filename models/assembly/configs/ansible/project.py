@@ -36,6 +36,9 @@ _OF_ANSIBLE: Final = re.compile(
 _TEMPLATE: Final = re.compile(r"\.j2$|(?:^|/)templates/|(?:^|/)roles/.*/files/")
 _PLAYBOOK: Final = re.compile(r"(?m)^ {0,2}(?:- +| +)(?:hosts|[\w.]*import_playbook):|^- include:")
 _PATTERN: Final = re.compile(r"(?m)^ {0,2}(?:- +|  )hosts: *(?:\n *- )?[\"']?([^\"'{#\n]+)")
+"""The literal value of a play's ``hosts``."""
+
+_YAML_LIST: Final = re.compile(r"(?:\s|#.*|---)*+- ")
 _IMPORT: Final = re.compile(r"(?m)^[^#\n]*(?:_playbook|include): *[\"']?(?:\S*/)?([\w.-]+)")
 _MAIN: Final = re.compile(r"site|main|deploy|install|setup|playbook|provision")
 _MAINTENANCE: Final = re.compile(
@@ -64,32 +67,38 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
     sources = Sources(files)
     playbooks = _playbooks(sources)
     inventories = _inventories(sources, playbooks)
-    own = {file for file in sources.files if _OF_ANSIBLE.search(file)}
+    of_ansible = {file for file in sources.files if _OF_ANSIBLE.search(file)}
     skipped: dict[str, str] = {}
     for inventory, plays in _attempts(sources, inventories, playbooks):
         from sengu.models.assembly.configs.ansible.plays import Run  # Jinja is slow to import
 
         run = Run(inventory, sources, plays)
         configs = configs_of(run, parse)
-        if any(c.program.store or c.program in (CONSUL_FILES, LISTED_FILES) for c in configs):
-            return _project(run, configs, inventories, own | {*playbooks})
+        programs = (config.program for config in configs)
+        if any(program.store or program in (CONSUL_FILES, LISTED_FILES) for program in programs):
+            return _project(run, configs, inventories, of_ansible | {*playbooks})
         if names := ", ".join(filter(PART.search, run.missing)):
             reason = f"needs {names}, which is not here; ansible-galaxy install -p roles gets roles"
             skipped.setdefault(next(iter(plays)), reason)
-    unused = {found.file: "Ansible sets up no supported data store there" for found in inventories}
-    return Project([], own if sources.roles else set(), skipped or unused)
+    unused = {hosts.file: "Ansible sets up no supported data store there" for hosts in inventories}
+    return Project([], of_ansible if sources.roles else set(), skipped or unused)
 
 
 def _playbooks(sources: Sources) -> list[str]:
     """List the playbooks that set hosts up and that no other imports, the main ones first."""
     files = (file for file in sources.yaml if _PLAYBOOK.search(sources.text(file)))
-    found = [f for f in files if re.match(r"(?:\s|#.*|---)*+- ", sources.text(f))]
-    found = [file for file in found if "tasks" not in Path(file).parts[-3:]]
-    found = [file for file in found if not sources.is_test(file)] or found
-    found = [file for file in found if not _MAINTENANCE.search(Path(file).stem)] or found
-    imported = {(name, file) for file in found for name in _IMPORT.findall(sources.text(file))}
-    found = [f for f in found if not any(n == Path(f).name and by != f for n, by in imported)]
-    return sorted(found, key=lambda file: not _MAIN.search(Path(file).stem))
+    playbooks = [file for file in files if _YAML_LIST.match(sources.text(file))]
+    playbooks = [file for file in playbooks if "tasks" not in Path(file).parts[-3:]]
+    playbooks = [file for file in playbooks if not sources.is_test(file)] or playbooks
+    for_setup = [file for file in playbooks if not _MAINTENANCE.search(Path(file).stem)]
+    playbooks = for_setup or playbooks
+    imports = {(file, name) for file in playbooks for name in _IMPORT.findall(sources.text(file))}
+
+    def is_imported(file: str) -> bool:
+        return any(name == Path(file).name and importer != file for importer, name in imports)
+
+    playbooks = [file for file in playbooks if not is_imported(file)]
+    return sorted(playbooks, key=lambda file: not _MAIN.search(Path(file).stem))
 
 
 def _patterns(sources: Sources) -> list[str]:
@@ -102,28 +111,33 @@ def _patterns(sources: Sources) -> list[str]:
 def _inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
     """Parse the inventories; the best has the groups of the plays, and is for production."""
     names = _patterns(sources) if playbooks else []
-    signs = "|".join((r"ansible_\w+=|\A[^-]*?^ +hosts:", *(rf"^\[{re.escape(n)}\]" for n in names)))
-    settings = "\n".join(sources.text(f) for f in sources.files if f.endswith("ansible.cfg"))
+    # An inventory of any name has a connection variable, YAML's "hosts:", or a group of the plays.
+    headings = (rf"^\[{re.escape(name)}\]" for name in names)
+    signs = "|".join((r"ansible_\w+=|\A[^-]*?^ +hosts:", *headings))
+    settings = "\n".join(sources.text(cfg) for cfg in sources.files if cfg.endswith("ansible.cfg"))
     default = [os.path.normpath(name) for name in re.findall(r"(?m)^inventory *= *(\S+)", settings)]
-    vagrant = {str(up / "Vagrantfile"): None for f in playbooks for up in Path(f).parents[:2]}
-    found: list[Hosts] = []
+    homes = (folder for playbook in playbooks for folder in Path(playbook).parents[:2])
+    vagrant = dict.fromkeys(str(home / "Vagrantfile") for home in homes)
+    inventories: list[Hosts] = []
     for file in (*production_first(sources.files), *vagrant):
         is_plain = playbooks and Path(file).suffix in ("", ".ini", ".txt", ".yml", ".yaml", ".inv")
         text = sources.text(file) if is_plain or _INVENTORY.search(file) else ""
         is_likely = _INVENTORY.search(file) or file in vagrant
         if not _OF_ANSIBLE.search(file) and (is_likely or re.search(signs, text.lstrip("-"), re.M)):
-            codes = (code for up in Path(file).parents[:2] for code in sorted(up.glob("*.tf")))
+            codes = (code for home in Path(file).parents[:2] for code in sorted(home.glob("*.tf")))
             terraform = "\n".join(map(sources.text, codes)) if "${" in text else ""
             if hosts := read_hosts(file, text, terraform):
-                is_part = any(first.absorb(hosts) for first in found[-1:])
-                sources.used.add(file) if is_part else found.append(hosts)
+                if inventories and inventories[-1].absorb(hosts):
+                    sources.used.add(file)
+                else:
+                    inventories.append(hosts)
 
     def rank(hosts: Hosts) -> tuple[object, ...]:
         file, matched = hosts.file, sum(bool(hosts.matching(name)) for name in names)
         is_minor = len(hosts.marks) < 2, not matched, sources.is_test(file), bool(hosts.assumed)
         return *is_minor, -matched, "prod" not in file, not any(name in file for name in default)
 
-    return sorted(found, key=rank)
+    return sorted(inventories, key=rank)
 
 
 def _attempts(
@@ -131,7 +145,7 @@ def _attempts(
 ) -> Iterator[tuple[Hosts, Variables]]:
     """Yield inventories with the plays of each playbook, from the most evident to fallbacks."""
     rivals = [other.file for other in inventories[:20] if not sources.is_test(other.file)]
-    best = {f: max((nearness(f, other) for other in rivals), default=0) for f in playbooks}
+    best = {file: max((nearness(file, other) for other in rivals), default=0) for file in playbooks}
     for inventory in inventories[:3]:  # of several projects, a playbook belongs to the nearest
         near = [file for file in playbooks if nearness(file, inventory.file) >= best[file]]
         yield inventory, {file: sources.load(file) for file in near or playbooks}
@@ -163,20 +177,25 @@ def _template_plays(sources: Sources, inventory: Hosts) -> Iterator[Variables]:
         roles = (role for role in sources.roles if Path(file).is_relative_to(role))
         files = [f"/{role}/{kind}/main" for role in roles for kind in ("defaults", "vars")]
         groups = [group for group in inventory.groups() if re.search(pattern, group)]
-        hosts = groups or [*inventory.members] * (len(inventory.members) == 1)
-        yield {"hosts": hosts, "vars_files": files, "tasks": [task]}
+        if not groups and len(inventory.members) == 1:
+            groups = [*inventory.members]
+        yield {"hosts": groups, "vars_files": files, "tasks": [task]}
 
 
 def _project(run: Run, configs: list[Config], inventories: list[Hosts], used: set[str]) -> Project:
     sources, (uncertain, guesses) = run.sources, doubts(run, configs)
     reported: set[str] = set()
     for place, config in enumerate(configs):  # a note on a template is made once, not for each host
-        own = config.instance and replace(config.instance, uncertain=uncertain, guesses=guesses)
+        instance = config.instance
+        if instance:
+            instance = replace(instance, uncertain=uncertain, guesses=guesses)
         notes = tuple(note for note in config.unread if note not in reported)
-        configs[place] = replace(config, unread=notes, instance=own)
+        configs[place] = replace(config, unread=notes, instance=instance)
         reported |= {*notes}
-    others = {found.file for found in inventories} & {*sources.files} - {run.inventory.file}
+    others = {inventory.file for inventory in inventories} & {*sources.files} - {run.inventory.file}
     skipped = dict.fromkeys(sorted(others), "another inventory of Ansible")
-    skipped |= {f: "no task installs it" for f, _ in _templates(sources) if f not in sources.used}
-    used |= {*sources.used, run.inventory.file, *(f for f in sources.files if f.endswith(".j2"))}
+    unused = (file for file, _ in _templates(sources) if file not in sources.used)
+    skipped |= dict.fromkeys(unused, "no task installs it")
+    templates = (file for file in sources.files if file.endswith(".j2"))
+    used |= {*sources.used, run.inventory.file, *templates}
     return Project(configs, used - {*skipped}, skipped)

@@ -46,16 +46,23 @@ _ROLES: Final = (
 """Names of roles, each with its program and the settings that the name implies."""
 
 _OTHER: Final = re.compile(r"\.(?:sh|py|repo|list|bak|orig)$|/(?:s?bin|init\.d|logrotate\.d)/")
+"""Paths of scripts, backups and other files that configure no program."""
 
 
 def configs_of(run: Run, parse: Parser) -> list[Config]:
     """Return the configurations of all hosts, and what their commands set up."""
     marks = {name: mark for name, mark in run.inventory.marks.items() if not names_nobody(name)}
-    found = [c for name in marks for c in _on(run.hosts[name], Instance(marks[name]), parse)]
-    found += _of_missing_roles(run, found)
-    commands = ((name, c) for name, host in run.hosts.items() for c in host.shell.commands)
-    others = [replace(command, host=name) for name, command in commands if not _rows(command)]
-    return [*dict.fromkeys(found), *scripted(others)]
+    configs: list[Config] = []
+    for name, mark in marks.items():
+        configs += _configs_on(run.hosts[name], Instance(mark), parse)
+    configs += _of_missing_roles(run, configs)
+    commands = [
+        replace(command, host=name)
+        for name, host in run.hosts.items()
+        for command in host.shell.commands
+        if not _rows(command)
+    ]
+    return [*dict.fromkeys(configs), *scripted(commands)]
 
 
 def _of_missing_roles(run: Run, found: list[Config]) -> list[Config]:
@@ -87,35 +94,42 @@ def _rows(command: Command) -> tuple[Directive, ...]:
 
 def doubts(run: Run, configs: list[Config]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Return the guesses that bear on the kind or size of the data store, and the others."""
-    found = dict.fromkeys(run.inventory.guesses, False)
+    guesses = dict.fromkeys(run.inventory.guesses, False)  # True if it bears on the store
     for group in run.inventory.assumed:
         hosts = run.groups[group]
         if stores := [config.program.store for config in configs if {*config.hosts} & {*hosts}]:
-            found[f"that the group {group} has {len(hosts)} hosts (no file says)"] = any(stores)
+            guesses[f"that the group {group} has {len(hosts)} hosts (no file says)"] = any(stores)
     unread: dict[str, list[str]] = {}
-    for name, path in ((name, path) for name, host in run.hosts.items() for path in host.unread):
-        unread.setdefault(path, []).append(name)
+    for name, host in run.hosts.items():
+        for path in host.unread:
+            unread.setdefault(path, []).append(name)
     for parts, why in ((run.missing, "it is not here"), (unread, "it cannot be read")):
         for name, hosts in parts.items():
             if part := PART.search(name.replace("my.cnf", "mysql")):
                 listed = ", ".join(dict.fromkeys(hosts))
-                found[f"what {name} does on {listed} ({why})"] = not part[1]
-    found |= {f"that {later} runs last (it overwrites {path})": True for path, later in run.rivals}
-    given = Counter(str(own.get("ansible_host")) for own in run.inventory.host_vars.values())
-    for address in (a for a in given if given[a] > 1 and is_address(a) and not names_nobody(a)):
-        found[f"that the {given[address]} hosts at {address} are separate machines"] = False
+                guesses[f"what {name} does on {listed} ({why})"] = not part[1]
+    guesses |= {
+        f"that {later} runs last (it overwrites {path})": True for path, later in run.rivals
+    }
+    host_vars = run.inventory.host_vars.values()
+    addresses = Counter(str(variables.get("ansible_host")) for variables in host_vars)
+    for address, count in addresses.items():
+        if count > 1 and is_address(address) and not names_nobody(address):
+            guesses[f"that the {count} hosts at {address} are separate machines"] = False
     for name in sorted(run.lacking)[:3]:
-        found[f"that each condition on {name} holds (no file defines it)"] = True
+        guesses[f"that each condition on {name} holds (no file defines it)"] = True
     if run.is_exhausted:
-        found["what the last tasks do (the playbooks are too long)"] = True
-    return (*filter(found.get, found),), (*(guess for guess in found if not found[guess]),)
+        guesses["what the last tasks do (the playbooks are too long)"] = True
+    on_store = tuple(guess for guess in guesses if guesses[guess])
+    return on_store, tuple(guess for guess in guesses if not guesses[guess])
 
 
-def _on(host: Host, instance: Instance, parse: Parser) -> list[Config]:
+def _configs_on(host: Host, instance: Instance, parse: Parser) -> list[Config]:
     """Return one configuration for each program of a host; for Redis, one for each port."""
     found: dict[tuple[object, ...], Config] = {}
     files = [*_of_files(host, parse)]
-    started = [c for c in _started(host, files) if all(c.program is not f.program for f in files)]
+    with_file = {config.program for config in files}
+    started = [config for config in _started(host, files) if config.program not in with_file]
     if rows := [row for command in host.shell.commands for row in _rows(command)]:
         root = Directive((), rows[0].mark, (*rows,))
         started.append(Config(PROXYSQL_FILES, root.mark.source, root, instance=instance))
@@ -126,7 +140,11 @@ def _on(host: Host, instance: Instance, parse: Parser) -> list[Config]:
         program = config.program
         if config.instance and config.instance.is_container and config.hosts:
             key: tuple[object, ...] = program, config.hosts[0]
-            found = {k: c for k, c in found.items() if c.instance or c.program is not program}
+            found = {
+                other_key: other
+                for other_key, other in found.items()
+                if other.instance or other.program is not program
+            }
         elif program.store == "redis":
             key = program, config.root.text("port") or "6379"
         else:
@@ -136,15 +154,21 @@ def _on(host: Host, instance: Instance, parse: Parser) -> list[Config]:
     return [_placed(config, host, instance, configs) for config in configs]
 
 
-def _placed(config: Config, host: Host, instance: Instance, every: list[Config]) -> Config:
+def _placed(config: Config, host: Host, instance: Instance, on_host: list[Config]) -> Config:
     """Put a program on its host, unless it is one of several containers there."""
-    own = config.instance
-    if own and own.is_container and sum(other.program is config.program for other in every) > 1:
+    declared = config.instance
+    if (
+        declared
+        and declared.is_container
+        and sum(other.program is config.program for other in on_host) > 1
+    ):
         return config
     if config.program.block in ("", "applications") and not config.program.store:
         return replace(config, instance=Instance(config.root.mark))
     files = (config.name, *(line.mark.source for line in config.root.everywhere()))
-    instance = replace(instance, files=(*dict.fromkeys(files),), release=(own or instance).release)
+    instance = replace(
+        instance, files=(*dict.fromkeys(files),), release=(declared or instance).release
+    )
     return replace(config, hosts=host.names, instance=instance)
 
 
@@ -157,15 +181,18 @@ def _of_files(host: Host, parse: Parser) -> Iterator[Config]:
         other, names = host.rendered.get(lines, (lines, []))
         undefined = [name for name in names if not re.search("(?i)pass|secret|token", name)]
         configs = _parsed(lines, path, parse)
-        host.unread += [path] * (configs is None and bool(CONFIG_NAME.search(path)))
+        if configs is None and CONFIG_NAME.search(path):
+            host.unread.append(path)
         for config in configs or ():
             if not is_false_match(replace(config, name=path), joined(lines)):
-                note = f"{config.name}: the files do not define {', '.join(undefined[:5])}"
                 # The files that it includes are among the written ones, or of a package.
-                notes = (note for note in config.unread if "not read" not in note)
-                variants = (other != lines and _parsed(other, path, parse)) or ()
-                perhaps = next((variant.root for variant in variants), config.perhaps)
-                yield replace(config, unread=(*notes, *[note] * bool(undefined)), perhaps=perhaps)
+                notes = [note for note in config.unread if "not read" not in note]
+                if undefined:
+                    missing = ", ".join(undefined[:5])
+                    notes.append(f"{config.name}: the files do not define {missing}")
+                variants = _parsed(other, path, parse) if other != lines else None
+                perhaps = variants[0].root if variants else config.perhaps
+                yield replace(config, unread=tuple(notes), perhaps=perhaps)
 
 
 def _parsed(lines: Text, path: str, parse: Parser) -> list[Config] | None:
@@ -177,9 +204,12 @@ def _parsed(lines: Text, path: str, parse: Parser) -> list[Config] | None:
 
 def _started(host: Host, files: list[Config]) -> Iterator[Config]:
     """Yield the programs whose settings are flags, in a systemd unit or in a task."""
-    units = filter(None, (c.root.at("service", "execstart") for c in files if c.program is SYSTEMD))
-    starts = [[Span(word, line.mark) for word in line.value.split()] for line in units]
-    starts += ([*c.spans] for c in host.shell.commands if c.name.startswith(("redis-s", "mysqlr")))
+    units = (config.root for config in files if config.program is SYSTEMD)
+    lines = filter(None, (unit.at("service", "execstart") for unit in units))
+    starts = [[Span(word, line.mark) for word in line.value.split()] for line in lines]
+    for command in host.shell.commands:
+        if command.name.startswith(("redis-s", "mysqlr")):  # server, Sentinel, MySQL Router
+            starts.append([*command.spans])
     for start in filter(None, starts):
         service = Directive(host.names[:1], start[0].mark)
         container = Container(service, "host", {}, start=start)

@@ -57,7 +57,9 @@ def mapping(value: object) -> Variables:
 
 def listed(value: object) -> list[Any]:
     """Return a list as it is, and any other value as a list of one."""
-    return value if isinstance(value, list) else [] if value is None else [value]
+    if value is None:
+        return []
+    return value if isinstance(value, list) else [value]
 
 
 class Sources:
@@ -69,8 +71,11 @@ class Sources:
     """
 
     def __init__(self, files: Sequence[str]) -> None:
-        self.files, self.used = [*map(os.path.normpath, files)], set[str]()
-        self.text, self._content, self.loaded = cache(text_or_nothing), Variables(), 0
+        self.files = [*map(os.path.normpath, files)]
+        self.used: set[str] = set()
+        self.loaded = 0
+        self.text = cache(text_or_nothing)
+        self._content: Variables = {}
         self._by_stem = {_ENDING.sub("", file, 1): file for file in reversed(self.files)}
         self._by_stem |= {file: file for file in self.files}
         self._within: dict[str, list[str]] = {}
@@ -78,7 +83,8 @@ class Sources:
             self._within.setdefault(os.path.dirname(file), []).append(file)
         self.yaml = [file for file in self.files if file.endswith((".yml", ".yaml"))]
         self._depth = nearness(min(self.files, default=""), max(self.files, default=""))
-        self.roles = [*dict.fromkeys(p.parent for p in map(Path, self._within) if p.name in _ROLE)]
+        folders = map(Path, self._within)
+        self.roles = [*dict.fromkeys(folder.parent for folder in folders if folder.name in _ROLE)]
 
     def is_test(self, file: str) -> bool:
         """Whether a file is in a folder of tests, below the one that was given."""
@@ -102,16 +108,18 @@ class Sources:
         for path in (os.path.normpath(folder / pattern) for folder in folders):
             near = self._within.get(os.path.dirname(path), ())
             exact = self._by_stem.get(path) or self._by_stem.get(_ENDING.sub("", path, 1))
-            if found := [exact] if exact else [f for f in near if fnmatchcase(f, path)]:
+            if found := [exact] if exact else [file for file in near if fnmatchcase(file, path)]:
                 return found
         return []
 
     def find(self, name: object, folders: Sequence[Path]) -> str:
         """Return the file of a name; an absolute path may end like one in the repository."""
         parts = str(name).split("/")
-        tails = ("/".join(parts[n:]) for n in range(1 if parts[0] else len(parts)))
+        starts = [0] if parts[0] else range(len(parts))
+        tails = ("/".join(parts[start:]) for start in starts)
         found = (file for tail in tails for file in self.glob(tail, [*folders, Path()]))
-        self.used.add(file := next(found, ""))
+        file = next(found, "")
+        self.used.add(file)
         return file
 
     def included(self, name: str, template: str) -> str:

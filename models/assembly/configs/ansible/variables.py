@@ -55,17 +55,19 @@ class State:
         is_red_hat = len(re.findall(r"\b(?:yum|dnf):", text)) > len(re.findall(r"\bapt:", text))
         self._family, self._system = ("RedHat", "CentOS") if is_red_hat else ("Debian", "Ubuntu")
         folders = [*dict.fromkeys(Path(file).parent for file in homes)]
-        own = {name: self._declared(name, folders) for name in ("localhost", *inventory.marks)}
-        addresses = {name: self._addresses(values) for name, values in own.items()}
+        declared = {name: self._declared(name, folders) for name in ("localhost", *inventory.marks)}
+        addresses = {name: self._addresses(values) for name, values in declared.items()}
         counts = Counter(address for found in addresses.values() for address in found)
         self.hosts: dict[str, Host] = {}
-        for name, values in own.items():
-            self._gather((name, *(a for a in addresses[name] if counts[a] == 1)), values)
+        for name, values in declared.items():
+            unique = (address for address in addresses[name] if counts[address] == 1)
+            self._gather((name, *unique), values)
 
     def _declared(self, host: str, homes: Sequence[Path]) -> Variables:
         groups = [name for name, hosts in self.groups.items() if host in hosts or name == "all"]
         layers = [self.inventory.group_vars.get(group, {}) for group in groups]
-        layers += (self.sources.variables(h / "group_vars" / g) for g in groups for h in homes)
+        for group in groups:
+            layers += (self.sources.variables(home / "group_vars" / group) for home in homes)
         layers.append(self.inventory.host_vars.get(host, {}))
         layers += (self.sources.variables(home / "host_vars" / host) for home in homes)
         layers.append({"group_names": groups[1:]})
@@ -113,7 +115,7 @@ class State:
 
     def lookup(self, kind: str, terms: list[Any], scope: Scope, frame: Frame) -> Any:
         """Evaluate a lookup plugin, which is also what ``with_KIND`` loops over."""
-        first = [*terms, ""][0]
+        first = terms[0] if terms else ""
         match kind:
             case "file" | "template" if file := self.sources.find(first, frame.search(f"{kind}s")):
                 text = self.sources.text(file)

@@ -1,0 +1,132 @@
+"""Group workloads into clusters, and choose one cluster of each data store."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from pathlib import PurePath
+from typing import Final
+
+from sengu.models.assembly.configs.config import Config
+from sengu.models.assembly.configs.pod_containers import Workload, closeness
+from sengu.models.base.files.formats.mappings import is_yaml
+from sengu.models.base.files.values import on
+from sengu.models.redis.config import REDIS_FILES
+from sengu.models.redis_cluster.config import CLUSTER_NODES
+from sengu.models.sentinel.config import SENTINEL_FILES
+
+_LEADS: Final = re.compile("master|primary|source|leader|seed|bootstrap")
+ROLE: Final = re.compile(
+    rf"(?:{_LEADS.pattern}|slave|replica|secondary|tertiary|follower|node|standby|read|write)s?|\d+|-[a-e]$"
+)
+"""The parts of a name that distinguish the members of one cluster."""
+
+
+def store_of(workload: Workload) -> str:
+    """Return the data store that a workload serves, or an empty string."""
+    stores = (config.program.store for config in workload.programs if workload.kind != "Job")
+    return next(filter(None, stores), "")
+
+
+def is_loose(config: Config) -> bool:
+    """Whether a file belongs to no host, pod or container."""
+    return not (config.hosts or config.pod_set or config.instance)
+
+
+def _runs(workload: Workload, program: object) -> bool:
+    return any(config.program is program for config in workload.programs)
+
+
+def runs_redis_cluster(workload: Workload) -> bool:
+    """Whether a workload has ``cluster-enabled`` set."""
+    return any(on(config.root.last("cluster-enabled")) for config in workload.programs)
+
+
+def clusters_of(workloads: Sequence[Workload]) -> list[list[Workload]]:
+    """Group servers that differ only in their role; Sentinels join the nearest cluster."""
+    clusters: list[list[Workload]] = []
+    servers = (workload for workload in workloads if store_of(workload))
+    ordered = sorted(servers, key=lambda new: (only_watches(new), not _LEADS.search(new.name)))
+    for new in ordered:
+        if fitting := [cluster for cluster in clusters if _belongs(new, cluster)]:
+            _nearest(fitting, new).append(new)
+        elif not only_watches(new):
+            clusters.append([new])
+    return clusters
+
+
+def _nearest(clusters: Sequence[list[Workload]], new: Workload) -> list[Workload]:
+    return max(clusters, key=lambda other: (closeness(other[0].source, new.source), _size(other)))
+
+
+def only_watches(workload: Workload) -> bool:
+    """Whether a workload runs Sentinel without Redis."""
+    return _runs(workload, SENTINEL_FILES) and not _runs(workload, REDIS_FILES)
+
+
+def _belongs(new: Workload, cluster: Sequence[Workload]) -> bool:
+    def alike(*words: object) -> bool:
+        return len({re.sub(r"[\W_]|sentinel", "", ROLE.sub("", str(word))) for word in words}) == 1
+
+    first = cluster[0]
+    is_near = alike(PurePath(new.source).parent, PurePath(first.source).parent)
+    if (
+        new.name in (member.name for member in cluster)
+        or len({new.namespace, first.namespace} - {""}) > 1
+    ):
+        return False
+    if (store_of(new), runs_redis_cluster(new)) != (store_of(first), runs_redis_cluster(first)):
+        return False
+    if only_watches(new):
+        return is_near or not any(_runs(member, SENTINEL_FILES) for member in cluster)
+    have_roles = all(ROLE.search(member.name) for member in (new, first))
+    return is_near and (alike(new.name, first.name) or have_roles)
+
+
+def _size(cluster: Sequence[Workload]) -> int:
+    return sum(len(workload.pods) + workload.pod_set.is_guess for workload in cluster)
+
+
+def _fails_over(cluster: Sequence[Workload]) -> bool:
+    return any(runs_redis_cluster(member) or _runs(member, SENTINEL_FILES) for member in cluster)
+
+
+def choose_clusters(
+    clusters: Sequence[list[Workload]], others: Sequence[Config]
+) -> Iterator[tuple[list[Workload], tuple[str, ...]]]:
+    """Yield the first cluster of each store that can fail over, with the guess that this is.
+
+    A single server is left out, unless it is the only store and a StatefulSet. The output of a
+    running Redis counts before its manifests.
+    """
+    pod_sets = (config.pod_set for config in others if config.pod_set)
+    taken = {pod_set.store for pod_set in pod_sets if len(pod_set.pods) > 1}
+    for file in (file for file in others if is_loose(file) and not is_yaml(file.name)):
+        if file.program is CLUSTER_NODES or file.root.last("sentinel", "known-sentinel"):
+            taken.add("redis")
+    large = [cluster for cluster in clusters if _size(cluster) > 1]
+    small = [cluster for cluster in clusters if _size(cluster) == 1 and large]
+    single = [cluster for cluster in clusters if cluster[0].kind == "StatefulSet" and not taken]
+    ranked = sorted(large or single, key=_fails_over, reverse=True)
+    for store in dict.fromkeys(store_of(cluster[0]) for cluster in ranked):
+        if store in taken:
+            continue
+        first, *further = (other for other in (*ranked, *small) if store_of(other[0]) == store)
+        names = [f"{cluster[0].name} ({cluster[0].source})" for cluster in (first, *further[:3])]
+        guess = f"that {names[0]} is meant, not {', '.join(names[1:])}"
+        yield first, (guess,) if further else ()
+
+
+def beside_servers(workloads: Sequence[Workload], servers: Sequence[Workload]) -> list[Workload]:
+    """Proxies, etcd and Jobs; of those with the same name or image, the nearest to the servers."""
+
+    def nearness(workload: Workload) -> int:
+        folders = (str(PurePath(server.source).parent) for server in servers)
+        return max((closeness(workload.source, folder) for folder in folders), default=0)
+
+    found: dict[str, Workload] = {}
+    best: dict[str, int] = {}
+    for workload in sorted(workloads, key=nearness, reverse=True):
+        if best.setdefault(workload.image, nearness(workload)) == nearness(workload):
+            found.setdefault(workload.name, workload)
+    return [*found.values()]

@@ -1,0 +1,55 @@
+"""Resolve the DNS names of Services and pods in configuration files."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from sengu.models.assembly.configs.manifests import Manifest
+from sengu.models.assembly.configs.pod_containers import Workload
+from sengu.models.base.files.directives import Directive
+
+_ADDRESS: Final = re.compile(
+    r"address|host|seeds|announce-ip|node-name|(?:slave|replica)of|monitor"
+)
+"""Settings whose value is a host."""
+
+_LIST: Final = re.compile(r"cluster-address|seeds|^hosts?$")
+"""Settings whose value is a list of members."""
+
+_HOST: Final = re.compile(r"(?<![\w.-])([a-z][\w-]*)(\.[\w.${}<>-]+)?(?=(:\d)?)")
+"""A DNS name; its groups are the first label, the domain, and the start of a port."""
+
+
+def pods_by_name(
+    workloads: Sequence[Workload], manifests: Sequence[Manifest]
+) -> dict[str, list[str]]:
+    """The pods behind the name of each pod and Service."""
+    names = {pod: [pod] for workload in workloads if workload.programs for pod in workload.pods}
+    for service in (manifest for manifest in manifests if manifest.key[0] == "Service"):
+        pods = [
+            pod
+            for workload in workloads
+            if workload.programs
+            for pod in workload.selected_by(service.root)
+        ]
+        names |= {service.key[1]: pods} if pods else {}
+    return names
+
+
+def with_pod_names(line: Directive, names: Mapping[str, list[str]]) -> Directive:
+    """Replace DNS names by those of pods; in a list of members, a Service by all its pods."""
+    key_length = 2 if line.words[:1] == ("sentinel",) else 1
+    key = " ".join(line.words[:key_length])
+
+    def pod(found: re.Match[str]) -> str:
+        pods = names.get(found[1], [])
+        is_host = found[3] or _ADDRESS.search(key) or ".svc" in found[0] or key == "server"
+        if is_host and pods and (len(pods) == 1 or _LIST.search(key)):
+            return ",".join(pods)
+        return found[0]
+
+    start = {"server": 2, "sentinel monitor": 3}.get(key, 1)
+    words = (*line.words[:start], *(_HOST.sub(pod, word) for word in line.words[start:]))
+    return Directive(words, line.mark, tuple(with_pod_names(inner, names) for inner in line.inside))
