@@ -51,9 +51,13 @@ ETCD_MEMBER: Final = Options("etcd.EtcdSpec")
 def locate_etcd(inventory: Inventory) -> None:
     """Add the members of ``initial-cluster``, or else several declared containers or hosts."""
     configs = inventory.deployment.of(ETCD_FILES)
-    placed = ((config.hosts, config.instance) for config in configs if config.hosts)
-    declared = [*{hosts[0]: instance.mark for hosts, instance in placed if instance}.values()]
     lines = _member_lists(configs)
+    peers = {word for line in lines for word in line.words[1:] if not is_placeholder(word)}
+    lists = ((config, {*config.root.values("initial-cluster")}) for config in configs)
+    # One whose list has none of these members belongs to another cluster, such as a standby's.
+    ours = (config for config, own in lists if not (peers and own and peers.isdisjoint(own)))
+    placed = ((config.hosts, config.instance) for config in ours if config.hosts)
+    declared = [*{hosts[0]: instance.mark for hosts, instance in placed if instance}.values()]
     entries = (word.partition("=") for line in lines for word in line.words[1:])
     names = [*{url: _host(inventory, name, url) for name, _, url in entries}.values()]
     if len(declared) > 1 and (len(declared) > len(names) or not all(names)):

@@ -18,6 +18,9 @@ from sengu.models.base.files.formats.sections import option_name
 
 _REPLICATION: Final = re.compile(r"server-id|wsrep|replica|slave|master|gtid|log-bin|report-host")
 
+_SERVER: Final = "mysqld|mariadbd|mysqld_safe"
+_BOOTSTRAP: Final = re.compile(r"wsrep.new.cluster|gcomm://(?!\S)|bootstrap.group=(?i:on|1)")
+
 _VARIABLE: Final = re.compile(
     r"(?:MYSQL|MARIADB)_(REPLICATION_MODE|MASTER_HOST|SERVER_ID)"
     r"|(?:MARIADB_GALERA|WSREP|GALERA)_((?:CLUSTER|NODE)_(?:ADDRESS|NAME)|SST_METHOD)"
@@ -26,7 +29,13 @@ _VARIABLE: Final = re.compile(
 
 def in_container(container: Container) -> Iterator[Directive]:
     """Yield the options of a server; nothing if none is about replication."""
-    flags = (*_derived(container), *container.flags("mysqld|mariadbd|mysqld_safe"))
+    flags = [*_derived(container), *container.flags(_SERVER)]
+    bootstraps = {
+        bool(_BOOTSTRAP.search(" ".join(start.arguments))) for start in container.started(_SERVER)
+    }
+    if len(bootstraps) > 1:
+        # A script bootstraps the cluster only in one of its branches, such as the first start.
+        flags = [flag for flag in flags if not _BOOTSTRAP.search("=".join(flag.words))]
     options = (replace(flag, words=(option_name(flag.words[0]), *flag.words[1:])) for flag in flags)
     if replicates(server := Directive(("mysqld",), container.mark, (*options,))):
         yield Directive((), container.mark, (server,))

@@ -108,9 +108,10 @@ class FileSet:
         return ForeignFileError(os.path.relpath(folder), 0, 0, reason)
 
 
-def _vagueness(error: ForeignFileError) -> tuple[bool, bool]:
+def _vagueness(error: ForeignFileError) -> tuple[bool, bool, bool]:
     """Sort key: an unknown kind of resource explains most, a file of no known program least."""
-    return bool(NOISE.search(error.message)), not getattr(error, "unknown", ())
+    is_noise = bool(NOISE.search(error.message))
+    return is_noise, not is_named_after(error.file), not getattr(error, "unknown", ())
 
 
 def read_files(words: Iterable[str | Path]) -> FileSet:

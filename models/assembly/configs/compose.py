@@ -234,8 +234,9 @@ class _Service(Processes):
             if content := config.last("content"):
                 lines = block_at(content.value, content.mark, self.project.lines)
                 image.files.written[target] = lines
-        for source, place in (pair for pair in mounts if len(pair) == 2 and pair[0]):
+        for name, place in (pair for pair in mounts if len(pair) == 2 and pair[0]):
             target = os.path.normpath(os.path.join("/", place))
+            source = self.project.document.text("volumes", name, "driver_opts", "device") or name
             for path, text in self.project.files.items():
                 if PurePosixPath(path).is_relative_to(source):
                     image.files.written[path.replace(source.rstrip("/"), target, 1)] = text

@@ -166,9 +166,10 @@ class Draft(Inventory):
         }
         for config in configs:
             noted = dict.fromkeys(self.left_out.get(config.name, ()))
-            names = by_file.setdefault(config.name, noted)
-            if known := config.program.known_options:
-                names |= dict.fromkeys(known.unaccounted(config.root, used))
+            by_file[config.name] = noted | by_file.get(config.name, {})
+            known = config.program.known_options
+            for file, name in known.unaccounted(config.root, used) if known else ():
+                by_file.setdefault(file, {})[name] = None
         by_options: dict[str, list[str]] = {}
         for file, names in by_file.items():
             by_options.setdefault(", ".join(names), []).append(self.label(file))

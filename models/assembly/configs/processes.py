@@ -106,7 +106,7 @@ class Processes:
         found += (p for p in _RUNNABLE if p is not REDIS_FILES and any(self._commands(p)))
         container = self.container
         if TOOLS.search(container.image):
-            return [config.program for config in self.own]
+            return [*dict.fromkeys(found)]
         is_default = not any(container.started(".*")) or any(container.started(_OWN_START))
         if not is_default and (found or any(container.started(_CLIENTS))):
             return [*dict.fromkeys(found)]

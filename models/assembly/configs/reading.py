@@ -111,7 +111,7 @@ def describe_skipped(errors: Iterable[ForeignFileError]) -> list[str]:
             lines += (error.left_out for error in same)
         else:
             named = ", ".join(error.file for error in same[:_MOST_NAMED])
-            lines.append(f"left out: {named} and {len(same) - _MOST_NAMED} more (each {reason})")
+            lines.append(f"left out: {named} and {len(same) - _MOST_NAMED} more (each: {reason})")
     return [*lines, f"not read of the manifests: {', '.join(kinds)}"] if kinds else lines
 
 

@@ -38,7 +38,7 @@ _PARTS: Final = {
     "Galera": "galera|xtradb|\\bpxc",
     "Group Replication": "innodb.?cluster|group.?repl",
     "Orchestrator": "orchestrator",
-    "MHA": "\\bmha\\b",
+    "MHA": "(?<![a-z])mha(?![a-z])|masterha",
     "repmgr": "repmgr",
     "Pgpool": "pgpool",
     "MaxScale": "maxscale",

@@ -62,8 +62,8 @@ class KnownOptions:
 
     def unaccounted(
         self, section: Directive, used: Collection[Mark], depth: int = 0, *, quiet: bool = False
-    ) -> Iterator[str]:
-        """Yield the name of each option that is neither ``used`` in the design nor harmless.
+    ) -> Iterator[tuple[str, str]]:
+        """Yield the file and name of each option that is neither ``used`` nor harmless.
 
         ``quiet``: the section is harmless, so only the options under ``[defaults]`` count.
         """
@@ -75,8 +75,10 @@ class KnownOptions:
                 name = f"{name} {values.pop(0)}"
             is_quiet = quiet or self.is_harmless(name) or is_placeholder(name)
             if name in defaults and line.mark not in used:
-                yield from [name] * (" ".join(values).lower() not in defaults[name])
+                yield from [(line.mark.source, name)] * (
+                    " ".join(values).lower() not in defaults[name]
+                )
             elif line.inside:
                 yield from self.unaccounted(line, used, depth + 1, quiet=is_quiet)
             elif line.mark not in used and not is_quiet and (has_flags or any(values)):
-                yield name
+                yield line.mark.source, name

@@ -374,7 +374,8 @@ def test_options_that_change_a_failover_are_reported(
     """An option would pass as harmless because it resembles harmless ones."""
     (config,) = parse_configs(text, file)
     assert config.program.known_options
-    assert [*config.program.known_options.unaccounted(config.root, ())] == reported
+    unaccounted = config.program.known_options.unaccounted(config.root, ())
+    assert [name for _, name in unaccounted] == reported
 
 
 @pytest.mark.parametrize(

@@ -7,11 +7,12 @@ import pytest
 from sengu.experiments.api.configs import deployment_of
 from sengu.experiments.cli import main
 from sengu.experiments.spec.configs.drafts.every import summarise
-from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.errors import Mark, SpecError
+from sengu.models.base.files.formats.mappings import read_yaml
 from sengu.models.redis_cluster.config import host_at
 from sengu.models.redis_cluster.creation import cluster_nodes
 from sengu.sim.clock import to_seconds
-from tests.support.deployments import design_of, programs, write
+from tests.support.deployments import design_of, programs, rules, write
 
 SERVERS = """services:
   main: {image: 'redis:7.2.4'}
@@ -73,6 +74,12 @@ SENTINELS = {
         "Makefile": "up:\n\tdocker compose up --scale watch=3\n",
         "docker/Dockerfile": "FROM redis\nCOPY s.conf /\nCMD redis-sentinel /s.conf\n",
         "docker/s.conf": WRITES.format(4000),
+    },
+    "named volume that binds a folder": {
+        "compose.yaml": f"{SERVERS}{WATCH}    image: redis\n    command: redis-sentinel /c/s.conf\n"
+        "    volumes: ['conf:/c']\nvolumes: {conf: {driver_opts: {device: '${PWD}/conf'}}}\n",
+        "conf/s.conf": WRITES.format(4000),
+        "old/s.conf": WRITES.format(9000),
     },
     "docker run": {
         "up.sh": f"cat > s.conf <<EOF\n{WRITES.format(4000)}EOF\n"
@@ -242,3 +249,29 @@ def test_argo_cd_takes_values_from_the_repository(tmp_path):
     values = "sentinel: {enabled: true}\nreplica: {replicaCount: 2}\n"
     files = {"apps/redis.yaml": application, "redis/own.yaml": values}
     assert programs(deployment_of([write(tmp_path, files)]))["Sentinel"].count("redis-node") == 2
+
+
+@pytest.mark.parametrize(("other", "is_found"), [("mysqld", False), ("mysqld {0}", True)])
+def test_a_bootstrap_in_one_branch_is_no_error(other, is_found, tmp_path):
+    """The usual first-start check of Galera would be reported as a new cluster at each start."""
+    script = f"if first_start; then mysqld {{0}}; else {other}; fi".format("--wsrep-new-cluster")
+    files = SUPERVISED | {"Dockerfile": f"FROM mariadb\nCOPY galera.cnf /etc/\nCMD {script}\n"}
+    assert ("begins-a-new-cluster" in rules(write(tmp_path, files))) == is_found
+
+
+def test_the_etcd_of_another_cluster_has_no_vote(tmp_path):
+    """Three members and that of a standby cluster would be an even number."""
+    peers = ",".join(f"{name}=http://{name}:2380" for name in "abc")
+    lists = dict.fromkeys("abc", peers) | {"d": "d=http://d:2380"}
+    compose = (
+        "services:\n  p1: &p {image: patroni, environment: [PATRONI_ETCD3_HOST=a]}\n  p2: *p\n"
+    )
+    for name, members in lists.items():
+        compose += f"  {name}: {{image: etcd, command: 'etcd --initial-cluster {members}'}}\n"
+    assert programs(deployment_of([write(tmp_path, {"compose.yaml": compose})]))["etcd"] == "a b c"
+
+
+def test_a_control_character_in_yaml_is_a_syntax_error():
+    """A template that renders one would end in a traceback."""
+    with pytest.raises(SpecError, match="control character"):
+        read_yaml("scope: \x01\n", "patroni.yml")

@@ -37,7 +37,7 @@ def read_documents(text: str, name: str, above: int = 0) -> list[Directive]:
     ``above``: the number of lines that precede this text in its file.
     """
     from ruamel.yaml import YAML
-    from ruamel.yaml.error import MarkedYAMLError
+    from ruamel.yaml.error import MarkedYAMLError, YAMLError
 
     from sengu.models.base.files.syntax_errors import MAX_CHARACTERS, odd_space
 
@@ -61,6 +61,8 @@ def read_documents(text: str, name: str, above: int = 0) -> list[Directive]:
         hint = "write spaces, not tabs" if tab else "check indentation, brackets and quotes"
         odd = odd_space("\n" * above + text, name)
         raise odd or mark.error(f"not valid YAML here; {hint}") from None
+    except YAMLError:
+        raise top.error("has a control character, which YAML does not allow") from None
     except RecursionError:
         raise top.error("is nested too deep") from None
 
