@@ -247,9 +247,10 @@ def _known(inventory: Inventory, watch: Watch) -> list[str]:
     ]
     for config in containers or watch.files:
         myid = config.root.last("sentinel", "myid")
-        by_id[myid.value if myid else "".join((config.name, *config.hosts))] = inventory.machine(
-            next(calls(config))
-        )
+        key = myid.value if myid else "".join((config.name, *config.hosts))
+        # Containers may all announce the address of the Docker host.
+        aliases = host_aliases(config.hosts[:1]) if config.instance else next(calls(config))
+        by_id[key] = inventory.machine(aliases)
     for line in watch.each("known-sentinel"):
         host, port, myid_there = [*line.words[3:], "", "", ""][:3]
         address = "" if names_nobody(host) else inventory.machines.name(host)

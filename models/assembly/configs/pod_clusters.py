@@ -108,11 +108,14 @@ def _workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iterator[
     """Yield the workloads that mention a known program; production first."""
     names = production_first({manifest.name for manifest in manifests})
     order = {name: place for place, name in enumerate(names)}
+    by_key: dict[tuple[str, str], list[Manifest]] = {}
+    for manifest in manifests:
+        by_key.setdefault(manifest.key, []).append(manifest)
     for manifest in sorted(manifests, key=lambda manifest: order[manifest.name]):
         words = [word for line in manifest.root.everywhere() for word in line.words]
         if "containers" in words and _RELEVANT.search(" ".join(words)):
             with contextlib.suppress(SpecError):  # scaled to zero
-                yield Workload(manifest, manifests, files)
+                yield Workload(manifest, by_key, files)
 
 
 def _adopted(workload: Workload, others: Sequence[Config]) -> Iterator[Config]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from itertools import takewhile
@@ -70,7 +70,10 @@ class Workload:
     """
 
     def __init__(
-        self, manifest: Manifest, others: Sequence[Manifest], files: Sequence[str]
+        self,
+        manifest: Manifest,
+        others: Mapping[tuple[str, str], Sequence[Manifest]],
+        files: Sequence[str],
     ) -> None:
         self.root, self.source, self._lines = manifest.root, manifest.name, manifest.lines
         self._others, self._files = others, files
@@ -199,7 +202,7 @@ class Workload:
         """The nearest ConfigMap or Secret of the name in a reference."""
         kind = "Secret" if "".join(reference.words[:1]).startswith("secret") else "ConfigMap"
         key = kind, reference.text("name") or reference.text("secretName")
-        found = (other for other in self._others if other.key == key)
+        found = self._others.get(key, ())
         return max(found, key=lambda other: closeness(other.name, self.source), default=None)
 
     def _data(self, reference: Directive) -> list[Directive]:
@@ -236,7 +239,9 @@ class Workload:
     def _image(self, reference: str) -> Image:
         """The image of the Dockerfile whose folder has the longest ending of its name."""
         name = split_image(reference)[0]
-        files = [Path(file) for file in self._nearest(self._files) if file.endswith("Dockerfile")]
+        files = map(
+            Path, self._nearest(file for file in self._files if file.endswith("Dockerfile"))
+        )
         matching = [file for file in files if name.endswith(file.absolute().parent.name.lower())]
         if matching:
             file = max(reversed(matching), key=lambda file: len(file.parent.name))

@@ -284,3 +284,11 @@ def test_the_address_of_the_database_counts_before_that_of_the_web_tier(tmp_path
     files |= {"hosts": "[web]\nw1\nw2\n" + HOSTS}
     files |= {"site.yml": play.format("web") + INSTALL + play.format("db")}
     assert summarise(read(tmp_path, files)).read[-1].startswith("keepalived on a, b, c")
+
+
+def test_regex_replace_keeps_its_group_references(tmp_path):
+    """A list of members would consist of control characters."""
+    members = r"groups.db | map('regex_replace', '^(.*)$', '\1:4567') | join"
+    template = GALERA.replace("groups.db | join", members)
+    deployment = read(tmp_path, CLUSTER | {"my.cnf.j2": template})
+    assert "gcomm://a:4567,b:4567,c:4567" in str(deployment.configs[0].root)

@@ -78,7 +78,7 @@ SENTINELS = {
     "named volume that binds a folder": {
         "compose.yaml": f"{SERVERS}{WATCH}    image: redis\n    command: redis-sentinel /c/s.conf\n"
         "    volumes: ['conf:/c']\nvolumes: {conf: {driver_opts: {device: '${PWD}/conf'}}}\n",
-        "conf/s.conf": WRITES.format(4000),
+        "conf/s.conf": WRITES.format(4000) + "sentinel announce-ip main\n",
         "old/s.conf": WRITES.format(9000),
     },
     "docker run": {

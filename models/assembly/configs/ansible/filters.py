@@ -58,6 +58,9 @@ TESTS: Final[dict[str, Callable[..., Any]]] = {
     "failed": lambda result: False,
 }
 
+_GROUPS: Final = {number: f"\\{number}" for number in range(1, 8)}
+"""Jinja reads ``'\\1'`` as a control character; Ansible keeps it as a reference to a group."""
+
 FILTERS: Final[dict[str, Callable[..., Any]]] = {
     **TESTS,
     **{"bool": is_true, "flatten": flatten, "combine": _combine},
@@ -70,7 +73,7 @@ FILTERS: Final[dict[str, Callable[..., Any]]] = {
     "ternary": lambda test, then, otherwise=None: then if test else otherwise,
     "extract": lambda key, table, keys=None: reduce(operator.getitem, listed(keys), table[key]),
     "regex_escape": lambda value: re.escape(str(value)),
-    "regex_replace": lambda value, old, new="": re.sub(old, new, str(value)),
+    "regex_replace": lambda value, old, new="": re.sub(old, new.translate(_GROUPS), str(value)),
     "regex_search": lambda value, pattern: (found := re.search(pattern, str(value))) and found[0],
     "dict2items": lambda table: [{"key": key, "value": value} for key, value in table.items()],
     "union": lambda first, second: [*first, *(item for item in second if item not in first)],
