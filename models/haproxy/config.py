@@ -1,4 +1,7 @@
-"""HAProxy, from ``haproxy.cfg``: the sections that lead to a data store of the design."""
+"""HAProxy, from ``haproxy.cfg``: the sections that lead to a data store of the design.
+
+``backends.py`` interprets the sections, and ``config_sections.py`` translates them to a design.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +9,6 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import lru_cache
-from itertools import islice
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.addresses import Address, address_of
@@ -23,13 +25,19 @@ from sengu.models.base.files.hosts import (
     names_nobody,
 )
 from sengu.models.base.files.known_options import KnownOptions
-from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
-from sengu.models.base.files.sourced import ASSUMED, MOST_HOSTS, Sourced, as_name
-from sengu.models.base.spec.assumed import PROXY_TIMEOUTS
+from sengu.models.base.files.sourced import Sourced, as_name
 from sengu.models.haproxy.backends import Backend, ServerLine, proxy_of, sections_of, store_of
+from sengu.models.haproxy.config_sections import (
+    PROXY,
+    SERVER,
+    application_section,
+    servers_of,
+    store_section,
+    timeouts,
+)
 from sengu.models.mysql.config import is_managed
 from sengu.models.patroni.config import PATRONI_FILES, rest_apis
 from sengu.sim.clock import to_seconds
@@ -41,10 +49,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.from_design import FilesOfDesign
     from sengu.models.assembly.configs.inventory import Inventory
 
-_CHECKS: Final = ("redis-check", "mysql-check", "pgsql-check")
-
-PROXY: Final = Options("haproxy.HaproxySpec")
-SERVER: Final = Options("haproxy.ListenSpec", but=("of", "check", "expect", "uri"))
+__all__ = ["HAPROXY_FILES", "PROXY", "SERVER", "backends"]
 
 _SECTIONS: Final = re.compile(
     "global|defaults|frontend|backend|listen|peers|resolvers|mailers|userlist|program|cache|ring"
@@ -66,7 +71,7 @@ def _read(text: str, name: str) -> Directive:
 
 
 def _listed(root: Directive) -> Iterator[HostAliases]:
-    """The machines of which it knows names and addresses."""
+    """The name and address of each server."""
     for section in root.inside:
         for server in section.each("server"):
             if not names_nobody(host_of("".join(server.words[2:3]))):
@@ -96,19 +101,19 @@ def _backends(deployment: Deployment) -> Iterator[Backend]:
         if deployment.of(PATRONI_FILES):
             apis |= {port for port in asked if is_placeholder(port)}
         for backend in found:
-            own = {server.address.port for server in backend.servers}
-            is_interface = backend.check.kind == "httpchk" and own <= apis | asked
+            ports = {server.address.port for server in backend.servers}
+            is_interface = backend.check.kind == "httpchk" and ports <= apis | asked
             proxy = proxy_of(backend, deployment)
             store = None if is_interface or proxy else store_of(backend, apis, deployment)
             yield replace(backend, store=store, proxy=proxy)
 
 
 def _before(deployment: Deployment, store: str) -> Iterator[Iterator[Server]]:
-    """The servers of each section that leads to this kind of data store, but for spare slots."""
+    """The servers of each section that leads to this kind of store, without spare slots."""
     for backend in backends(deployment):
         if backend.store == store and not _is_floating(deployment, backend):
             spare = [server.line for server in backend.servers if server.is_disabled]
-            yield (server for server in _servers_of(backend) if server.lines[0] not in spare)
+            yield (server for server in servers_of(backend) if server.lines[0] not in spare)
 
 
 def _is_floating(deployment: Deployment, backend: Backend) -> bool:
@@ -122,40 +127,50 @@ def _is_floating(deployment: Deployment, backend: Backend) -> bool:
     return backend.store == "mysql" and is_single and is_filled and is_managed(deployment)
 
 
-def _servers_of(backend: Backend) -> Iterator[Server]:
-    """The servers in a section of HAProxy, with the names and the addresses that it gives them."""
-    for server in backend.servers:
-        _, name, *rest = server.line.words
-        if server.line.words[0] == "server":
-            # A name for this very host, as 127.0.0.1, is that of a port.
-            names = [] if names_nobody(host_of("".join(rest[:1]))) else [name]
-            yield Server(host_aliases(rest[:1], names), [server.line], server.address.port)
-        else:  # a template: HAProxy numbers its servers, and DNS gives their addresses
-            for number in range(1, server.count + 1):
-                yield Server(
-                    host_aliases((), [f"{name}{number}"]), [server.line], server.address.port
-                )
-
-
 _BLOCKS: Final = {"mysql": ("mysql", "group-replication", "galera")}
 """The blocks of a design whose servers are of one program, where there are several."""
 
 
 def _locate(inventory: Inventory) -> None:
     """Add the instances that lead to a data store, or else all."""
-    wanted = [own.section for own in backends(inventory.deployment) if own.store or own.proxy]
-    if files := inventory.deployment.of(HAPROXY_FILES):
-        leading = [config for config in files if any(map(config.root.inside.count, wanted))]
-        bound = {own.host for own in _listens(inventory.deployment) if is_address(own.host)}
-        assumed = sorted(bound) if len(bound) == len(files) else ()
-        inventory.locate_copies(HAPROXY_FILES, "proxy", assumed, leading)
+    deployment = inventory.deployment
+    files = deployment.of(HAPROXY_FILES)
+    if not files:
+        return
+    wanted = [backend.section for backend in backends(deployment) if backend.store or backend.proxy]
+    leading = [file for file in files if any(section in file.root.inside for section in wanted)]
+    bound = {address.host for address in _listens(deployment) if is_address(address.host)}
+    assumed = sorted(bound) if len(bound) == len(files) else ()
+    inventory.locate_copies(HAPROXY_FILES, "proxy", assumed, leading)
 
 
 def _add(draft: Draft) -> None:
-    """Add the sections through which the application reaches its stores."""
+    """Add the sections that lead to a data store; without any, those of applications."""
     listen: dict[str, Any] = {}
-    block: dict[str, Any] = {}
-    for_leader: set[str] = set()
+    limits: dict[str, Sourced] = {}
+    for name, backend, section in _store_sections(draft):
+        listen[name] = section
+        limits = limits or timeouts(draft, backend)
+    if not listen:
+        for backend in backends(draft.deployment):
+            name = as_name(backend.section.words[1])
+            if draft.stores and _is_internal(draft.deployment, backend):
+                place = draft.place(backend.section)
+                draft.omitted.append(f"{place}: HAProxy's {backend.name}; clients bypass it here")
+            elif name not in listen:
+                listen[name] = application_section(draft, backend, name)
+                limits = limits or timeouts(draft, backend)
+    files = draft.deployment.of(HAPROXY_FILES)
+    if files and draft.stores and not any("haproxy" in use for use in draft.stores.values()):
+        draft.guesses.append(f"that clients bypass HAProxy ({_why_bypassed(draft, files)})")
+    if listen:
+        proxy = {"hosts": draft.groups["haproxy", "proxy"].listed, **limits, "listen": listen}
+        draft.blocks["haproxy"] = {"proxy": {**proxy, **draft.restart("haproxy")}}
+
+
+def _store_sections(draft: Draft) -> Iterator[tuple[str, Backend, dict[str, Any]]]:
+    """Yield the sections of data stores by name, and route clients through the best of each."""
+    routed_to_leader: set[str] = set()
     for backend in backends(draft.deployment):
         kind = backend.store or ""
         blocks = (draft.blocks.get(key, {}) for key in _BLOCKS.get(kind, (kind,)))
@@ -163,32 +178,24 @@ def _add(draft: Draft) -> None:
         if store is None:
             continue
         if _is_floating(draft.deployment, backend):
-            steered = f"that {backend.name} ({draft.place(backend.section)}) follows the source"
-            draft.guesses += [steered] * any(not server.is_disabled for server in backend.servers)
+            place = draft.place(backend.section)
+            if any(not server.is_disabled for server in backend.servers):
+                draft.guesses.append(f"that {backend.name} ({place}) follows the source")
             continue
         name = as_name(backend.section.words[1])
-        listen[name] = _section(draft, backend, store)
-        block = block or _timeouts(draft, backend)
-        if not backend.checked or backend.check.passes == "readers" or store in for_leader:
+        yield name, backend, store_section(draft, backend, store)
+        if not backend.checked or backend.check.passes == "readers" or store in routed_to_leader:
             continue
         if backend.check.passes == "leader" or "haproxy" not in draft.stores[store]:
             draft.stores[store] = {"resolver": "fixed", "haproxy": name}
-            for_leader |= {store} if backend.check.passes == "leader" else set()
-    for backend in backends(draft.deployment) if not listen else ():
-        ports = {server.address.port for server in backend.servers}
-        is_inner = backend.store or backend.proxy or ports <= _proxy_ports(draft.deployment)
-        if draft.stores and is_inner:
-            place = draft.place(backend.section)
-            draft.omitted.append(f"{place}: HAProxy's {backend.name}; clients bypass it here")
-        elif (name := as_name(backend.section.words[1])) not in listen:
-            listen[name] = _application(draft, backend, name)
-            block = block or _timeouts(draft, backend)
-    files = draft.deployment.of(HAPROXY_FILES)
-    if files and draft.stores and not any("haproxy" in use for use in draft.stores.values()):
-        draft.guesses.append(f"that clients bypass HAProxy ({_why_bypassed(draft, files)})")
-    if listen:
-        proxy = {"hosts": draft.groups["haproxy", "proxy"].listed, **block, "listen": listen}
-        draft.blocks["haproxy"] = {"proxy": {**proxy, **draft.restart("haproxy")}}
+        if backend.check.passes == "leader":
+            routed_to_leader.add(store)
+
+
+def _is_internal(deployment: Deployment, backend: Backend) -> bool:
+    """Whether a section leads to a data store or another proxy, and not to an application."""
+    ports = {server.address.port for server in backend.servers}
+    return bool(backend.store or backend.proxy) or ports <= _proxy_ports(deployment)
 
 
 def _why_bypassed(draft: Draft, files: Sequence[Config]) -> str:
@@ -203,108 +210,28 @@ def _why_bypassed(draft: Draft, files: Sequence[Config]) -> str:
 def _proxy_ports(deployment: Deployment) -> set[str]:
     """The ports of the other proxies, such as ProxySQL."""
     others = {config.program for config in deployment.configs if not config.program.store}
-    return {own.port for proxy in others - {HAPROXY_FILES} for own in proxy.listens(deployment)}
-
-
-def _application(draft: Draft, backend: Backend, listen: str) -> dict[str, Any]:
-    """The section, whose servers become an application that is called through it.
-
-    They have no files here, so their hosts count as assumed.
-    """
-    name = listen
-    while name in (*draft.called, *draft.stores, "app"):
-        name += "-servers"
-    found = (draft.machine(server.called) for server in _servers_of(backend))
-    numbered = (host or f"{name}{number}" for number, host in enumerate(found, 1))
-    hosts = [*dict.fromkeys(map(draft.host, islice(numbered, MOST_HOSTS)))]
-    if (backend.store or backend.check.passes == "leader") and len(hosts) > 1:
-        # Nobody may take replicas for servers of which any will do.
-        hosts = hosts[:1]
-        reason = "leads to a data store of which there is no file: it is taken for a single server"
-        draft.doubts.append(f"{draft.place(backend.section)} {reason}")
-        servers = ", ".join(server.name for server in backend.servers)
-        draft.uncertain.append(f"that {servers} are a single server (add their own files)")
-    draft.called[name] = hosts
-    draft.ways[name] = {"resolver": "fixed", "haproxy": listen}
-    lines = [server.line for server in backend.servers]
-    section = {"of": Sourced(name, draft.origin(*lines))}
-    if backend.check.kind == "httpchk":
-        page = backend.check.asks.partition(" ")[0].partition("?")[0]
-        uri = page if page.startswith("/") else "/"
-        origin = draft.origin(backend.check.line)
-        section |= {"check": Sourced("httpchk", origin), "uri": Sourced(uri, origin)}
-    return section | _checks(draft, backend) | _backup(draft, backend, hosts)
-
-
-def _section(draft: Draft, backend: Backend, store: str) -> dict[str, Any]:
-    """What the section checks, and how often."""
-    check, servers = backend.check, backend.servers
-    found: dict[str, Any] = {
-        "of": Sourced(store, draft.origin(*(server.line for server in servers)))
-    }
-    if check.kind in _CHECKS:
-        found["check"] = Sourced(check.kind, draft.origin(check.line))
-    elif check.kind == "tcp-check" and check.asks.startswith("role:"):
-        found["check"] = Sourced("tcp-check", draft.origin(check.line))
-        found["expect"] = Sourced(check.asks, draft.origin(check.line))
-    elif check.asks:
-        found["check"] = Sourced("httpchk", draft.origin(check.line))
-        # Patroni looks for a word such as "master" in it, even if the slash before it is missing.
-        asked, _, answer = check.asks.partition(" ")
-        page, mark, options = asked.partition("?")
-        uri = page if page.startswith("/") else f"/{page.rpartition('/')[2]}"
-        if answer:  # what stands on the page decides
-            uri = "/primary" if check.passes == "leader" else "/replica"
-        found["uri"] = Sourced(uri + mark + options, draft.origin(check.line))
-    return found | _checks(draft, backend) | _backup(draft, backend, draft.servers_of(store))
-
-
-def _checks(draft: Draft, backend: Backend) -> dict[str, Sourced]:
-    """How often it looks at a server, and when that is down."""
-    given = (found for option in SERVER if (found := backend.servers[0].option(option)))
-    return draft.options(SERVER, given)
-
-
-def _backup(draft: Draft, backend: Backend, servers: Sequence[str]) -> dict[str, Sourced]:
-    """The servers that are used only while all others are down."""
-    lines = [server.line for server in backend.servers if server.option("backup")]
-    machines = [
-        draft.machines.find(listed.called)
-        for listed in _servers_of(backend)
-        if listed.lines[0] in lines
-    ]
-    hosts = [host for host in map(as_name, machines) if host in servers]
-    return {"backup": Sourced(hosts, draft.origin(*lines))} if hosts else {}
-
-
-def _timeouts(draft: Draft, backend: Backend) -> dict[str, Sourced]:
-    """How long it waits, and how often it tries; HAProxy alone would wait for ever."""
-    names = (name for name in PROXY if name.startswith("timeout-") or name == "retries")
-    lines = ((name, backend.setting(*name.split("-"))) for name in names)
-    given = (Directive((name, line.value), line.mark) for name, line in lines if line)
-    found = draft.options(PROXY, given)
-    assumed = {name: Sourced(value, ASSUMED) for name, value in PROXY_TIMEOUTS.items()}
-    return {name: found.pop(name, value) for name, value in assumed.items()} | found
+    others -= {HAPROXY_FILES}
+    return {address.port for proxy in others for address in proxy.listens(deployment)}
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    """The option of each server, or of a ``default-server`` in the same section."""
+    """Edits of an option of each server, or of a ``default-server`` in its section."""
     for backend in backends(deployment):
         if as_name(backend.section.words[1]) == path[-2]:
-            found = (_of_server(backend, server, path[-1], value) for server in backend.servers)
+            found = (_server_edit(backend, server, path[-1], value) for server in backend.servers)
             yield from {(edit.mark, edit.wanted): edit for edit in found}.values()
 
 
-def _of_server(backend: Backend, server: ServerLine, key: str, value: str) -> Edit:
-    own = [line for line in server.above if line in backend.section.inside]
+def _server_edit(backend: Backend, server: ServerLine, key: str, value: str) -> Edit:
+    defaults = [line for line in server.above if line in backend.section.inside]
     found = server.option(key)
-    if found is not None and found.mark in (server.line.mark, *(line.mark for line in own)):
+    if found is not None and found.mark in (server.line.mark, *(line.mark for line in defaults)):
         written = in_style(value, found.value, "ms")
         return Edit(found.mark, other_value(found.words, written), f"{key} {written}")
-    # What stands in `defaults` holds for other sections, too.
+    # Leave the `defaults` section alone: it applies to other sections, too.
     wanted = f"{key} {in_style(value, '1s', 'ms')}"
-    if own:
-        return Edit(own[0].mark, behind("default-server", wanted), wanted)
+    if defaults:
+        return Edit(defaults[0].mark, behind("default-server", wanted), wanted)
     wanted = f"default-server {wanted}"
     return Edit(backend.servers[0].line.mark, line_before(wanted), wanted)
 
@@ -313,16 +240,16 @@ _PORTS: Final = {"redis": "6379", "postgresql": "5432", "mysql": "3306"}
 
 
 def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """HAProxy with the sections that lead to this data store; without one, no section."""
+    """The files that a design implies, with the sections that lead to this data store."""
     block = next((key for key in _PORTS if store in getattr(of.design, key)), "")
     if store and not block:
         return
     for name, proxy in of.design.haproxy.items():
         path = ("haproxy", name)
         lines = [
-            of.line([*path, f"timeout_{kind}"], "timeout", kind, f"{to_seconds(held):g}s")
+            of.line([*path, f"timeout_{kind}"], "timeout", kind, f"{to_seconds(timeout):g}s")
             for kind in ("connect", "check")
-            if (held := getattr(proxy, f"timeout_{kind}")) is not None
+            if (timeout := getattr(proxy, f"timeout_{kind}")) is not None
         ]
         sections = [of.line(path, "defaults", inside=lines)]
         for port, listen in proxy.listen.items():
@@ -378,7 +305,7 @@ def _in_container(container: Container) -> Iterator[Directive]:
 HAPROXY_FILES: Final = ConfiguredProgram(
     "HAProxy",
     _read,
-    # Also the beginning of lines in nginx.conf, which end in a semicolon or a brace.
+    # A section header. Similar lines in nginx.conf end in a semicolon or a brace.
     re.compile(r"^[ \t]*(global|defaults|frontend|backend|listen)\b[^;{=\n]*$", re.MULTILINE),
     images="haproxy",
     started_as=("haproxy",),

@@ -1,13 +1,13 @@
-"""``keepalived.conf``: what it says of an address that moves, and what a design makes of that."""
+"""keepalived, from ``keepalived.conf``: the virtual IP address of a design.
+
+``config_instance.py`` reads one ``vrrp_instance``, and ``config_hosts.py`` finds the hosts.
+"""
 
 from __future__ import annotations
 
 import os
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
-from functools import cached_property
-from itertools import zip_longest
 from pathlib import Path, PurePath
 from typing import TYPE_CHECKING, Any, Final
 
@@ -15,16 +15,14 @@ from sengu.models.base.files.containers import Container
 from sengu.models.base.files.contents import MAX_BYTES, read_bytes
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit, by_hand, in_style, line_before, other_value
-from sengu.models.base.files.groups import Group, Member
-from sengu.models.base.files.hosts import host_aliases, host_in_path, names_site
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
-from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.programs import ConfiguredProgram, lines
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.sourced import ASSUMED, Sourced, Values, as_name
-from sengu.models.base.files.values import number
 from sengu.models.keepalived.braces import read_braces
+from sengu.models.keepalived.config_hosts import PROXIES, hosts_of, locate
+from sengu.models.keepalived.config_instance import TRACKED, TRACKS, Instance
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -32,6 +30,18 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.draft import Draft
     from sengu.models.assembly.configs.from_design import FilesOfDesign
     from sengu.models.assembly.configs.inventory import Inventory
+
+__all__ = [
+    "INSTANCE",
+    "KEEPALIVED_FILES",
+    "SCRIPT",
+    "TRACKED",
+    "TRACKS",
+    "Instance",
+    "hosts_of",
+    "instances",
+    "one_address",
+]
 
 INSTANCE: Final = Options("keepalived.VrrpInstanceSpec", sign="_", but=("nopreempt",))
 SCRIPT: Final = Options("keepalived.TrackScriptSpec", sign="_", but=("of", "asks"))
@@ -43,107 +53,11 @@ _ASKS_ROLE: Final = re.compile(
 )
 """The same in a script: Patroni's API, PostgreSQL's function, MySQL's variable, Redis' INFO."""
 
-TRACKED: Final = {"vrrp_script": "track_script", "vrrp_track_process": "track_process"}
-"""What can be tracked, and the block of an instance that names it."""
-
-TRACKS: Final = (*TRACKED.values(), "track_file")
-
-_PROXIES: Final = ("haproxy", "proxysql", "mysql-router", "nginx", "maxscale", "pgpool", "envoy")
-"""What an address may lead to instead of a data store; by the block of a design, if it has one."""
-
-_OWNER: Final = 255
-
-
-@dataclass(frozen=True)
-class Instance:
-    """A ``vrrp_instance``, its file, and the names of the container or host that reads this."""
-
-    line: Directive
-    root: Directive
-    hosts: tuple[str, ...] = ()
-
-    @property
-    def name(self) -> str:
-        """What the file calls it."""
-        return self.line.value
-
-    @property
-    def router(self) -> str:
-        """Its ``virtual_router_id``."""
-        found = self.line.last("virtual_router_id")
-        return found.value if found else ""
-
-    @property
-    def begins_as_master(self) -> bool:
-        """``state MASTER``."""
-        state = self.line.last("state")
-        return state is not None and state.value == "MASTER"
-
-    @property
-    def priority(self) -> int:
-        """As it is while no script changes it."""
-        return number(self.line.last("priority"), 100)
-
-    @property
-    def keeps(self) -> bool:
-        """Whether ``nopreempt`` holds (``vrrp.c``, ``vrrp_complete_instance``)."""
-        return (
-            self.line.last("nopreempt") is not None
-            and not self.begins_as_master
-            and self.priority != _OWNER
-        )
-
-    @property
-    def is_filled_in(self) -> bool:
-        """Whether it says who has the address; a template may leave that open."""
-        words = ("state", "priority", "virtual_router_id", "advert_int")
-        said = (self.line.last(word) for word in words)
-        return all(map(is_filled_in, (*said, *self.weights.values())))
-
-    @cached_property
-    def addresses(self) -> frozenset[str]:
-        """The addresses that move."""
-        block = self.line.last("virtual_ipaddress")
-        return frozenset(
-            entry.words[0].partition("/")[0] for entry in (block.inside if block else ())
-        )
-
-    def shares(self, other: Instance) -> bool:
-        """Whether both can have the same address."""
-        if self.addresses and other.addresses:
-            return not self.addresses.isdisjoint(other.addresses)
-        return self.router == other.router
-
-    @cached_property
-    def weights(self) -> dict[str, Directive]:
-        """What each script or process that it tracks adds to the priority, if it does.
-
-        A weight beside the name in the instance counts before that of the script.
-        """
-        found: dict[str, Directive] = {}
-        for tracks in self.line.inside:
-            for entry in tracks.inside if tracks.words[0] in TRACKS else ():
-                given = (
-                    Directive(entry.words[1:3], entry.mark)
-                    if "weight" in entry.words[:-1]
-                    else None
-                )
-                for kind in TRACKED:
-                    script = self.root.last(kind, entry.words[0])
-                    given = given or (script.last("weight") if script else None)
-                if given and (number(given, 0) or not is_filled_in(given)):
-                    found[entry.words[0]] = given
-        return found
-
-    @property
-    def highest(self) -> int:
-        """Its priority while all is well."""
-        more = (number(line, 0) for line in self.weights.values())
-        return min(_OWNER - 1, self.priority + sum(weight for weight in more if weight > 0))
+_COMMENT: Final = re.compile(r"(?m)^\s*#.*")
 
 
 def instances(deployment: Deployment) -> list[Instance]:
-    """Those of all files; each host has its own file."""
+    """The instances of all files; each host has its own file."""
     return [
         Instance(line, config.root, config.hosts)
         for config in deployment.of(KEEPALIVED_FILES)
@@ -151,70 +65,26 @@ def instances(deployment: Deployment) -> list[Instance]:
     ]
 
 
-def _fronts(deployment: Deployment) -> str:
-    """The proxy that it tracks, else one that is in the files, else ``store``."""
-    scripts = (
-        line for own in one_address(deployment) for k in TRACKED for line in own.root.each(k)
-    )
-    tracked = str([line.words for script in scripts for line in script.everywhere()]).lower()
+def _fronted(deployment: Deployment) -> str:
+    """What the address leads to: a tracked proxy, else any proxy, else ``store``."""
+    roots = [instance.root for instance in one_address(deployment)]
+    scripts = [script for root in roots for kind in TRACKED for script in root.each(kind)]
+    script_text = str([line.words for script in scripts for line in script.everywhere()]).lower()
+    tracked = [proxy for proxy in PROXIES if proxy.removeprefix("mysql-") in script_text]
     blocks = {config.program.block for config in deployment.configs}
-    found = [proxy for proxy in _PROXIES if proxy.removeprefix("mysql-") in tracked]
-    return next(iter(found or filter(blocks.__contains__, _PROXIES)), "store")
+    configured = [proxy for proxy in PROXIES if proxy in blocks]
+    return next(iter(tracked or configured), "store")
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add it on the hosts of what it fronts; a proxy that nothing declares moves to its hosts."""
-    sharing, fronts = one_address(inventory.deployment), _fronts(inventory.deployment)
-    if not sharing:
-        return
-    proxy = next(iter(inventory.groups_of(fronts)), None)
-    stores = inventory.groups_of("redis", "postgresql", "mysql", "galera", "group-replication")
-    if proxy and (proxy.hosts[0] in inventory.instances or len(proxy.known) > 1):
-        members = _beside(inventory, sharing, proxy)
-    elif fronts == "store" and len(stores) == 1:
-        members = _beside(inventory, sharing, stores[0])
-    else:
-        members = [*_on_own_hosts(inventory, sharing)]
-        if proxy:
-            inventory.add(replace(proxy, members=members))
-    inventory.add(Group("keepalived", members, "address", title="keepalived"))
-
-
-def _names(inventory: Inventory, sharing: list[Instance]) -> list[str]:
-    """The host of each instance and peer, by its addresses or its path; empty if unknown."""
-    configs = inventory.deployment.of(KEEPALIVED_FILES)
-    homes = inventory.hosts_by_path(configs) if len(configs) == len(sharing) else []
-    names = (inventory.machine(place.called) for place in hosts_of(sharing))
-    return [name or home or "" for name, home in zip_longest(names, homes)]
-
-
-def _beside(inventory: Inventory, sharing: list[Instance], group: Group) -> list[Member]:
-    """Match each instance with a member of the group; one file is for all proxies."""
-    names, is_proxy = [*map(as_name, _names(inventory, sharing))], group.block in _PROXIES
-    if not {*names} <= {*group.hosts} and not is_proxy:
-        inventory.guesses.append("that keepalived runs on the database servers")
-    members = {member.host: member._replace(settings=None) for member in group.members}
-    free = (host for host in members if host not in names)
-    hosts = [name if name in members else next(free, "") for name in names]
-    hosts += free if is_proxy and len(sharing) == 1 and not sharing[0].hosts else ()
-    return [members[host] for host in hosts if host]
-
-
-def _on_own_hosts(inventory: Inventory, sharing: list[Instance]) -> Iterator[Member]:
-    """Each of several files shows one host, also if it does not name that."""
-    names, places = _names(inventory, sharing), hosts_of(sharing)
-    rows = zip_longest(names, _folders(sharing), places, sharing)
-    for nth, (name, folder, place, own) in enumerate(rows, 1):
-        lines = place.lines or ([own.line] if own and len(sharing) > 1 else [])
-        origin = inventory.origin(*lines) or ASSUMED
-        host = name or folder or inventory.further("proxy", names, 1, nth)[0]
-        inventory.files |= {as_name(host): own.line.mark.source} if own else {}
-        yield Member(inventory.host(host, origin), origin)
+    deployment = inventory.deployment
+    if sharing := one_address(deployment):
+        locate(inventory, deployment.of(KEEPALIVED_FILES), sharing, _fronted(deployment))
 
 
 def _add(draft: Draft) -> None:
     """Add the address that leads to the proxies, or to the servers of the only data store."""
-    sharing, fronts = one_address(draft.deployment), _fronts(draft.deployment)
+    sharing, fronts = one_address(draft.deployment), _fronted(draft.deployment)
     hosts = [host for group in draft.groups_of("keepalived") for host in group.hosts]
     proxy = fronts == "haproxy" and "haproxy" in draft.blocks
     store = next(iter(draft.stores)) if fronts == "store" and len(draft.stores) == 1 else ""
@@ -227,7 +97,7 @@ def _add(draft: Draft) -> None:
         **draft.options(INSTANCE, sharing[0].line.inside),
         **_nopreempt(draft, sharing),
     }
-    if scripts := dict(_looks(draft, sharing[0], "proxy" if proxy else store)):
+    if scripts := dict(_track_scripts(draft, sharing[0], "proxy" if proxy else store)):
         block["track-script"] = scripts
     asked = {script["asks"].value for script in scripts.values() if "asks" in script}
     if not proxy and "operator" in draft.blocks and "role:master" not in asked:
@@ -247,43 +117,20 @@ def _add(draft: Draft) -> None:
             use["resolver"] = "keepalived"
 
 
-def _folders(sharing: Sequence[Instance]) -> list[str]:
-    """The names of the folders, if each file has its own: ``lb1/keepalived.conf``."""
-    names = [PurePath(instance.line.mark.source).parent.name for instance in sharing]
-    if len({*names}) < max(2, len(names)) or any(not word or names_site(word) for word in names):
-        return []
-    return names
-
-
 def one_address(deployment: Deployment) -> list[Instance]:
     """The instances that share the first address, if possible one beside a database or proxy."""
-    parts = (c for c in deployment.configs if c.program.store or c.program.block in _PROXIES)
-    hosts = {host for config in parts for host in config.hosts}
+    hosts = {
+        host
+        for config in deployment.configs
+        if config.program.store or config.program.block in PROXIES
+        for host in config.hosts
+    }
     found: list[Instance] = []
-    for instance in sorted(instances(deployment), key=lambda own: hosts.isdisjoint(own.hosts)):
+    for instance in sorted(instances(deployment), key=lambda other: hosts.isdisjoint(other.hosts)):
         is_new = all(instance.root is not old.root or instance.hosts != old.hosts for old in found)
         if is_new and all(map(instance.shares, found)):
             found.append(instance)
     return found
-
-
-def hosts_of(sharing: Iterable[Instance]) -> list[Server]:
-    """The hosts of the instances, and the peers that have no file here; two at least."""
-    places: list[Server] = []
-    peers: dict[str, Directive] = {}
-    for instance in sharing:
-        own = [instance.line.last(key) for key in ("unicast_src_ip", "mcast_src_ip")]
-        lines = [line for line in own if line is not None]
-        names = instance.hosts or host_in_path(instance.line.mark.source)
-        evidence = lines[:1] or ([instance.line] if names else [])
-        places.append(Server(host_aliases((line.value for line in lines), names), evidence))
-        peers |= {line.words[0]: line for line in instance.line.inside_of("unicast_peer")}
-    known = {address for server in places for address in server.called.addresses}
-    if len(places) in (1, len(known)):
-        places += [
-            Server(host_aliases([peer]), [at]) for peer, at in peers.items() if peer not in known
-        ]
-    return [*places, *(Server(host_aliases(())) for _ in range(2 - len(places)))]
 
 
 def _priorities(draft: Draft, sharing: list[Instance], hosts: list[str]) -> Sourced:
@@ -316,8 +163,8 @@ def _nopreempt(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
     return {}
 
 
-def _looks(draft: Draft, instance: Instance, of: str) -> Iterator[tuple[str, Any]]:
-    """The scripts and processes that decide beside the advertisements, if they are tracked."""
+def _track_scripts(draft: Draft, instance: Instance, of: str) -> Iterator[tuple[str, Any]]:
+    """The tracked scripts and processes of an instance, as blocks of a design."""
     tracked = {
         line.words[0]: line for kind in TRACKED.values() for line in instance.line.inside_of(kind)
     }
@@ -346,30 +193,35 @@ def _script_of(command: Directive) -> tuple[str, str]:
         within = (root / word.lstrip("/") for root in roots[:1] if root != Path(root.anchor))
         for file in (*within, here / PurePath(word).name):
             if os.path.isfile(file) and (data := read_bytes(file, MAX_BYTES)).startswith(b"#!"):
-                return file.name, re.sub(r"(?m)^\s*#.*", "", data.decode(errors="replace"))
+                return file.name, _COMMENT.sub("", data.decode(errors="replace"))
     return "", ""
 
 
 def _before(deployment: Deployment, store: str) -> Iterator[Iterable[Server]]:
-    """The servers of MySQL, whose files do not say where they are; no others than its hosts."""
-    if store == "mysql" and _fronts(deployment) == "store":
+    """The MySQL servers behind the address: keepalived's hosts, as ``my.cnf`` names none."""
+    if store == "mysql" and _fronted(deployment) == "store":
         yield (place for place in hosts_of(one_address(deployment)) if place.called.addresses)
 
 
 def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """One file for each host, under a name of its own: they are compared with each other."""
-    for name, spec in of.design.keepalived.items() if not store else ():
+    """The files that a design implies, one for each host: rules compare them."""
+    if store:
+        return
+    for name, spec in of.design.keepalived.items():
         path = ("keepalived", name)
         scripts = []
-        for script, own in spec.track_script.items():
+        for script, script_spec in spec.track_script.items():
             at = [*path, "track_script", script]
-            scripts.append(of.line(at, "vrrp_script", script, inside=of.options(own, at, SCRIPT)))
+            scripts.append(
+                of.line(at, "vrrp_script", script, inside=of.options(script_spec, at, SCRIPT))
+            )
         common = [
             of.line(path, "virtual_router_id", "51"),
             of.line(path, "virtual_ipaddress", inside=[of.line(path, name)]),
             of.line(path, "track_script", inside=[of.line(path, key) for key in spec.track_script]),
-            *([of.line([*path, "nopreempt"], "nopreempt")] if spec.nopreempt else []),
         ]
+        if spec.nopreempt:
+            common.append(of.line([*path, "nopreempt"], "nopreempt"))
         for priority in spec.priority.values():
             lines = [*common, of.line([*path, "priority"], "priority", priority)]
             instance = of.line(path, "vrrp_instance", name, inside=lines)
@@ -377,7 +229,7 @@ def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    """The script of this name, or the instances that share the address of the design."""
+    """Edits of the named script, or of the instances that share the address."""
     key, written = path[-1].replace("-", "_"), in_style(value, "", "s")
     wanted = f"{key} {written}"
     sections = [instance.line for instance in one_address(deployment)]

@@ -1,0 +1,123 @@
+"""Translate a section of ``haproxy.cfg`` to the ``listen`` block of a design."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import islice
+from typing import TYPE_CHECKING, Any, Final
+
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.hosts import (
+    host_aliases,
+    host_of,
+    names_nobody,
+)
+from sengu.models.base.files.options import Options
+from sengu.models.base.files.servers import Server
+from sengu.models.base.files.sourced import ASSUMED, MOST_HOSTS, Sourced, as_name
+from sengu.models.base.spec.assumed import PROXY_TIMEOUTS
+from sengu.models.haproxy.backends import Backend
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.draft import Draft
+
+_CHECKS: Final = ("redis-check", "mysql-check", "pgsql-check")
+
+PROXY: Final = Options("haproxy.HaproxySpec")
+SERVER: Final = Options("haproxy.ListenSpec", but=("of", "check", "expect", "uri"))
+
+
+def servers_of(backend: Backend) -> Iterator[Server]:
+    """The servers in a section of HAProxy, with the names and the addresses that it gives them."""
+    for server in backend.servers:
+        _, name, *rest = server.line.words
+        if server.line.words[0] == "server":
+            # A name for this very host, as 127.0.0.1, is that of a port.
+            names = [] if names_nobody(host_of("".join(rest[:1]))) else [name]
+            yield Server(host_aliases(rest[:1], names), [server.line], server.address.port)
+        else:  # a template: HAProxy numbers its servers, and DNS gives their addresses
+            for number in range(1, server.count + 1):
+                yield Server(
+                    host_aliases((), [f"{name}{number}"]), [server.line], server.address.port
+                )
+
+
+def store_section(draft: Draft, backend: Backend, store: str) -> dict[str, Any]:
+    """The ``listen`` block of a data store: its health check and backup servers."""
+    check, servers = backend.check, backend.servers
+    found: dict[str, Any] = {
+        "of": Sourced(store, draft.origin(*(server.line for server in servers)))
+    }
+    if check.kind in _CHECKS:
+        found["check"] = Sourced(check.kind, draft.origin(check.line))
+    elif check.kind == "tcp-check" and check.asks.startswith("role:"):
+        found["check"] = Sourced("tcp-check", draft.origin(check.line))
+        found["expect"] = Sourced(check.asks, draft.origin(check.line))
+    elif check.asks:
+        found["check"] = Sourced("httpchk", draft.origin(check.line))
+        # Patroni looks for a word such as "master" in it, even if the slash before it is missing.
+        asked, _, answer = check.asks.partition(" ")
+        page, separator, query = asked.partition("?")
+        uri = page if page.startswith("/") else f"/{page.rpartition('/')[2]}"
+        if answer:  # the body of the response decides
+            uri = "/primary" if check.passes == "leader" else "/replica"
+        found["uri"] = Sourced(uri + separator + query, draft.origin(check.line))
+    return found | _checks(draft, backend) | _backup(draft, backend, draft.servers_of(store))
+
+
+def application_section(draft: Draft, backend: Backend, listen: str) -> dict[str, Any]:
+    """A ``listen`` block whose servers become an application behind HAProxy.
+
+    They have no files here, so their hosts count as assumed.
+    """
+    name = listen
+    while name in (*draft.called, *draft.stores, "app"):
+        name += "-servers"
+    found = (draft.machine(server.called) for server in servers_of(backend))
+    named = (host or f"{name}{number}" for number, host in enumerate(found, 1))
+    hosts = [*dict.fromkeys(map(draft.host, islice(named, MOST_HOSTS)))]
+    if (backend.store or backend.check.passes == "leader") and len(hosts) > 1:
+        # Replicas are not interchangeable, as the servers of an application are.
+        hosts = hosts[:1]
+        reason = "leads to a data store of which there is no file: it is taken for a single server"
+        draft.doubts.append(f"{draft.place(backend.section)} {reason}")
+        servers = ", ".join(server.name for server in backend.servers)
+        draft.uncertain.append(f"that {servers} are a single server (add their own files)")
+    draft.called[name] = hosts
+    draft.ways[name] = {"resolver": "fixed", "haproxy": listen}
+    lines = [server.line for server in backend.servers]
+    section = {"of": Sourced(name, draft.origin(*lines))}
+    if backend.check.kind == "httpchk":
+        page = backend.check.asks.partition(" ")[0].partition("?")[0]
+        uri = page if page.startswith("/") else "/"
+        origin = draft.origin(backend.check.line)
+        section |= {"check": Sourced("httpchk", origin), "uri": Sourced(uri, origin)}
+    return section | _checks(draft, backend) | _backup(draft, backend, hosts)
+
+
+def _checks(draft: Draft, backend: Backend) -> dict[str, Sourced]:
+    """The intervals and thresholds of the health check."""
+    given = (found for option in SERVER if (found := backend.servers[0].option(option)))
+    return draft.options(SERVER, given)
+
+
+def _backup(draft: Draft, backend: Backend, servers: Sequence[str]) -> dict[str, Sourced]:
+    """The servers that are used only while all others are down."""
+    lines = [server.line for server in backend.servers if server.option("backup")]
+    machines = [
+        draft.machines.find(listed.called)
+        for listed in servers_of(backend)
+        if listed.lines[0] in lines
+    ]
+    hosts = [host for host in map(as_name, machines) if host in servers]
+    return {"backup": Sourced(hosts, draft.origin(*lines))} if hosts else {}
+
+
+def timeouts(draft: Draft, backend: Backend) -> dict[str, Sourced]:
+    """The timeouts and retries; missing timeouts are assumed, as HAProxy's are infinite."""
+    names = (name for name in PROXY if name.startswith("timeout-") or name == "retries")
+    lines = ((name, backend.setting(*name.split("-"))) for name in names)
+    given = (Directive((name, line.value), line.mark) for name, line in lines if line)
+    found = draft.options(PROXY, given)
+    assumed = {name: Sourced(value, ASSUMED) for name, value in PROXY_TIMEOUTS.items()}
+    return {name: found.pop(name, value) for name, value in assumed.items()} | found

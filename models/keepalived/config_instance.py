@@ -1,0 +1,108 @@
+"""A ``vrrp_instance`` of ``keepalived.conf``: its addresses, priority and tracked scripts."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import cached_property
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.placeholders import is_filled_in
+from sengu.models.base.files.values import number
+
+if TYPE_CHECKING:
+    pass
+
+TRACKED: Final = {"vrrp_script": "track_script", "vrrp_track_process": "track_process"}
+"""What can be tracked, and the block of an instance that names it."""
+
+TRACKS: Final = (*TRACKED.values(), "track_file")
+
+_OWNER: Final = 255
+"""The priority of the host that owns the address."""
+
+
+@dataclass(frozen=True)
+class Instance:
+    """A ``vrrp_instance``, its file, and the names of the container or host that reads this."""
+
+    line: Directive
+    root: Directive
+    hosts: tuple[str, ...] = ()
+
+    @property
+    def name(self) -> str:
+        """The name after ``vrrp_instance``."""
+        return self.line.value
+
+    @property
+    def router(self) -> str:
+        """Its ``virtual_router_id``."""
+        found = self.line.last("virtual_router_id")
+        return found.value if found else ""
+
+    @property
+    def begins_as_master(self) -> bool:
+        """``state MASTER``."""
+        state = self.line.last("state")
+        return state is not None and state.value == "MASTER"
+
+    @property
+    def priority(self) -> int:
+        """The configured priority, without the weights of scripts."""
+        return number(self.line.last("priority"), 100)
+
+    @property
+    def keeps(self) -> bool:
+        """Whether ``nopreempt`` takes effect (``vrrp.c``, ``vrrp_complete_instance``)."""
+        return (
+            self.line.last("nopreempt") is not None
+            and not self.begins_as_master
+            and self.priority != _OWNER
+        )
+
+    @property
+    def is_filled_in(self) -> bool:
+        """Whether the settings of the election are free of placeholders."""
+        words = ("state", "priority", "virtual_router_id", "advert_int")
+        lines = (self.line.last(word) for word in words)
+        return all(map(is_filled_in, (*lines, *self.weights.values())))
+
+    @cached_property
+    def addresses(self) -> frozenset[str]:
+        """The addresses that move."""
+        block = self.line.last("virtual_ipaddress")
+        return frozenset(
+            entry.words[0].partition("/")[0] for entry in (block.inside if block else ())
+        )
+
+    def shares(self, other: Instance) -> bool:
+        """Whether both can have the same address."""
+        if self.addresses and other.addresses:
+            return not self.addresses.isdisjoint(other.addresses)
+        return self.router == other.router
+
+    @cached_property
+    def weights(self) -> dict[str, Directive]:
+        """What each script or process that it tracks adds to the priority, if it does.
+
+        A weight beside the name in the instance counts before that of the script.
+        """
+        found: dict[str, Directive] = {}
+        for tracks in self.line.inside:
+            for entry in tracks.inside if tracks.words[0] in TRACKS else ():
+                given = None
+                if "weight" in entry.words[:-1]:
+                    given = Directive(entry.words[1:3], entry.mark)
+                for kind in TRACKED:
+                    script = self.root.last(kind, entry.words[0])
+                    given = given or (script.last("weight") if script else None)
+                if given and (number(given, 0) or not is_filled_in(given)):
+                    found[entry.words[0]] = given
+        return found
+
+    @property
+    def highest(self) -> int:
+        """The priority while all scripts succeed."""
+        weights = (number(line, 0) for line in self.weights.values())
+        return min(_OWNER - 1, self.priority + sum(weight for weight in weights if weight > 0))

@@ -1,0 +1,86 @@
+"""Patroni's settings from the environment variables of a container, including Spilo's."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.base.files.containers import Container
+from sengu.models.base.files.directives import Directive, placed
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.formats.mappings import read_yaml
+
+if TYPE_CHECKING:
+    pass
+
+_WHOLE_FILE: Final = ("PATRONI_CONFIGURATION", "SPILO_CONFIGURATION")
+"""Variables that hold a whole patroni.yml."""
+
+_OTHER_PROGRAMS: Final = "haproxy|etcd|confd|consul|pgbouncer|psql|patronictl"
+"""What runs beside Patroni in containers that often have its variables, too."""
+
+_LIST_PUNCTUATION: Final = re.compile(r"[\s'\"\[\]]+")
+
+
+def from_command(container: Container) -> Iterator[Directive]:
+    """Yield the settings in a container's variables: a whole file in one, or one in each."""
+    variables = container.variables
+    yield from (variables[name] for name in _WHOLE_FILE if name in variables)
+    image = container.image.split("/")[-1]
+    runs_other = any(container.started(_OTHER_PROGRAMS)) or re.match(_OTHER_PROGRAMS, image)
+    starts = [*container.started(r"patroni(?:\.py)?")]
+    if "PATRONI_CONFIGURATION" in variables or (runs_other and not any(starts)):
+        return
+    for command in starts:  # its entrypoint may export more
+        variables = {
+            name: Directive((name, value), variables.get(name, command).mark)
+            for name, value in command.variables.items()
+        }
+    if root := _of_variables(variables, container.service.mark):
+        yield root
+
+
+_SPILO_DEFAULTS: Final = """bootstrap:
+  dcs: {maximum_lag_on_failover: 33554432, postgresql: {use_pg_rewind: true}}
+restapi: {listen: ':8008'}"""
+_SPILO_VARIABLE: Final = re.compile("SCOPE|(?:ETCD3?|CONSUL|ZOOKEEPER|EXHIBITOR)_(?:HOSTS?|URL)")
+"""Variables of Spilo that mean the same as Patroni's with the prefix ``PATRONI_``."""
+
+
+def spilo_settings(container: Container) -> Iterator[Directive]:
+    """Spilo's defaults and variables (``TEMPLATE``, ``get_dcs_config`` in configure_spilo.py)."""
+    names = " ".join((container.image, *container.variables))
+    if not re.search("spilo|DCS_ENABLE_KUB", names, re.IGNORECASE):
+        return
+    yield placed(read_yaml(_SPILO_DEFAULTS, ""), container.mark)
+    variables = {
+        f"PATRONI_{name}": line
+        for name, line in container.variables.items()
+        if _SPILO_VARIABLE.fullmatch(name)
+    }
+    if found := container.variables.get("DCS_ENABLE_KUBERNETES_API"):
+        variables["PATRONI_KUBERNETES_USE_ENDPOINTS"] = found
+    if root := _of_variables(variables, container.mark):
+        yield root
+
+
+def _of_variables(variables: Mapping[str, Directive], mark: Mark) -> Directive | None:
+    """``PATRONI_ETCD3_HOSTS`` and others, as ``patroni.yml`` would have them."""
+    sections: dict[str, list[Directive]] = {}
+    top: list[Directive] = []
+    for name, found in variables.items():
+        section, _, key = name.removeprefix("PATRONI_").lower().partition("_")
+        if not name.startswith("PATRONI_") or not found.value or "password" in key:
+            continue
+        if key:
+            words = (
+                _LIST_PUNCTUATION.sub("", found.value)
+                if key in ("hosts", "partner_addrs")
+                else found.value
+            )
+            sections.setdefault(section, []).append(Directive((key, words), found.mark))
+        elif section in ("name", "scope", "namespace"):
+            top.append(Directive((section, found.value), found.mark))
+    inside = (Directive((name,), lines[0].mark, tuple(lines)) for name, lines in sections.items())
+    return Directive((), mark, (*top, *inside)) if top or sections else None
