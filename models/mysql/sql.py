@@ -24,17 +24,31 @@ ALL: Final = "*"
 """The host of an option that is set on every server."""
 
 CREATES: Final = r"\bdba(?:\.|\s+)create[-_]?(cluster|replica[-_]?set)\b"
+"""A call of MySQL Shell that creates a cluster or a replica set."""
+
+_COMMENT: Final = re.compile(r"(?m)(?:^[ \t]*(?:--|#|//)|[ \t](?:--|#) ).*")
+_OPTION_PREFIX: Final = re.compile(r"^(?:--execute=|--|-e)")
+_SOURCE_HOST: Final = rf"\b(?:SOURCE|MASTER)_HOST\s*=\s*\\?['\"](?:({HOST})\\?['\"])?"
+_SOURCE_OPTION: Final = (
+    r"\b(?:SOURCE|MASTER)_(CONNECT_RETRY|RETRY_COUNT|DELAY|HEARTBEAT_PERIOD)\s*=\s*([\d.]+)"
+)
+# SET GLOBAL or SET PERSIST: scope, name and value.
 _SET: Final = (
     r"(?:^|;)[ \t]*SET\s+(?:@@)?(GLOBAL|PERSIST)(?:_ONLY)?[\s.]+(\w+)\s*=\s*['\"]?([^'\";\n]*)"
 )
+# The options that affect a failover.
 _FOR_FAILOVER: Final = re.compile(
     r"semi-sync|group-replication-(?!boot)|net-timeout|gtid-mode|-id$"
 )
+# The host in the argument of addInstance.
 _ADDED: Final = (
     r"(?:\s*['\"]|\s*[^\s,()]*@|[^()]{0,200}\bhost\W+(?<=['\"]))"  # 'db2', user@db2, {host: 'db2'}
     rf"({HOST})(?:[:'\"]|$)(?![^\s,)]*@)"
 )
-_OF_SHELL: Final = {
+# The host of user@host or user:password@host, in connect() or at the start of a line.
+_CONNECTED: Final = rf"(?:connect\(\s*['\"]|^)[\w=]+(?::\S*)?@({HOST})(?![\w.$-])"
+# The options of createCluster, and their names in an option file.
+_CLUSTER_OPTIONS: Final = {
     "expeltimeout": "group-replication-member-expel-timeout",
     "autorejointries": "group-replication-autorejoin-tries",
     "exitstateaction": "group-replication-exit-state-action",
@@ -45,10 +59,11 @@ _OF_SHELL: Final = {
 
 def matches(pattern: str, lines: Text) -> Iterator[tuple[re.Match[str], Mark]]:
     """Yield each match outside of comments, in any case, with its place."""
-    text = re.sub(r"(?m)(?:^[ \t]*(?:--|#|//)|[ \t](?:--|#) ).*", "", joined(lines))
+    text = _COMMENT.sub("", joined(lines))
     row = start = 0
     for found in re.finditer(pattern, text, re.IGNORECASE | re.MULTILINE):
-        row, start = row + text.count("\n", start, found.start()), found.start()
+        row += text.count("\n", start, found.start())
+        start = found.start()
         yield found, replace(lines[row].mark, column=start - text.rfind("\n", 0, start))
 
 
@@ -56,7 +71,7 @@ def client_input(command: Command) -> Text:
     """Return the arguments and the input of a MySQL client; nothing for any other command."""
     if command.name not in ("mysql", "mariadb", "mysqlsh"):
         return ()
-    words = ((re.sub(r"^(?:--execute=|--|-e)", "", text), mark) for text, mark in command.spans[1:])
+    words = ((_OPTION_PREFIX.sub("", text), mark) for text, mark in command.spans[1:])
     statements = (line for line in command.stdin if len(line.text) < 2000)  # not a dump's rows
     return (*(line for word in words for line in lines_at(*word)), *statements)
 
@@ -70,17 +85,13 @@ def in_script(command: Command) -> Iterator[Directive]:
 
 def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
     """Yield ``server``, ``creates`` and ``set`` lines for statements that run on this host."""
-    for found, mark in matches(
-        rf"\b(?:SOURCE|MASTER)_HOST\s*=\s*\\?['\"](?:({HOST})\\?['\"])?", lines
-    ):
+    for found, mark in matches(_SOURCE_HOST, lines):
         yield Directive(("creates", "replica"), mark)
-        yield from [Directive(("server", "replica", host, "other"), mark)] * bool(host)
+        if host:
+            yield Directive(("server", "replica", host, "other"), mark)
         for source in host_aliases([found[1] or ""]).addresses:
             yield Directive(("server", "source", source, "first"), mark)
-    options = (
-        r"\b(?:SOURCE|MASTER)_(CONNECT_RETRY|RETRY_COUNT|DELAY|HEARTBEAT_PERIOD)\s*=\s*([\d.]+)"
-    )
-    for found, mark in matches(options, lines):
+    for found, mark in matches(_SOURCE_OPTION, lines):
         yield Directive((option_name(f"master_{found[1]}"), found[2]), mark)
     for _, mark in matches(r"(?:^|;)[ \t]*START GROUP_REPLICATION\b", lines):
         yield Directive(("creates", "cluster"), mark)
@@ -100,19 +111,22 @@ def _admin_api(lines: Text, host: str) -> Iterator[Directive]:
         yield Directive(words, mark)
     for _, mark in matches(r"\.create_?cluster_?set\(", lines):
         yield Directive(("creates", "clusterset"), mark)
-    for found, mark in [*matches(CREATES, lines)][:1]:
-        is_group = found[1].lower() == "cluster"
-        yield Directive(("creates", "cluster" if is_group else "replicaset"), mark)
-        uris = matches(rf"(?:connect\(\s*['\"]|^)[\w=]+(?::\S*)?@({HOST})(?![\w.$-])", lines)
-        for seed in host_aliases((*(uri[1] for uri, _ in uris), host)).addresses[:1]:
-            yield Directive(("server", "seed", seed, "first"), mark)
-        if is_group and not any(matches(r"(?:adoptFromGR|manualStartOnBoot)\W+true", lines)):
-            for name in ("group-replication-start-on-boot", "super-read-only"):
-                yield _setting("persist", ALL, name, "ON", mark)
-        for option, at in matches(rf"\b({'|'.join(_OF_SHELL)})['\"]?\s*[:=]\W*(\w+)", lines):
-            yield _setting("persist", ALL, _OF_SHELL[option[1].lower()], option[2], at)
-        for _, at in matches(r"\bmulti(?:Primary|Master)\W+true", lines):
-            yield _setting("persist", ALL, "group-replication-single-primary-mode", "OFF", at)
+    creation = next(matches(CREATES, lines), None)
+    if creation is None:
+        return
+    found, mark = creation
+    is_group = found[1].lower() == "cluster"
+    yield Directive(("creates", "cluster" if is_group else "replicaset"), mark)
+    connected = [uri[1] for uri, _ in matches(_CONNECTED, lines)]
+    if seeds := host_aliases((*connected, host)).addresses:
+        yield Directive(("server", "seed", seeds[0], "first"), mark)
+    if is_group and not any(matches(r"(?:adoptFromGR|manualStartOnBoot)\W+true", lines)):
+        for name in ("group-replication-start-on-boot", "super-read-only"):
+            yield _setting("persist", ALL, name, "ON", mark)
+    for option, mark in matches(rf"\b({'|'.join(_CLUSTER_OPTIONS)})['\"]?\s*[:=]\W*(\w+)", lines):
+        yield _setting("persist", ALL, _CLUSTER_OPTIONS[option[1].lower()], option[2], mark)
+    for _, mark in matches(r"\bmulti(?:Primary|Master)\W+true", lines):
+        yield _setting("persist", ALL, "group-replication-single-primary-mode", "OFF", mark)
 
 
 def _setting(scope: str, host: str, name: str, value: str, mark: Mark) -> Directive:

@@ -12,12 +12,20 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Final
 
 from sengu.models.assembly.configs.text import text_or_nothing
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.shell.files import Files, Span, lines_at
 from sengu.models.base.files.shell.interpreter import Shell
+
+_COMMENT: Final = re.compile(r"(?m)^[ \t]*#.*$")
+_CONTINUATION: Final = re.compile(r"\\[ \t]*\n")
+_INSTRUCTION: Final = re.compile(
+    rf"(?m)^[ \t]*(?P<keyword>[A-Za-z]+)[ \t]+(?P<rest>(?:.*{_CONTINUATION.pattern})*.*)"
+)
+_WORD: Final = re.compile(r"""(?:"[^"]*"|'[^']*'|\S)+""")
 
 
 @dataclass
@@ -37,50 +45,57 @@ def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Ima
     image, stages = Image(), dict[str, Image]()
     shell = Shell(arguments, image.files)
     for keyword, rest, mark in _instructions(file):
-        words = [word for part in _split(rest) for word in shell.expander.words(part)]
-        if keyword == "FROM" and (names := [word for word in words if word[:2] != "--"]):
-            image = stages[names[-1]] = stages.get(names[0]) or Image(names[0])
+        words = [word for part in _WORD.findall(rest) for word in shell.expander.words(part)]
+        operands = [word for word in words if not word.startswith("--")]
+        if keyword == "FROM" and operands:
+            base, stage = operands[0], operands[-1]  # FROM base AS stage
+            image = stages[stage] = stages.get(base) or Image(base)
             shell.files = image.files
-        elif keyword in ("ENV", "ARG") and words:
-            is_old = "=" not in words[0]
-            pairs = [(words[0], " ".join(words[1:]))] if is_old else map(_pair, words)
-            for name, value in (
-                pair for pair in pairs if keyword == "ENV" or pair[0] not in arguments
-            ):
+        elif keyword == "ENV" and words:
+            for name, value in _assignments(words):
                 shell.variables[name] = [value]
-                image.variables |= (
-                    {name: Directive((name, value), mark)} if keyword == "ENV" else {}
-                )
+                image.variables[name] = Directive((name, value), mark)
+        elif keyword == "ARG" and words:
+            for name, value in _assignments(words):
+                if name not in arguments:
+                    shell.variables[name] = [value]
         elif keyword == "WORKDIR" and words:
             image.folder = posixpath.normpath(posixpath.join(image.folder, words[0]))
         elif keyword in ("COPY", "ADD") and "--from" not in rest:
-            _copy(image, context, _exec_form(rest) or [w for w in words if w[:2] != "--"])
+            _copy(image, context, _exec_form(rest) or operands)
         elif keyword == "RUN":
             shell.folder = image.folder
             shell.run(lines_at(rest, mark))
         elif keyword in ("ENTRYPOINT", "CMD"):
             start = [Span(word, mark) for word in _exec_form(rest) or ("sh", "-c", rest)]
-            setattr(image, "command" if keyword == "CMD" else "entrypoint", start)
+            if keyword == "CMD":
+                image.command = start
+            else:
+                image.entrypoint = start
     return image
 
 
 def _instructions(file: Path) -> Iterator[tuple[str, str, Mark]]:
-    text = re.sub(r"(?m)^[ \t]*#.*$", r"\\", text_or_nothing(file))
-    for found in re.finditer(r"(?m)^[ \t]*([A-Za-z]+)[ \t]+((?:.*\\[ \t]*\n)*.*)", text):
+    """Yield the keyword, the rest and the place of each instruction."""
+    # A comment becomes a continuation: it may be inside an instruction, and line numbers stay.
+    text = _COMMENT.sub(r"\\", text_or_nothing(file))
+    for found in _INSTRUCTION.finditer(text):
         mark = Mark(os.path.normpath(file), text.count("\n", 0, found.start()) + 1, 1)
-        yield found[1].upper(), re.sub(r"\\[ \t]*\n", "", found[2]).strip(), mark
+        yield found["keyword"].upper(), _CONTINUATION.sub("", found["rest"]).strip(), mark
 
 
-def _split(text: str) -> list[str]:
-    return re.findall(r"""(?:"[^"]*"|'[^']*'|\S)+""", text)
-
-
-def _pair(word: str) -> tuple[str, str]:
-    name, _, value = word.partition("=")
-    return name, value
+def _assignments(words: list[str]) -> Iterator[tuple[str, str]]:
+    """Yield the names and values of ``A=1 B=2``, or of the legacy form ``A 1``."""
+    if "=" not in words[0]:
+        yield words[0], " ".join(words[1:])
+        return
+    for word in words:
+        name, _, value = word.partition("=")
+        yield name, value
 
 
 def _exec_form(text: str) -> list[str]:
+    """The words of ``["a", "b"]``; empty for the shell form."""
     try:
         return [*map(str, json.loads(text))] if text.startswith("[") else []
     except (ValueError, RecursionError):
@@ -88,14 +103,13 @@ def _exec_form(text: str) -> list[str]:
 
 
 def _copy(image: Image, context: Path, words: list[str]) -> None:
+    """Mount the sources of ``COPY`` at its destination, the last word."""
     for pattern in words[:-1]:
         target = posixpath.normpath(posixpath.join(image.folder, words[-1]))
         path = context / pattern.lstrip("/")
-        for source in (
-            sorted(path.parent.glob(path.name))
-            if "*" in path.name.strip("*") + path.name[:1]
-            else [path]
-        ):
+        has_wildcard = path.name.startswith("*") or "*" in path.name.rstrip("*")
+        sources = sorted(path.parent.glob(path.name)) if has_wildcard else [path]
+        for source in sources:
             is_renamed = "." in posixpath.basename(target) and not words[-1].endswith(("/", ".d"))
             into = target if is_renamed or os.path.isdir(source) else f"{target}/{source.name}"
             image.files.mounts.append((into.replace("//", "/"), os.path.normpath(source)))

@@ -7,5 +7,6 @@ files.py         the files of a container or host, each line with its origin
 expansion.py     quoting, parameters, arithmetic and brace expansion
 conditions.py    the ``test`` builtin
 utilities.py     the commands that write files: cat, echo, cp and others; sed.py: sed
-interpreter.py   control flow, on the syntax tree of tree-sitter-bash
+control_flow.py  conditions, loops and functions, on the syntax tree of tree-sitter-bash
+interpreter.py   ``Shell``: commands, redirections and the scripts that a script starts
 """

@@ -14,6 +14,7 @@ from typing import Final
 from sengu.models.base.files.shell.expansion import MOST_WORDS, compile_pattern, is_known
 
 _NUMERIC: Final = ("-eq", "-ne", "-lt", "-le", "-gt", "-ge")
+_NUMBER: Final = re.compile(r"\d{1,18}")
 
 
 def negated(result: bool | None) -> bool | None:
@@ -23,7 +24,9 @@ def negated(result: bool | None) -> bool | None:
 
 def either(left: bool | None, right: bool | None) -> bool | None:
     """Logical or."""
-    return True if left or right else None if None in (left, right) else False
+    if left or right:
+        return True
+    return None if None in (left, right) else False
 
 
 def both(left: bool | None, right: bool | None) -> bool | None:
@@ -35,10 +38,11 @@ def evaluate(
     words: Sequence[str], exists: Callable[[str], bool], variables: dict[str, list[str]]
 ) -> bool | None:
     """Evaluate the expanded operands of ``test``; ``=~`` sets ``BASH_REMATCH``."""
-    for joints, join in ((("||", "-o"), either), (("&&", "-a"), both)):
-        for place in (place for place, word in enumerate(words) if place and word in joints):
-            halves = words[:place], words[place + 1 :]
-            return join(*(evaluate(half, exists, variables) for half in halves))
+    for connectives, combine in ((("||", "-o"), either), (("&&", "-a"), both)):
+        for place, word in enumerate(words):
+            if place > 0 and word in connectives:
+                halves = words[:place], words[place + 1 :]
+                return combine(*(evaluate(half, exists, variables) for half in halves))
     match words:
         case ["!", *rest]:
             return negated(evaluate(rest, exists, variables))
@@ -52,9 +56,8 @@ def evaluate(
             return fnmatchcase(left, right) == (sign != "!=")
         case [left, "=~", pattern]:
             return _matches(left, pattern, variables)
-        case [left, sign, right] if sign in _NUMERIC and re.fullmatch(r"\d{1,18}", left):
-            is_number = re.fullmatch(r"\d{1,18}", right)
-            return is_number and bool(getattr(operator, sign[1:])(int(left), int(right)))
+        case [left, sign, right] if sign in _NUMERIC and all(map(_NUMBER.fullmatch, (left, right))):
+            return bool(getattr(operator, sign[1:])(int(left), int(right)))
     return any(words) if len(words) < 2 else None
 
 

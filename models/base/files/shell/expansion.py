@@ -19,34 +19,56 @@ MOST_WORDS: Final = 1000
 
 _MOST_CHARACTERS: Final = 100_000
 
+# Control characters that mark up a word while it is expanded.
+_SEPARATOR: Final = "\0"  # between fields
+_QUOTED: Final = "\1"  # keeps a field that is empty
+
+# Balanced parentheses, up to three deep.
 _NESTED: Final = r"\((?:[^()]|\((?:[^()]|\([^()]*+\))*+\))*+\)"
+# \x, $(command) or $((arithmetic)), `command`, ${parameter} and $name.
 _SUBSTITUTION: Final = (
     rf"\\(?P<escaped>.)|\$(?P<group>{_NESTED})|`(?P<command>[^`]*)`"
     r"|\$\{(?P<braced>(?:[^{}]|\{[^{}]*+\})*+)\}|\$(?P<name>[A-Za-z_]\w*|[\d@*#?])"
 )
 _IN_TEXT: Final = re.compile(_SUBSTITUTION, re.DOTALL)
+# One piece of a word: a quoted string, a substitution or a plain character.
 _IN_WORD: Final = re.compile(
     rf"(?P<dollar>\$?)'(?P<single>[^']*)'|\"(?P<double>(?:\\.|\${_NESTED}|\$\{{[^{{}}]*\}}|[^\"])*+)\""
     rf"|{_SUBSTITUTION}|(?P<plain>.)",
     re.DOTALL,
 )
+# The inside of ${...}: prefix, name, [index], action and operand.
 _PARAMETER: Final = re.compile(
     r"([#!]?)(\w+|[@*#?])(?:\[([^\]]*)\])?(:?[-=+?]|##?|%%?|//?|:|)(.*)", re.DOTALL
 )
-_BRACES: Final = re.compile(r"(?<!\$)\{(?:(\d{1,9})\.\.(\d{1,9})|([\w.:-]*(?:,[\w.:-]*)+))\}")
-_UNKNOWN: Final = re.compile(r"\$\{|<\w+>")
+# {1..3} or {a,b}.
+_BRACES: Final = re.compile(
+    r"(?<!\$)\{(?:(?P<first>\d{1,9})\.\.(?P<last>\d{1,9})|(?P<items>[\w.:-]*(?:,[\w.:-]*)+))\}"
+)
+# i++, i--, ++i or --i.
+_INCREMENT: Final = re.compile(r"(\w+)([+-])\2|([+-])\3(\w+)")
+# i = 1, i += 1 or i -= 1.
+_ASSIGNMENT: Final = re.compile(r"(\w+)\s*([+-]?)=(?!=)(.*)")
+_PLACEHOLDER: Final = re.compile(r"\$\{|<\w+>")
 
 _OPERATORS: Final[dict[type, Callable[[int, int], Any]]] = {
-    **{ast.Add: operator.add, ast.Sub: operator.sub, ast.Mult: operator.mul},
-    **{ast.Div: operator.floordiv, ast.Mod: operator.mod, ast.Eq: operator.eq},
-    **{ast.NotEq: operator.ne, ast.Lt: operator.lt, ast.LtE: operator.le},
-    **{ast.Gt: operator.gt, ast.GtE: operator.ge},
+    ast.Add: operator.add,
+    ast.Sub: operator.sub,
+    ast.Mult: operator.mul,
+    ast.Div: operator.floordiv,
+    ast.Mod: operator.mod,
+    ast.Eq: operator.eq,
+    ast.NotEq: operator.ne,
+    ast.Lt: operator.lt,
+    ast.LtE: operator.le,
+    ast.Gt: operator.gt,
+    ast.GtE: operator.ge,
 }
 
 
 def is_known(value: str) -> bool:
     """Whether a value has no placeholder."""
-    return _UNKNOWN.search(value) is None
+    return _PLACEHOLDER.search(value) is None
 
 
 def unescape(text: str) -> str:
@@ -56,10 +78,13 @@ def unescape(text: str) -> str:
 
 def compile_pattern(pattern: str, *, extended: bool = True) -> re.Pattern[str] | None:
     """Translate a POSIX regular expression; None if it is invalid, or could take very long."""
+    # The dollar sign of a placeholder is no anchor.
     pattern = re.sub(r"(?<!\\)\$(?=[\w{])", r"\\$", pattern.replace("[[:space:]]", r"\s"))
     if not extended:  # in a basic one, a backslash makes these signs special
         pattern = re.sub(r"\\?[(){}+?|]", lambda sign: sign[0][1:] or f"\\{sign[0]}", pattern)
-    if re.search(r"\)[*+{]", pattern) or len(re.findall(r"\.[*+]", pattern)) > 3:
+    repeats_group = re.search(r"\)[*+{]", pattern)
+    wildcards = re.findall(r"\.[*+]", pattern)
+    if repeats_group or len(wildcards) > 3:
         return None
     try:
         with warnings.catch_warnings():
@@ -67,6 +92,19 @@ def compile_pattern(pattern: str, *, extended: bool = True) -> re.Pattern[str] |
             return re.compile(pattern)
     except (re.error, OverflowError):
         return None
+
+
+def _trimmed(value: str, action: str, pattern: str) -> str:
+    """Remove the shortest matching prefix (``#``) or suffix (``%``); if doubled, the longest."""
+    lengths = range(min(len(value), MOST_WORDS) + 1)
+    for length in reversed(lengths) if action in ("##", "%%") else lengths:
+        if action.startswith("#"):
+            removed, rest = value[:length], value[length:]
+        else:
+            rest, removed = value[: len(value) - length], value[len(value) - length :]
+        if fnmatchcase(removed, pattern):
+            return rest
+    return value
 
 
 class Expander:
@@ -85,41 +123,46 @@ class Expander:
     def words(self, source: str) -> list[str]:
         """Expand one word of a command to any number."""
         if (braces := _BRACES.search(source)) and not re.search("['\"]", source[: braces.start()]):
-            numbers = range(int(braces[1] or 0), int(braces[2] or -1) + 1)[:MOST_WORDS]
-            items = braces[3].split(",") if braces[3] else map(str, numbers)
+            if braces["items"]:
+                items = braces["items"].split(",")
+            else:
+                numbers = range(int(braces["first"]), int(braces["last"]) + 1)
+                items = [str(number) for number in numbers[:MOST_WORDS]]
             tails = self.words(source[braces.end() :]) or [""]
             head = self.word(source[: braces.start()])
             return [*islice((head + item + tail for item in items for tail in tails), MOST_WORDS)]
-        fields = "".join(self._parts(source)).split("\0")
-        return [field.replace("\1", "") for field in fields if field][:MOST_WORDS]
+        fields = "".join(self._parts(source)).split(_SEPARATOR)
+        return [field.replace(_QUOTED, "") for field in fields if field][:MOST_WORDS]
 
     def word(self, source: str) -> str:
         """Expand a word that is not split, as in an assignment."""
-        return "".join(self._parts(source)).replace("\0", " ").replace("\1", "")
+        return "".join(self._parts(source)).replace(_SEPARATOR, " ").replace(_QUOTED, "")
 
     def _parts(self, source: str) -> Iterator[str]:
-        """Yield the pieces of a word; NUL separates fields, and SOH keeps an empty one."""
+        """Yield the expanded pieces of a word, marked up with ``_SEPARATOR`` and ``_QUOTED``."""
         for found in _IN_WORD.finditer(source):
             if found["single"] is not None:
-                yield "\1" + (unescape(found["single"]) if found["dollar"] else found["single"])
+                yield _QUOTED + (unescape(found["single"]) if found["dollar"] else found["single"])
             elif found["double"] in ("$@", "${@}") and self.variables.get("@") == []:
                 continue
             elif found["double"] is not None:
-                yield "\1" + self._text(found["double"], '$`\\"')
+                yield _QUOTED + self._text(found["double"], '$`\\"')
             elif (plain := found["plain"] or found["escaped"]) is not None:
                 yield "" if found[0] == "\\\n" else plain
             else:
-                yield re.sub(r"\s+", "\0", self._substitute(found))
+                yield re.sub(r"\s+", _SEPARATOR, self._substitute(found))
 
     def text(self, source: str) -> str:
         """Expand the body of a here-document."""
-        return self._text(source, "$`\\").replace("\0", " ")
+        return self._text(source, "$`\\").replace(_SEPARATOR, " ")
 
     def _text(self, source: str, escapable: str) -> str:
         def replacement(found: re.Match[str]) -> str:
             if (escaped := found["escaped"]) is None:
                 return self._substitute(found)
-            return "" if escaped == "\n" else escaped if escaped in escapable else found[0]
+            if escaped == "\n":
+                return ""
+            return escaped if escaped in escapable else found[0]
 
         return _IN_TEXT.sub(replacement, source)
 
@@ -133,20 +176,22 @@ class Expander:
         return value if len(value) < _MOST_CHARACTERS else "${value}"
 
     def _parameter(self, source: str) -> str:
+        """Expand the inside of ``${...}``."""
         if not (parts := _PARAMETER.fullmatch(source)):
             return "${value}"
         prefix, name, index, action, operand = parts.groups()
         values = self._values(name, index)
         if prefix and values is not None:
-            keys = "\0".join(map(str, range(len(values))))
-            return str(len(values)) if prefix == "#" else keys if index else "${value}"
-        value = "\0".join(values or ())
-        if action[-1:] in ("-", "="):
+            if prefix == "#":
+                return str(len(values))
+            return _SEPARATOR.join(map(str, range(len(values)))) if index else "${value}"
+        value = _SEPARATOR.join(values or ())
+        if action.endswith(("-", "=")):
             value = value or self.word(operand)
-            if action[-1] == "=":
+            if action.endswith("="):
                 self.variables[name] = [value]
             return value
-        if action[-1:] == "+":
+        if action.endswith("+"):
             return self.word(operand) if value else ""
         if values is None:
             return "" if self.in_condition and name[0].isalpha() else f"${{{name}}}"
@@ -168,23 +213,18 @@ class Expander:
         """Apply ``#``, ``%``, ``/`` or a substring."""
         if action.startswith("/"):
             old, _, new = operand.partition("/")
-            return value.replace(self.word(old) or "\1", self.word(new), -1 if action[1:] else 1)
+            count = -1 if action == "//" else 1
+            return value.replace(self.word(old) or _QUOTED, self.word(new), count)
         if action == ":":
             start, length = map(self.arithmetic, f"{operand}:{len(value)}".split(":")[:2])
             return value[start:][:length]
-        cuts = range(min(len(value), MOST_WORDS) + 1)[:: -1 if action[1:] else 1]
         pattern = self.word(operand)
-        for cut in cuts if action[:1] in ("#", "%") else ():
-            place = cut if action[0] == "#" else len(value) - cut
-            halves = (value[:place], value[place:])[:: 1 if action[0] == "#" else -1]
-            if fnmatchcase(halves[0], pattern):
-                return halves[1]
-        return value
+        return _trimmed(value, action, pattern) if action.startswith(("#", "%")) else value
 
     def arithmetic(self, source: str) -> int | None:
         """Evaluate integer arithmetic, with assignments such as ``i++``; None if it is unknown."""
-        source = re.sub(r"(\w+)([+-])\2|([+-])\3(\w+)", r"\1\4\2\3=1", self.text(source).strip())
-        if assignment := re.fullmatch(r"(\w+)\s*([+-]?)=(?!=)(.*)", source):
+        source = _INCREMENT.sub(r"\1\4\2\3=1", self.text(source).strip())  # as i+=1 or i-=1
+        if assignment := _ASSIGNMENT.fullmatch(source):
             name, sign, rest = assignment.groups()
             number = self.arithmetic(f"{name}{sign}({rest})" if sign else rest)
             self.variables[name] = [f"${{{name}}}" if number is None else str(number)]

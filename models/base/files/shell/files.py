@@ -25,7 +25,9 @@ Text = tuple[Span, ...]
 def lines_at(text: str, mark: Mark, *, numbered: bool = False) -> Text:
     """Split a text into lines, all at one place, or ``numbered`` on from it."""
     lines = enumerate(text.removesuffix("\n").split("\n"), mark.line)
-    return tuple(Span(line, Mark(mark.source, n, 1) if numbered else mark) for n, line in lines)
+    return tuple(
+        Span(line, Mark(mark.source, number, 1) if numbered else mark) for number, line in lines
+    )
 
 
 def joined(lines: Text) -> str:
@@ -55,7 +57,11 @@ class Files:
         for target, source in reversed(self.mounts):
             if f"{path}/".startswith(f"{target.rstrip('/')}/"):
                 found = os.path.normpath(f"{source}/{path[len(target) :]}")
-                yield from [found] * os.path.exists(found)
+                if os.path.exists(found):
+                    yield found
+
+    def _is_real_file(self, path: str) -> bool:
+        return any(map(os.path.isfile, self.real(path)))
 
     def get(self, path: str) -> Text | None:
         """Return the lines of a file; None if there is none."""
@@ -70,14 +76,16 @@ class Files:
         real = filter(os.path.isdir, self.real(folder))
         names = (name for found in real if os.access(found, os.R_OK) for name in os.listdir(found))
         listed = (posixpath.join(folder, name) for name in names)
-        own = (*self.written, *(target for target, _ in self.mounts))
-        return sorted({*listed, *(path for path in own if posixpath.dirname(path) == folder)})
+        in_memory = (*self.written, *(target for target, _ in self.mounts))
+        return sorted({*listed, *(path for path in in_memory if posixpath.dirname(path) == folder)})
 
     def paths(self) -> list[str]:
         """List the written and the mounted files, and those directly in mounted folders."""
         if (count := len(self.mounts)) not in self._listed:  # mounts are only ever added
-            below = {path: None for at, _ in self.mounts for path in (at, *self.within(at))}
-            self._listed[count] = [p for p in below if any(map(os.path.isfile, self.real(p)))]
+            below = {
+                path: None for target, _ in self.mounts for path in (target, *self.within(target))
+            }
+            self._listed[count] = [path for path in below if self._is_real_file(path)]
         return [*dict.fromkeys((*self._listed[count], *self.written))]
 
     def find(self, path: str) -> str:
@@ -85,7 +93,7 @@ class Files:
 
         An image has links, a ``PATH`` and a working directory that the repository does not show.
         """
-        if path in self.written or any(map(os.path.isfile, self.real(path))):
+        if path in self.written or self._is_real_file(path):
             return path
         alike = [other for other in self.paths() if other.endswith(path[path.rfind("/") :])]
         if len({next(self.real(other), other) for other in alike}) == 1:

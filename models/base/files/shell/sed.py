@@ -18,11 +18,16 @@ if TYPE_CHECKING:
     from sengu.models.base.files.shell.interpreter import Shell
     from sengu.models.base.files.shell.utilities import Command
 
+_UP_TO_DELIMITER: Final = r"(?:\\.|(?!(?P=delimiter))[^\\])*"
 _EDIT: Final = re.compile(
-    r"(?:^|;)\s*(?:/((?:\\.|[^/\\])*)/\s*)?"
-    r"(?:s([^\w\s\\])((?:\\.|(?!\2)[^\\])*)\2((?:\\.|(?!\2)[^\\])*)\2\w*|(d)|([aci])\\?\s*(.+))",
+    r"(?:^|;)\s*(?:/(?P<address>(?:\\.|[^/\\])*)/\s*)?"
+    rf"(?:s(?P<delimiter>[^\w\s\\])(?P<old>{_UP_TO_DELIMITER})(?P=delimiter)"
+    rf"(?P<new>{_UP_TO_DELIMITER})(?P=delimiter)\w*"
+    r"|(?P<deletes>d)"
+    r"|(?P<action>[aci])\\?\s*(?P<added>.+))",
     re.MULTILINE,
 )
+"""An optional ``/address/``, then ``s/old/new/``, ``d``, or ``a``, ``c`` or ``i`` with a text."""
 
 
 def sed(shell: Shell, command: Command) -> Text | None:
@@ -31,32 +36,45 @@ def sed(shell: Shell, command: Command) -> Text | None:
     scripts = [after for word, after in pairwise(words) if word == "-e"] or operands[:1]
     files = [word for word in operands if word not in scripts]
     flags = "".join(word for word in words if re.match(r"-\w|--in-place", word))
-    for targets in [[file] for file in files] if "i" in flags else [files]:
+    in_place, extended = "i" in flags, "r" in flags or "E" in flags
+    inputs = [[file] for file in files] if in_place else [files]
+    for targets in inputs:
         text, paths = shell.read(targets, command.stdin), {*map(shell.path, targets)}
-        shell.files.incomplete |= paths if text is None else set()
+        if text is None:
+            shell.files.incomplete |= paths
         for edit in _EDIT.finditer("\n".join(scripts)):
             before = text or ()
-            text = (*_edited(before, edit, command.mark, extended=bool({*"rE"} & {*flags})),)
+            text = tuple(_edited(before, edit, command.mark, extended=extended))
             if text == before and paths & shell.files.incomplete:
-                literal = re.sub(r"\\(\W)", r"\1", unescape(edit[4] or edit[7] or ""))
-                text += () if re.search(r"[&\\]", literal) else lines_at(literal, command.mark)
-        if "i" not in flags:
+                text += _new_text(edit, command.mark)
+        if not in_place:
             return text
         shell.write(targets[0], text or ())
     return ()
 
 
-def _edited(text: Text, edit: re.Match[str], at: Mark, *, extended: bool) -> Iterator[Span]:
-    address, _, old, new, deletes, places, added = edit.groups("")
-    new = re.sub(r"\\(\W)|(&)", lambda sign: sign[1] or r"\g<0>", new)
-    where, pattern = (compile_pattern(part, extended=extended) for part in (address, old))
+def _new_text(edit: re.Match[str], mark: Mark) -> Text:
+    """The lines that an edit writes; none if they depend on the text that it matches."""
+    literal = re.sub(r"\\(\W)", r"\1", unescape(edit["new"] or edit["added"] or ""))
+    return () if "&" in literal or "\\" in literal else lines_at(literal, mark)
+
+
+def _edited(text: Text, edit: re.Match[str], mark: Mark, *, extended: bool) -> Iterator[Span]:
+    """Apply one edit to each line."""
+    parts = edit.groupdict("")
+    # In Python's notation: punctuation is not escaped, and \g<0> replaces &.
+    new = re.sub(r"\\(\W)|(&)", lambda sign: sign[1] or r"\g<0>", parts["new"])
+    address = compile_pattern(parts["address"], extended=extended)
+    old = compile_pattern(parts["old"], extended=extended)
+    count = 1 if parts["old"] == ".*" else 0  # .* would match again at the end of the line
     for line in text:
-        if not (where and pattern and len(line.text) < MOST_WORDS and where.search(line.text)):
+        if not (address and old and len(line.text) < MOST_WORDS and address.search(line.text)):
             yield line
-        elif places:
-            yield from (*[line] * (places == "a"), Span(added, at), *[line] * (places == "i"))
-        elif not deletes:
+        elif action := parts["action"]:
+            added = Span(parts["added"], mark)
+            yield from {"a": (line, added), "i": (added, line), "c": (added,)}[action]
+        elif not parts["deletes"]:
             try:
-                yield from lines_at(pattern.sub(new, line.text, old == ".*"), line.mark)
+                yield from lines_at(old.sub(new, line.text, count), line.mark)
             except (re.error, IndexError):
                 yield line

@@ -46,7 +46,7 @@ class Command:
 
     @property
     def mark(self) -> Mark:
-        """Its place."""
+        """The place of the command in the user's files."""
         return self.spans[0].mark
 
     @property
@@ -66,14 +66,19 @@ class Command:
             for name in names:
                 if word == name:
                     return after
-                if word.startswith(prefix := name if len(name) == 2 else f"{name}="):
+                prefix = name if len(name) == 2 else f"{name}="
+                if word.startswith(prefix):
                     return word.removeprefix(prefix)
         return ""
 
 
+# These patterns match a command line in which each word ends in NUL.
+# Any number of options; format() takes the letters of the short ones that have a value.
 _OPTIONS: Final = (
     r"(?:(?:-[{}]|--(?:user|env|workdir|namespace|container|index|file))\0[^\0]*\0|-[^\0]*\0)*"
 )
+# The words before a wrapped command: `sudo`, `gosu USER`, `docker exec CONTAINER`, `ssh HOST`,
+# `NAME=value` and the like.
 _WRAPPER: Final = re.compile(
     r"(?:[^\0]*/)?(?:"
     rf"(?:exec|nohup|env|sudo|time|command|tini|dumb-init|setsid|winpty)\0{_OPTIONS.format('u')}"
@@ -89,7 +94,8 @@ def unwrap(spans: Sequence[Span]) -> tuple[Sequence[Span], str]:
     """Strip ``sudo``, ``exec``, ``docker exec`` and the like; also return the host, if any."""
     host = ""
     while found := _WRAPPER.match("".join(f"{span.text}\0" for span in spans)):
-        spans, host = spans[found[0].count("\0") :], found["inside"] or found["remote"] or host
+        spans = spans[found[0].count("\0") :]
+        host = found["inside"] or found["remote"] or host
         if found["remote"] and spans and " " in spans[0].text:
             spans = [Span("sh", spans[0].mark), Span("-c", spans[0].mark), *spans]
     return spans, host
@@ -97,16 +103,19 @@ def unwrap(spans: Sequence[Span]) -> tuple[Sequence[Span], str]:
 
 def _echo(shell: Shell, command: Command) -> Text:
     words = command.arguments
-    has_flag = bool(words) and re.fullmatch(r"-[neE]+", words[0]) is not None
-    return lines_at(unescape(" ".join(words[has_flag:])), command.mark)
+    if words and re.fullmatch(r"-[neE]+", words[0]):
+        words = words[1:]
+    return lines_at(unescape(" ".join(words)), command.mark)
 
 
 def _printf(shell: Shell, command: Command) -> Text:
     pattern, *values = command.arguments or [""]
-    parts, text = re.split(r"%[sdb]", unescape(pattern)), ""
-    for start in range(0, max(len(values), 1), max(len(parts) - 1, 1)):
-        filled = [*values[start:], *[""] * len(parts)]
-        text += "".join(map(str.__add__, parts[:-1], filled)) + parts[-1]
+    *prefixes, ending = re.split(r"%[sdb]", unescape(pattern))
+    text = ""
+    # The format is repeated until all values are used.
+    for start in range(0, max(len(values), 1), max(len(prefixes), 1)):
+        remaining = iter(values[start:])
+        text += "".join(prefix + next(remaining, "") for prefix in prefixes) + ending
     return lines_at(text, command.mark)
 
 
@@ -150,10 +159,11 @@ def _envsubst(shell: Shell, command: Command) -> Text:
 
 
 def _seq(shell: Shell, command: Command) -> Text | None:
-    if not command.operands or not all(re.fullmatch(r"\d{1,9}", n) for n in command.operands):
+    if not command.operands or not all(re.fullmatch(r"\d{1,9}", word) for word in command.operands):
         return None
     *before, last = map(int, command.operands)
-    first, step = [*before, 1, 1][:2]
+    first = before[0] if before else 1
+    step = before[1] if len(before) > 1 else 1
     numbers = range(first, last + 1, step or 1)[:MOST_WORDS]
     return tuple(Span(str(number), command.mark) for number in numbers)
 
@@ -162,13 +172,13 @@ def _filter(shell: Shell, command: Command) -> Text | None:
     """The filters that take a pod's number from its name, for one line of input."""
     text, words = joined(command.stdin), " ".join(command.arguments)
     fields = text.split(command.option("-d", "-F") or None)
-    place = re.search(r"(?:-f ?|print \$)(NF|[1-9])\b", words)
+    column = re.search(r"(?:-f ?|print \$)(NF|[1-9])\b", words)  # cut -f2, awk '{print $NF}'
     pattern = compile_pattern("".join(command.operands[:1]))
     match command.name:
         case _ if len(command.stdin) != 1 or not is_known(text):
             return None
-        case "cut" | "awk" if place:
-            found = fields[-1:] if place[1] == "NF" else fields[int(place[1]) - 1 :][:1]
+        case "cut" | "awk" if column:
+            found = fields[-1:] if column[1] == "NF" else fields[int(column[1]) - 1 :][:1]
         case "rev":
             found = [text[::-1]]
         case "tr" if re.match(r"-(?:dc|cd) ", words):
