@@ -107,8 +107,8 @@ def _copy(image: Image, context: Path, words: list[str]) -> None:
     for pattern in words[:-1]:
         target = posixpath.normpath(posixpath.join(image.folder, words[-1]))
         path = context / pattern.lstrip("/")
-        has_wildcard = path.name.startswith("*") or "*" in path.name.rstrip("*")
-        sources = sorted(path.parent.glob(path.name)) if has_wildcard else [path]
+        name = re.sub(r"\*+", "*", path.name)  # pathlib rejects ** inside a name
+        sources = sorted(path.parent.glob(name)) if "*" in name else [path]
         for source in sources:
             is_renamed = "." in posixpath.basename(target) and not words[-1].endswith(("/", ".d"))
             into = target if is_renamed or os.path.isdir(source) else f"{target}/{source.name}"

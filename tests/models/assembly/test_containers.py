@@ -7,6 +7,7 @@ import pytest
 from sengu.experiments.api.configs import deployment_of
 from sengu.experiments.cli import main
 from sengu.experiments.spec.configs.drafts.every import summarise
+from sengu.models.assembly.configs.dockerfile import read_dockerfile
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_yaml
 from sengu.models.redis_cluster.config import host_at
@@ -275,3 +276,11 @@ def test_a_control_character_in_yaml_is_a_syntax_error():
     """A template that renders one would end in a traceback."""
     with pytest.raises(SpecError, match="control character"):
         read_yaml("scope: \x01\n", "patroni.yml")
+
+
+@pytest.mark.parametrize("pattern", ["*.cnf", "my*", "**.cnf"])
+def test_copy_expands_a_wildcard_anywhere_in_a_name(pattern, tmp_path):
+    """The image would lack its configuration file, or reading the Dockerfile would crash."""
+    write(tmp_path, {"Dockerfile": f"FROM mysql\nCOPY {pattern} /etc/\n", "my.cnf": GALERA})
+    image = read_dockerfile(tmp_path / "Dockerfile", tmp_path, {})
+    assert image.files.paths() == ["/etc/my.cnf"]
