@@ -58,6 +58,7 @@ SUPPORTED: Final = "sengu reads the files of " + ", ".join(
 NOISE: Final = re.compile(f"{UNKNOWN}|binary file|is empty|has no connection|a script that")
 
 _FENCE: Final = re.compile(r"\s*```[^\n]*\n(.*)\n```\s*", re.DOTALL)
+_OF_PATRONI: Final = re.compile(r"^restapi:", re.MULTILINE)
 _HOLDS: Final = re.compile(r"^[\s{\"]*(?:apiVersion|services|image|build)\"?\s*:", re.MULTILINE)
 
 _IN_SCRIPTS: Final = (MYSQLFAILOVER_FILES, APPLICATION_FILES, CONSUL_SCRIPTS, LISTED_FILES)
@@ -69,10 +70,10 @@ def read_by(configs: Iterable[Config], clients: Iterable[str]) -> list[Config]:
     found = [*configs]
     for client in clients:
         found = [
-            replace(one, root=with_client(client, one.root))
-            if one.program is APPLICATION_FILES
-            else one
-            for one in found
+            replace(config, root=with_client(client, config.root))
+            if config.program is APPLICATION_FILES
+            else config
+            for config in found
         ]
     return found
 
@@ -154,7 +155,8 @@ def parse_configs(text: str, name: str, patches: Sequence[Patch] = ()) -> list[C
         found = _parse_containers(text, name, patches)
         if found is not None:
             return found
-    if is_yaml(name) and TELLING.search(text) and (found := _of_values(text, name)):
+    may_be_values = is_yaml(name) and TELLING.search(text) and not _OF_PATRONI.search(text)
+    if may_be_values and (found := _of_values(text, name)):
         return found
     found_program = program_of(text, name)
     if is_script(text, name) and (found := read_script(text, name, parse_configs)):
@@ -176,7 +178,9 @@ def _parse_containers(text: str, name: str, patches: Sequence[Patch]) -> list[Co
     """Parse a manifest or a Compose file; None for any other file."""
     broken: list[SpecError] = []
     documents, template = rendered_documents(text, name, broken)
-    manifests = [item for one in documents if is_manifest(one) for item in items_of(one)]
+    manifests = [
+        item for document in documents if is_manifest(document) for item in items_of(document)
+    ]
     manifests = [apply_patches(manifest, patches) for manifest in manifests]
     if not manifests and broken:
         first = broken[0]
@@ -187,9 +191,9 @@ def _parse_containers(text: str, name: str, patches: Sequence[Patch]) -> list[Co
         return None
     lines = text.split("\n")
     found = [config for document in composed for config in read_compose(document, lines)]
-    for one in manifests:
-        found += _read_or_collect(broken, partial(_of_resource, one))
-        for held in find_embedded(one):
+    for manifest in manifests:
+        found += _read_or_collect(broken, partial(_of_resource, manifest))
+        for held in find_embedded(manifest):
             found += _read_or_collect(broken, partial(held.parse, lines, parse_configs), held.mark)
     unread = [f"{name}:{template}: {TEMPLATE_NOTE}"] if template else []
     unread += (f"{error.file}:{error.line}: not read: {error.message}" for error in broken)
@@ -221,7 +225,9 @@ def _without_settings(name: str, documents: Sequence[Directive], text: str) -> F
         reason = f"a docker-compose file without settings that sengu reads; give {give}"
         return ForeignFileError(*place, reason)
     kinds = unknown_kinds(documents)
-    named = ", ".join(kinds or dict.fromkeys("".join(one.values("kind")) for one in documents))
+    named = ", ".join(
+        kinds or dict.fromkeys("".join(document.values("kind")) for document in documents)
+    )
     error = ForeignManifestError(
         *place,
         f"a Kubernetes manifest ({named}) without settings that sengu reads; it knows "
@@ -241,7 +247,9 @@ def _of_values(text: str, name: str) -> list[Config]:
             found += _read_or_collect(broken, partial(_of_chart, chart, values))
     if broken and not found:
         raise ForeignFileError(*broken[0].args)
-    return with_notes(found, [f"{one.file}:{one.line}: not read: {one.message}" for one in broken])
+    return with_notes(
+        found, [f"{error.file}:{error.line}: not read: {error.message}" for error in broken]
+    )
 
 
 def _of_chart(chart: Chart, values: Directive) -> Iterator[Config]:

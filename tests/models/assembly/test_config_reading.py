@@ -198,6 +198,12 @@ def test_what_holds_no_settings_is_called_by_its_name(text: str, told: str) -> N
         parse_configs(text, "cluster.yaml")
 
 
+def test_a_patroni_file_is_not_taken_for_chart_values() -> None:
+    """A section named after Pgpool would get the whole file refused."""
+    text = "scope: a\nrestapi: {listen: b}\npostgresql: {listen: b}\npgpool: {replicaCount: 1}\n"
+    assert [config.program.name for config in parse_configs(text, "patroni.yml")] == ["Patroni"]
+
+
 def test_each_document_of_a_file_is_read() -> None:
     """The second of two servers would be gone, or the whole file be called invalid."""
     configs = parse_configs("---\nscope: shop\nname: db1\n---\nscope: shop\nname: db2\n", "a.yml")
