@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit, in_style
+from sengu.models.base.files.groups import Member
 from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
@@ -52,7 +53,10 @@ def _locate(inventory: Inventory) -> None:
         roster.add(Server(host_aliases([word]), [line]) for word in _listed(line))
     for listed in inventory.before(STORE):
         roster.add(listed)
-    group = locate_equals(inventory, "group-replication", [*roster.members("db")])
+    members = [*roster.members("db")]
+    group = locate_equals(
+        inventory, "group-replication", members if seeds else _joined(inventory, members)
+    )
     if len(group.known) < 2 and routed:
         doubt = "leads to a group whose members no file names; `cluster.status()` in mysqlsh does"
         inventory.doubts.append(f"{inventory.place(routed[0])}: {doubt}")
@@ -64,6 +68,22 @@ def _locate(inventory: Inventory) -> None:
     if servers and is_complete(inventory, group, addresses):
         line = (*seeds, *servers)[0]
         inventory.add(replace(group, line=line, voters=group.hosts, title="Group Replication"))
+
+
+def _joined(inventory: Inventory, members: list[Member]) -> list[Member]:
+    """The servers that a script of MySQL Shell joins, if it names them all; others are spare."""
+    deployment = inventory.deployment
+    lines = (*lines_of(deployment, "server", "seed"), *lines_of(deployment, "server", "added"))
+    named = {line.words[2] for line in lines}
+    joined = [member for member in members if named & {*inventory.aliases(member.host)}]
+    has_seed = bool(lines_of(deployment, "server", "seed"))
+    if not has_seed or lines_of(deployment, "unnamed") or not 2 < len(joined) == len(named):
+        return members
+    if spare := [member.host for member in members if member not in joined]:
+        inventory.guesses.append(f"that {', '.join(spare)} never join (no script adds them)")
+        for host in spare:
+            del inventory.hosts[host]
+    return joined
 
 
 def _add(draft: Draft) -> None:

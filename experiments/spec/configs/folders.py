@@ -35,6 +35,7 @@ from sengu.models.assembly.configs.reading import (
 )
 from sengu.models.assembly.configs.repository import (
     find_mentions,
+    find_samples,
     is_false_match,
     is_named_after,
     select_files,
@@ -145,6 +146,9 @@ def read_files(words: Iterable[str | Path]) -> FileSet:
     for word, in_folder in listed.items():
         if (file := os.path.normpath(word)) not in used:
             _add(found, word, overlays.patches.get(file, ()), in_folder=in_folder)
+    samples = {config.name for config in find_samples(found.configs) if listed.get(config.name)}
+    found.configs = [c for c in found.configs if c.instance or c.name not in samples]
+    found.skipped += (ForeignFileError(file, 0, 0, "a sample file") for file in sorted(samples))
     manifests = [own for error in found.skipped for own in getattr(error, "manifests", ())]
     found.configs = with_pods([*found.configs, *manifests], [*listed])
     instances = filter(None, (config.instance for config in found.configs))

@@ -282,7 +282,9 @@ def _chart_of(values: Directive) -> Chart | None:
         _bitnami_galera: name == "mariadb-galera"
         or values.at("galera", "mariabackup")
         or {"galera", "rootUser"} <= keys,
-        _bitnami_redis_cluster: "nodes" in cluster or (cluster and "redis" in keys),
+        # An application's settings list the nodes; the chart counts them.
+        _bitnami_redis_cluster: values.text("cluster", "nodes").isdecimal()
+        or (cluster - {"nodes"} and "redis" in keys),
         _bitnami_mysql: values.text("architecture") == "replication"
         and (
             "secondary" in keys

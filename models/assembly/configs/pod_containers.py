@@ -119,7 +119,8 @@ class Workload:
         entry, image = processes.container.service, processes.container.image
         ports = {port.text("containerPort") for port in entry.each("ports")}
         name, label = image.rpartition("/")[2], f"{image} {entry.text('name')}"
-        is_tool = TOOLS.search(label) or "operator" in name or (ports and ports <= _WEB_PORTS)
+        is_web = ports and ports <= _WEB_PORTS and not processes.own  # Sentinels often use 5000
+        is_tool = TOOLS.search(label) or "operator" in name or is_web
         if entry.words != ("containers",) or is_tool or not image:
             return
         signs = " ".join((*sorted(ports), f"/{entry.text('name')}", image))

@@ -7,6 +7,7 @@ file in a folder must also pass the tests here. A file that the user names is ex
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Final
@@ -24,6 +25,8 @@ _NEVER: Final = re.compile(
     re.IGNORECASE,
 )
 """Documents, which quote configuration that nobody runs; images; backups; files of build tools."""
+
+_SAMPLE: Final = re.compile(r"default|example|sample|\.dist\b", re.IGNORECASE)
 
 _GENERIC: Final = ("Patroni", "Consul", "consul-template", "Orchestrator", "HAProxy")
 """Programs with signature words that other files have too, such as ``namespace`` or ``source``."""
@@ -79,6 +82,14 @@ def is_false_match(config: Config, text: str) -> bool:
     own = [name for name in names if name.lower() in signature or known.is_harmless(name)]
     is_named = is_named_after(config.name, [program]) or config.name.endswith((".cfg", ".hcl"))
     return 3 * len(own) < len(names) or (len(signature) < 2 and not is_named)
+
+
+def find_samples(configs: Sequence[Config]) -> list[Config]:
+    """Return files such as ``redis-default.conf`` beside the own files of several servers."""
+    loose = [config for config in configs if not (config.hosts or config.program.in_parts)]
+    samples = [config for config in loose if _SAMPLE.search(Path(config.name).name)]
+    counts = Counter(config.program for config in loose) - Counter(c.program for c in samples)
+    return [config for config in samples if config.program.store and counts[config.program] > 1]
 
 
 def find_mentions(paths: Iterable[str]) -> dict[str, str]:

@@ -15,7 +15,7 @@ _BLANK: Final = re.compile(r"(?=.*x)[x\d]+(?:\.[x\d]+)+", re.IGNORECASE)
 
 _ADDRESS: Final = re.compile(r"[0-9.]+|[0-9a-fA-F]*:[0-9a-fA-F:.]*")
 _LOCAL: Final = re.compile(r"(?<![\w.-])(localhost|127(\.\d+){1,3}|::1)(?![\w.-])", re.IGNORECASE)
-_ANY: Final = ("", "0.0.0.0", "*", "::")
+_ANY: Final = ("", "0.0.0.0", "*", "::", "::*")
 
 
 _SITE: Final = re.compile(

@@ -284,3 +284,41 @@ def test_copy_expands_a_wildcard_anywhere_in_a_name(pattern, tmp_path):
     write(tmp_path, {"Dockerfile": f"FROM mysql\nCOPY {pattern} /etc/\n", "my.cnf": GALERA})
     image = read_dockerfile(tmp_path / "Dockerfile", tmp_path, {})
     assert image.files.paths() == ["/etc/my.cnf"]
+
+
+STATEFUL = (
+    "apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: r}\n"
+    "spec: {replicas: 2, template: {spec: {containers: [{name: r, image: redis, "
+    "command: [redis-server, --bind, '* -::*']}]}}}\n"
+)
+WATCHERS = STATEFUL.replace("name: r", "name: s").replace(
+    "[redis-server, --bind, '* -::*']", "[redis-sentinel], ports: [{containerPort: 5000}]"
+)
+SPARE = {
+    "compose.yaml": "services:\n" + "".join(f"  db{n}: {{image: mysql}}\n" for n in range(1, 5)),
+    "up.js": "shell.connect('root@db1:3306')\nvar c = dba.createCluster('a')\n"
+    "c.addInstance('root@db2:3306')\nc.addInstance('root@db3:3306')\n",
+}
+SPRING = "spring:\n  redis:\n    cluster:\n      nodes: ['localhost:7000']\n"
+
+
+@pytest.mark.parametrize(
+    ("files", "hosts"),
+    [
+        ({"r.yaml": STATEFUL}, {"Redis": "r-0 r-1"}),
+        ({"r.yaml": STATEFUL, "s.yaml": WATCHERS}, {"Redis": "r-0 r-1", "Sentinel": "s-0 s-1"}),
+        (SPARE, {"Group Replication": "db1 db2 db3"}),
+        (
+            {"compose.yaml": NODES, "application.yml": SPRING},
+            {"Redis Cluster": "n1 n4 n2 n5 n3 n6"},
+        ),
+        (
+            {f"{name}/redis.conf": f"bind {name}\nsave ''\n" for name in "ab"}
+            | {"redis-default.conf": "save ''\n"},
+            {"Redis": "a b"},
+        ),
+    ],
+)
+def test_only_real_servers_are_counted(files, hosts, tmp_path):
+    """A wildcard address, a spare container, a client's settings or a sample would count."""
+    assert programs(deployment_of([write(tmp_path, files)])) == hosts

@@ -76,7 +76,10 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
         configs = configs_of(run, parse)
         programs = (config.program for config in configs)
         if any(program.store or program in (CONSUL_FILES, LISTED_FILES) for program in programs):
-            return _project(run, configs, inventories, of_ansible | {*playbooks})
+            project = _project(run, configs, inventories, of_ansible | {*playbooks})
+            broken = (file for file in playbooks if sources.load(file) is None)
+            project.skipped |= dict.fromkeys(broken, "a playbook that is not valid YAML")
+            return project
         if names := ", ".join(filter(PART.search, run.missing)):
             reason = f"needs {names}, which is not here; ansible-galaxy install -p roles gets roles"
             skipped.setdefault(next(iter(plays)), reason)
