@@ -214,8 +214,8 @@ class Inventory:
     ) -> Group:
         """Add a program on its declared hosts, else those of its files' paths, else assumed.
 
-        By default each copy of a file is assumed on a host of its own. Only a single one that
-        was given by name, without declared hosts, is assumed beside each application instance.
+        By default each copy of a file is assumed on a host of its own. Only a single one in a
+        deployment without scripts and declared hosts is assumed beside each application instance.
         """
         files = files or self.deployment.of(program)
         files = [config for config in files if config.instance and config.hosts] or files
@@ -229,7 +229,6 @@ class Inventory:
         is_set_up = any(own.instance or own.name.endswith(".sh") for own in self.deployment.configs)
         names = Counter(re.sub(r"\d", "", Path(config.name).name) for config in files)
         copies = max(names.values(), default=1)  # files of other names are variants
-        is_set_up = is_set_up or program.name in self.deployment.mentions  # found in a folder
         apart = [f"proxy{n}" for n in range(1, copies + 1) if is_set_up or copies > 1]
         found = [*members.values()] or self.members(assumed or apart or ASSUMED_HOSTS)
         return self.add(Group(program.block, found, name, title=program.name))
