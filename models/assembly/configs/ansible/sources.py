@@ -4,16 +4,11 @@ from __future__ import annotations
 
 import os
 import re
-import warnings
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from fnmatch import fnmatchcase
 from functools import cache
 from pathlib import Path
 from typing import Any, Final
-
-from ruamel.yaml import YAML
-from ruamel.yaml.constructor import SafeConstructor
-from ruamel.yaml.error import YAMLError
 
 from sengu.models.assembly.configs.text import text_or_nothing
 
@@ -23,31 +18,11 @@ _ENDING: Final = re.compile(r"(?:\.ya?ml|\.json)?(?:[.-](?:example|sample|dist))
 _ROLE: Final = ("tasks", "meta")
 
 
-class _Located(Variables):
-    line = 1
-
-
-class _Constructor(SafeConstructor):
-    def located(self, node: Any) -> Iterator[Variables]:
-        yield (found := _Located())
-        found.line = node.start_mark.line + 1
-        found.update(self.construct_mapping(node))
-
-
-_Constructor.add_constructor("tag:yaml.org,2002:map", _Constructor.located)
-_Constructor.add_constructor("!vault", lambda *_: "<vault>")
-_Constructor.add_constructor("!unsafe", lambda *_: "<unsafe>")
-
-
 def load_yaml(text: str) -> Any:
-    """Load YAML 1.1, as Ansible does; a mapping has its ``line``. None if the text is broken."""
-    yaml = YAML(typ="safe", pure=True)
-    yaml.Constructor, yaml.version, yaml.allow_duplicate_keys = _Constructor, (1, 1), True
-    try:
-        with warnings.catch_warnings(action="ignore"):
-            return yaml.load(text)
-    except (YAMLError, ValueError, TypeError, RecursionError):
-        return None
+    """Load YAML as Ansible does; None if the text is broken."""
+    from sengu.models.assembly.configs.ansible.loader import load  # ruamel is slow to import
+
+    return load(text)
 
 
 def mapping(value: object) -> Variables:
