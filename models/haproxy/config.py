@@ -294,7 +294,7 @@ listen primary
 option httpchk OPTIONS /primary
 default-server inter 3s fall 3 rise 2 on-marked-down shutdown-sessions
 server <member> <address>:5432 check port 8008"""
-"""What confd writes in Patroni's image (``extras/confd/templates/haproxy.tmpl``)."""
+"""The file that confd writes in Patroni's image (``extras/confd/templates/haproxy.tmpl``)."""
 
 
 def _in_container(container: Container) -> Iterator[Directive]:

@@ -66,7 +66,7 @@ def instances(deployment: Deployment) -> list[Instance]:
 
 
 def _fronted(deployment: Deployment) -> str:
-    """What the address leads to: a tracked proxy, else any proxy, else ``store``."""
+    """The target of the virtual IP: a tracked proxy, else any proxy, else ``store``."""
     roots = [instance.root for instance in one_address(deployment)]
     scripts = [script for root in roots for kind in TRACKED for script in root.each(kind)]
     script_text = str([line.words for script in scripts for line in script.everywhere()]).lower()

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.inventory import Inventory
 
 PROXIES: Final = ("haproxy", "proxysql", "mysql-router", "nginx", "maxscale", "pgpool", "envoy")
-"""What an address may lead to instead of a data store; by the block of a design, if it has one."""
+"""Proxies that a virtual IP may lead to, by their block in a design if they have one."""
 
 
 def locate(

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     pass
 
 TRACKED: Final = {"vrrp_script": "track_script", "vrrp_track_process": "track_process"}
-"""What can be tracked, and the block of an instance that names it."""
+"""Each kind of health check, and the block of an instance that tracks it."""
 
 TRACKS: Final = (*TRACKED.values(), "track_file")
 
@@ -84,7 +84,7 @@ class Instance:
 
     @cached_property
     def weights(self) -> dict[str, Directive]:
-        """What each script or process that it tracks adds to the priority, if it does.
+        """The weight that each tracked script or process adds to the priority.
 
         A weight beside the name in the instance counts before that of the script.
         """

@@ -1,4 +1,4 @@
-"""What SQL statements and MySQL Shell set up: sources, replicas, groups and server options.
+"""Read sources, replicas, groups and server options from SQL and MySQL Shell scripts.
 
 Sources: MySQL's manual, "CHANGE REPLICATION SOURCE TO" and "SET Syntax for Variable Assignment";
 ``Create_cluster`` of MySQL Shell, which persists ``super_read_only`` on all members.

@@ -18,7 +18,7 @@ _WHOLE_FILE: Final = ("PATRONI_CONFIGURATION", "SPILO_CONFIGURATION")
 """Variables that hold a whole patroni.yml."""
 
 _OTHER_PROGRAMS: Final = "haproxy|etcd|confd|consul|pgbouncer|psql|patronictl"
-"""What runs beside Patroni in containers that often have its variables, too."""
+"""Other programs, whose containers often have Patroni's variables too."""
 
 _LIST_PUNCTUATION: Final = re.compile(r"[\s'\"\[\]]+")
 

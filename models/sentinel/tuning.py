@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
 
 TUNED: Final = ("down-after-milliseconds", "failover-timeout", "parallel-syncs", "quorum")
-"""What ``sentinel set`` takes."""
+"""The options that ``SENTINEL SET`` accepts."""
 
 
 def _files(deployment: Deployment | None) -> list[Config]:
@@ -110,6 +110,6 @@ def _own(config: Config, master: str, more: str) -> _Sentinel:
 
 
 def _login(config: Config) -> str:
-    """What ``redis-cli`` needs beside the address."""
+    """The flags of ``redis-cli`` for a password and TLS."""
     asks = " --askpass" if config.root.last("requirepass") else ""
     return f"{asks} --tls" if config.root.last("tls-port") else asks

@@ -1,4 +1,4 @@
-"""What a Dockerfile gives its containers: base image, files, variables and the start command.
+"""Read a Dockerfile: its base image, files, variables and start command.
 
 Source: the Dockerfile reference.
 """

@@ -45,7 +45,7 @@ _SIGNS: Final = (
     (REDIS_FILES, r"\b6379 /.*(?:redis|valkey)|^/(?:redis|valkey)(?:-server|-master|-slave)? "),
     (MYSQL_FILES, r"\b3306 .*(?:mysql|maria|galera)"),
 )
-"""What ``PORTS /NAME IMAGE`` of a container shows, if its command is hidden in the image."""
+"""Patterns of ``PORTS /NAME IMAGE`` that identify a program whose command is in the image."""
 
 _IMPLIED: Final = (
     (REDIS_FILES, r"\b16379 ", "cluster-enabled yes"),

@@ -193,7 +193,7 @@ def _name(group: Group) -> str:
 
 
 def _layout(group: Group) -> str:
-    """What the hosts alone do not show: shards, arbitrators, several processes on a host."""
+    """Describe the shards, the arbitrators, or several processes on one host."""
     if group.block == "redis-cluster":
         return f"{len(group.voters)} masters, {len(group.hosts) - len(group.voters)} replicas"
     if group.block == "galera" and (others := [v for v in group.voters if v not in group.hosts]):

@@ -49,7 +49,7 @@ class Container:
 
     @cached_property
     def commands(self) -> list[Command]:
-        """What it starts, with its scripts evaluated."""
+        """The commands that it starts, with its scripts evaluated."""
         words = [*self.start] or start_of(self.service, "entrypoint", "command", "args")
         if words and words[0].text.startswith("-"):
             words.insert(0, Span(ENTRYPOINT, words[0].mark))
