@@ -12,7 +12,7 @@ import fnmatch
 import posixpath
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from functools import cache, lru_cache
+from functools import cache, lru_cache, partial
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
@@ -177,7 +177,7 @@ class ControlFlow:
     def _on_pipeline(self, node: Node, stdin: Text | None = None) -> None:
         text = self._stdin if stdin is None else stdin
         for child in node.named_children:
-            _, text = self._captured(lambda child=child: self._node(child), text)  # type: ignore[misc]
+            _, text = self._captured(partial(self._node, child), text)
         self._stdout += text
 
     def _on_if_statement(self, node: Node) -> None:
