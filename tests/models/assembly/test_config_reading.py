@@ -11,6 +11,7 @@ import pytest
 from sengu.experiments.api.configs import draft
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
+from sengu.models.assembly.configs.manifests import Manifest
 from sengu.models.assembly.configs.reading import parse_configs, read_configs
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.placeholders import is_placeholder, strip_template
@@ -25,6 +26,11 @@ def read(folder: Path, name: str, text: str | bytes) -> list[Config]:
 
 
 PATRONI = "# don’t touch – it works\nscope: shop\nname: db1\n"
+
+
+def embedded_configs(text, name):
+    """The configurations inside manifests, without the manifests themselves."""
+    return [config for config in parse_configs(text, name) if not isinstance(config, Manifest)]
 
 
 @pytest.mark.parametrize(
@@ -101,7 +107,9 @@ def test_a_file_of_another_program_is_left_out(tmp_path: Path) -> None:
     for name, text in {"nginx.conf": "worker_processes 1;\n", "patroni.yml": PATRONI}.items():
         (tmp_path / name).write_text(text)
     text = draft(tmp_path / "nginx.conf", tmp_path / "patroni.yml")
-    assert re.search(r"left out: \S*nginx.conf \(belongs to no", " ".join(text.split()))
+    assert re.search(
+        r"left out: \S*nginx.conf \(belongs to no supported program", " ".join(text.split())
+    )
     with pytest.raises(SpecError, match="no supported program"):
         draft(tmp_path / "nginx.conf")
 
@@ -127,7 +135,7 @@ data:
 
 def test_the_files_in_a_config_map_are_read_at_their_lines() -> None:
     """Who runs Redis in Kubernetes would have to copy the files out of it first."""
-    config, *_ = parse_configs(MANIFEST, "redis.yaml")
+    (config,) = embedded_configs(MANIFEST, "redis.yaml")
     (monitor,) = config.root.each("sentinel")
     assert (config.program.name, monitor.mark.source, monitor.mark.line) == (
         "Redis Sentinel",
@@ -140,7 +148,7 @@ def test_a_secret_is_decoded() -> None:
     """The letters of base64 are no configuration."""
     held = b64encode(b"scope: shop\nname: db1\n").decode()
     secret = f"apiVersion: v1\nkind: Secret\ndata: {{patroni.yml: {held}}}\n"
-    assert parse_configs(secret, "a.yml")[0].program.name == "Patroni"
+    assert [config.program.name for config in embedded_configs(secret, "a.yml")] == ["Patroni"]
 
 
 COMPOSE = """\
