@@ -4,14 +4,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import number
-
-if TYPE_CHECKING:
-    pass
 
 TRACKED: Final = {"vrrp_script": "track_script", "vrrp_track_process": "track_process"}
 """Each kind of health check, and the block of an instance that tracks it."""

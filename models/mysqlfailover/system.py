@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.models.base.changes import host_elsewhere, started_again
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import Fields, System, by_name
 from sengu.models.mysqlfailover.log_lines import MYSQLFAILOVER_LOG
-
-if TYPE_CHECKING:
-    pass
 
 
 def _exit(event: str, fields: Fields) -> str:

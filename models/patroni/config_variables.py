@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive, placed
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.mappings import read_yaml
-
-if TYPE_CHECKING:
-    pass
 
 _WHOLE_FILE: Final = ("PATRONI_CONFIGURATION", "SPILO_CONFIGURATION")
 """Variables that hold a whole patroni.yml."""

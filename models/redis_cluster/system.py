@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import System, by_name
-
-if TYPE_CHECKING:
-    pass
 
 REDIS_CLUSTER: Final = System(
     singular="Redis Cluster",

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from sengu.models.base.changes import started_again
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, Fields, System
 from sengu.models.vip_manager.log_lines import VIP_MANAGER_LOG
-
-if TYPE_CHECKING:
-    pass
 
 
 def _taken(event: str, fields: Fields) -> str:

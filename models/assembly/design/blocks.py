@@ -7,7 +7,7 @@ name in the file and the hosts of the design.
 from __future__ import annotations
 
 from ipaddress import IPv4Interface
-from typing import TYPE_CHECKING, Annotated, ClassVar, Literal
+from typing import Annotated, ClassVar, Literal
 
 from pydantic import Field, PlainSerializer, PlainValidator, WithJsonSchema
 
@@ -20,9 +20,6 @@ from sengu.models.base.spec.base import (
 )
 from sengu.models.base.spec.quantities import format_value
 from sengu.sim.clock import from_seconds
-
-if TYPE_CHECKING:
-    pass
 
 
 def _read_address(value: object) -> IPv4Interface:

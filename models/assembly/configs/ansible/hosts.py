@@ -124,9 +124,8 @@ def read_hosts(file: str, text: str, terraform: str = "") -> Hosts | None:
             _add_lines(inventory, text, terraform)
     except (ValueError, RecursionError):
         return None
-    hosts = [
-        host for host in inventory.marks if not names_nobody(host)
-    ]  # a role's test has localhost
+    # A role's test has only localhost.
+    hosts = [host for host in inventory.marks if not names_nobody(host)]
     return inventory if 0 < len(hosts) <= MOST_HOSTS else None
 
 
