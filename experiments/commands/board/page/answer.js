@@ -34,6 +34,7 @@ export async function analyse() {
   const { rates, prices } = session;
   const body = { text: active().text, before: baseline()?.text, rates, prices };
   ["year", "remedy"].forEach(cancel);
+  setPhase("editing"); // The previous analysis may have ended while the edit was on its way.
   resetFindings();
   resetTable();
   drawYear([]);
