@@ -17,11 +17,11 @@ from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.configs.ansible.project import read_project
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.helm import is_values_file
-from sengu.models.assembly.configs.kustomize import Patch, read_overlays
-from sengu.models.assembly.configs.manifests import IS_MANIFEST
+from sengu.models.assembly.configs.kubernetes.helm import is_values_file
+from sengu.models.assembly.configs.kubernetes.kustomize import Patch, read_overlays
+from sengu.models.assembly.configs.kubernetes.manifests import IS_MANIFEST
+from sengu.models.assembly.configs.kubernetes.pod_clusters import with_pods
 from sengu.models.assembly.configs.overlooked import find_overlooked
-from sengu.models.assembly.configs.pod_clusters import with_pods
 from sengu.models.assembly.configs.programs import resembles_design
 from sengu.models.assembly.configs.reading import (
     NOISE,

@@ -7,22 +7,17 @@ programs.py       the registry of programs, and file type detection by content
 non_config.py     files that are no configuration: logs, tables, binaries
 repository.py     false matches and missed programs in a whole repository
 text.py           decoding of files
+paths.py          choosing among files by their paths
 reading.py        from a path to configurations
 parsing.py        the own file of a program, or its template; includes.py: its includes
 config.py         one configuration, and the instance that reads it
 embedded.py       files and settings inside manifests and containers
 processes.py      the programs that a container runs, and their settings
 compose.py        Docker Compose: the container of each service; dockerfile.py: its image
+compose_file.py   a Compose file, merged with its override file and ``.env``
 scripts.py        set-up scripts: the files that they write and the containers that they run
 ansible/          Ansible: the files and commands that playbooks give each host
-helm.py           rendering the templates of a Helm chart; kustomize.py: overlays and patches
-helm_functions.py the functions that Helm templates call
-manifests.py      the documents of a Kubernetes file; workloads.py: the pods of all files
-pod_containers.py the containers of a StatefulSet or Deployment; pod_clusters.py: their clusters
-pod_groups.py     which workloads form a cluster; pod_names.py: the pods behind DNS names
-operators.py      resources of operators, mysql_operators.py: those for MySQL
-charts.py         values of well-known charts
-pod_files.py      the files that their pods would have
+kubernetes/       manifests, Helm charts and operators: the files that each pod would have
 units.py          the program that a systemd unit starts
 placement.py      declared instances, reconciled with the files beside them
 deployment.py     all configurations that belong together

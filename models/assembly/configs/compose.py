@@ -1,7 +1,6 @@
 """Docker Compose: the container of each service, with its image, files, variables and names.
 
-Source: the Compose Specification (``volumes``, ``configs``, ``env_file``, ``deploy.replicas``,
-``extends``, ``links``, interpolation, and merging an override file).
+Source: the Compose Specification (``volumes``, ``configs``, ``env_file``, ``deploy.replicas``).
 """
 
 from __future__ import annotations
@@ -9,12 +8,12 @@ from __future__ import annotations
 import os
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property
 from pathlib import Path, PurePosixPath
 from typing import Final
 
+from sengu.models.assembly.configs.compose_file import ComposeFile, in_networks, read_env_file
 from sengu.models.assembly.configs.config import Config, Instance
 from sengu.models.assembly.configs.dockerfile import Image, read_dockerfile
 from sengu.models.assembly.configs.embedded import block_at, connections_of, environment_of
@@ -22,22 +21,16 @@ from sengu.models.assembly.configs.processes import (
     CONFIG_NAME,
     TOOLS,
     Processes,
-    interpolated,
-    overlaid,
     release_of,
     scripted,
     split_image,
 )
-from sengu.models.assembly.configs.text import text_or_nothing
 from sengu.models.base.files.containers import Container, start_of
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.errors import Mark, SpecError
-from sengu.models.base.files.formats.mappings import read_yaml
 from sengu.models.base.files.servers import ROLE
 from sengu.models.base.files.shell.files import Text
 from sengu.models.base.files.sourced import MOST_HOSTS
 
-_ASSIGNMENT: Final = re.compile(r"^(?:export )?\s*(\w+)\s*[=:]\s*(.*)$")
 _PARTS: Final = re.compile(
     r"router|proxy|maxscale|orchestrator|patroni|garb|pgpool|repmgr|keepalived|predixy|\bmha"
 )
@@ -48,22 +41,8 @@ _PUBLIC: Final = (
 )
 """Images of the programs' own makers, and Docker's official ones."""
 
-_SCALE: Final = re.compile(r"(?:--scale[ =]|compose scale |(?<=\d ))([\w-]+)=(\d{1,2})\b")
-
 _GATEWAYS: Final = re.compile(r"nginx|traefik|envoy|caddy|pgbouncer|pgcat|odyssey")
 """Proxies that may lead to anything; they matter where their files name a data store's server."""
-
-
-def is_compose(document: Directive) -> bool:
-    """Whether the file is a Docker Compose or Swarm file."""
-    keys = ("image", "build", "extends")
-    return any(service.last(key) for service in _services(document) for key in keys)
-
-
-def _services(document: Directive) -> Sequence[Directive]:
-    """The entries of ``services``; in version 1 of the format they stand at the top level."""
-    is_old = "compose" in Path(document.mark.source).name and not document.last("services")
-    return document.inside if is_old else document.inside_of("services")
 
 
 def read_compose(
@@ -74,7 +53,7 @@ def read_compose(
     A container that is the only one of its data store is a development database or one host's
     share: it is not taken for a host. ``files``: in-memory files of the Docker host.
     """
-    project = _Project(document, lines, files or {})
+    project = ComposeFile(document, lines, files or {})
     services = [_Service(entry, project) for entry in project.entries]
     configs = _without_unrelated([config for service in services for config in service.configs()])
     counts = Counter(config.program for config in configs if config.program.store)
@@ -94,83 +73,15 @@ def read_compose(
     return [*configs, *scripted(commands), *(c for held in connections for c in held.parse(lines))]
 
 
-class _Project:
-    """A Compose file with its override file and ``.env``."""
-
-    def __init__(
-        self, document: Directive, lines: Sequence[str], files: Mapping[str, Text]
-    ) -> None:
-        path = Path(document.mark.source)
-        self.lines, self.files, self.folder = lines, files, path.parent
-        self.inputs = [path.with_name(f"{path.stem}.override{path.suffix}")]
-        examples = (".env.example", ".env.sample", ".env.template", ".env.dist")
-        found = (_assignments(self.folder / name) for name in (".env", *examples))
-        self.values = {name: line.value for name, line in next(filter(None, found), {}).items()}
-        more = self._read(self.inputs[0]).inside_of("services")
-        self.document = document = interpolated(document, self.values)
-        entries = {entry.words[0]: self._extended(entry) for entry in _services(document)}
-        for entry in more:
-            name = entry.words[0]
-            entries[name] = _overridden(entries[name], entry) if name in entries else entry
-        self.entries = [*entries.values()]
-        self.builds = {e.text("image"): build for e in self.entries if (build := e.last("build"))}
-        pairs = {
-            (alias, owner)
-            for entry in self.entries
-            for owner, alias in (
-                *(link.partition(":")[::2] for link in entry.values("links")),
-                *((entry.words[0], alias) for alias in _in_networks(entry, "aliases")),
-            )
-        }
-        owners = Counter(alias for alias, _ in pairs)
-        self.aliases = {alias: owner for alias, owner in sorted(pairs) if owners[alias] == 1}
-
-    @cached_property
-    def scaled(self) -> dict[str, tuple[str, str]]:
-        """The first count that a Makefile or script gives a service, with that file."""
-        patterns = ("[Mm]akefile", "*.sh")
-        files = (file for pattern in patterns for file in sorted(self.folder.glob(pattern)))
-        found = [
-            (name, (count, file.name))
-            for file in files
-            for line in text_or_nothing(file).split("\n")
-            for name, count in (_SCALE.findall(line) if "scale" in line else ())
-            if int(count) > 1
-        ]
-        return dict(reversed(found))
-
-    def _read(self, file: Path) -> Directive:
-        try:
-            return interpolated(
-                read_yaml(text_or_nothing(file), os.path.normpath(file)), self.values
-            )
-        except SpecError:
-            return Directive((), Mark(str(file), 1, 1))
-
-    def _extended(self, entry: Directive) -> Directive:
-        if (extends := entry.last("extends")) is None:
-            return entry
-        self.inputs += [self.folder / file for file in extends.values("file")]
-        other = self._read(self.inputs[-1]) if extends.last("file") else self.document
-        base = other.section("services", extends.value or extends.text("service"))
-        return replace(_overridden(base, entry), words=entry.words, mark=entry.mark)
-
-
-def _overridden(entry: Directive, more: Directive) -> Directive:
-    replaced = [key for key in ("command", "entrypoint") if more.last(key)]
-    kept = tuple(line for line in entry.inside if line.words[0] not in replaced)
-    return overlaid(replace(entry, inside=kept), more)
-
-
 class _Service(Processes):
     """One entry of ``services``."""
 
-    def __init__(self, entry: Directive, project: _Project) -> None:
+    def __init__(self, entry: Directive, project: ComposeFile) -> None:
         self.project, self.missing = project, list[str]()
         env_files = (line.value or line.text("path") for line in entry.each("env_file"))
         self.inputs = [project.folder / file for file in env_files]
         variables = {
-            name: line for file in self.inputs for name, line in _assignments(file).items()
+            name: line for file in self.inputs for name, line in read_env_file(file).items()
         }
         image = self._image(entry)
         self.reference = image.base or entry.text("image")
@@ -186,7 +97,7 @@ class _Service(Processes):
         folder, base = entry.text("working_dir") or image.folder, split_image(self.reference)[0]
         others = (
             *(entry.text(key) for key in ("hostname", "container_name")),
-            *_in_networks(entry, "ipv4_address"),
+            *in_networks(entry, "ipv4_address"),
             *(alias for alias, owner in project.aliases.items() if owner == name),
         )
         names = (*dict.fromkeys((name, *(word for word in others if word and "{" not in word))),)
@@ -280,22 +191,17 @@ class _Service(Processes):
     def configs(self, instance: Instance | None = None) -> list[Config]:
         """The configuration of each program in each of its containers."""
         entry = self.container.service
-        configs = [
-            replace(config, unread=(*self.missing, *config.unread))
-            for config in super().configs(instance or self._instance())
-        ]
         count = entry.text("deploy", "replicas") or entry.text("scale")
-        guesses = ["that a crashed container is restarted (restart: no)"] * (
-            entry.text("restart") == "no"
-        )
+        guesses = []
+        if entry.text("restart") == "no":
+            guesses.append("that a crashed container is restarted (restart: no)")
         if count in ("", "0", "1") and (scaled := self.project.scaled.get(entry.words[0])):
             count = scaled[0]
             guesses.append(f"that {entry.words[0]} is scaled as in {scaled[1]}")
+        instance = replace(instance or self._instance(), guesses=(*guesses,))
         configs = [
-            replace(
-                config, instance=config.instance and replace(config.instance, guesses=(*guesses,))
-            )
-            for config in configs
+            replace(config, unread=(*self.missing, *config.unread))
+            for config in super().configs(instance)
         ]
         if not count.isdecimal() or count in ("0", "1"):  # none: it is scaled up by hand
             return configs
@@ -344,17 +250,3 @@ def _without_unrelated(configs: Sequence[Config]) -> list[Config]:
         or words & {*config.hosts}
         or peers[stems[id(config)]] > 1
     ]
-
-
-def _in_networks(entry: Directive, key: str) -> Iterator[str]:
-    return (word for network in entry.inside_of("networks") for word in network.values(key))
-
-
-def _assignments(file: Path) -> dict[str, Directive]:
-    """The variables of an env file; none if there is no file."""
-    found = {}
-    for number, line in enumerate(text_or_nothing(file).split("\n"), 1):
-        if pair := _ASSIGNMENT.match(line):
-            value = pair[2].partition(" #")[0].strip().strip("\"'")
-            found[pair[1]] = Directive((pair[1], value), Mark(os.path.normpath(file), number, 1))
-    return found

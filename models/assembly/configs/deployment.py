@@ -11,12 +11,12 @@ from typing import NamedTuple
 
 from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config, Release
 from sengu.models.assembly.configs.inventory import Inventory, take_inventory
+from sengu.models.assembly.configs.kubernetes.workloads import resolve_pods
 from sengu.models.assembly.configs.machines import Machines
 from sengu.models.assembly.configs.overlooked import Overlooked
 from sengu.models.assembly.configs.placement import choose_platform, place_files
 from sengu.models.assembly.configs.programs import PROGRAMS, STORES, SYSTEMD
 from sengu.models.assembly.configs.units import program_started
-from sengu.models.assembly.configs.workloads import resolve_pods
 from sengu.models.base.files.addresses import Address
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.hosts import host_in_path

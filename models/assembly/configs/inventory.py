@@ -17,9 +17,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self
 
 from sengu.models.application.config import Connection, connections
+from sengu.models.assembly.configs.kubernetes.workloads import first_clusters
 from sengu.models.assembly.configs.machines import Machines, hosts_by_path
 from sengu.models.assembly.configs.programs import IN_DESIGN_ORDER, OF_STORES, PROGRAMS
-from sengu.models.assembly.configs.workloads import first_clusters
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.groups import Group, Member

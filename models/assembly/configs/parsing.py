@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from itertools import zip_longest
 from pathlib import Path
 from typing import Final
@@ -14,11 +15,11 @@ from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config
 from sengu.models.assembly.configs.includes import Includes
 from sengu.models.assembly.configs.programs import SYSTEMD, is_guess, is_unit, program_of
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.errors import SpecError
+from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_documents
 from sengu.models.base.files.placeholders import strip_template, trim_blocks
 from sengu.models.base.files.programs import ConfiguredProgram
-from sengu.models.base.files.shell.files import Text, joined
+from sengu.models.base.files.shell.files import Text, joined, lines_at
 from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
 from sengu.models.etcd.config import ETCD_FILES
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
@@ -64,6 +65,12 @@ def parse_lines(lines: Text, name: str, parse: Parser = parse_plain) -> list[Con
         )
         for config in parse(joined(lines), own)
     ]
+
+
+def parse_synthetic(program: ConfiguredProgram, text: str, mark: Mark) -> tuple[Directive, ...]:
+    """Parse the settings that an operator, image or role implies, all lines at one place."""
+    found = parse_lines(lines_at(text, mark), "pod", partial(parse_as, program))
+    return tuple(line for config in found for line in config.root.inside)
 
 
 def parse_detected(program: ConfiguredProgram, text: str, name: str) -> list[Config]:

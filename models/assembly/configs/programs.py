@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
-from pathlib import PurePath
 from typing import Final
 
 from sengu.models.application.config import APPLICATION_FILES, PGBOUNCER
@@ -209,18 +207,6 @@ def resembles_design(text: str) -> bool:
     own = {*_OWN.findall(text), *found & {"extends", "planned"}}
     blocks = found & {*_SYSTEMS}
     return len(own) > 2 or (bool(own) and 2 * len(own | blocks) > len(found))
-
-
-def production_first(files: Iterable[str]) -> list[str]:
-    """Sort the files of several environments: that of production, then the least nested."""
-    paths = {file: PurePath(file).parts for file in files}
-    shared = set.intersection(*map(set, paths.values())) if paths else set()
-
-    def rank(file: str) -> tuple[bool, int, str]:
-        own = (part for part in paths[file] if part not in shared)
-        return not any(part.startswith(("prod", "live")) for part in own), len(paths[file]), file
-
-    return sorted(paths, key=rank)
 
 
 def _number(signature: re.Pattern[str], text: str) -> int:

@@ -11,12 +11,13 @@ from typing import Final
 
 from sengu.models.application.config import APPLICATION_FILES
 from sengu.models.application.connections.connection import with_client
-from sengu.models.assembly.configs.charts import TELLING, Chart, charts_in
-from sengu.models.assembly.configs.compose import is_compose, read_compose
+from sengu.models.assembly.configs.compose import read_compose
+from sengu.models.assembly.configs.compose_file import is_compose
 from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config, with_notes
 from sengu.models.assembly.configs.embedded import find_embedded, is_manifest
-from sengu.models.assembly.configs.kustomize import Patch, apply_patches
-from sengu.models.assembly.configs.manifests import (
+from sengu.models.assembly.configs.kubernetes.charts import TELLING, Chart, charts_in
+from sengu.models.assembly.configs.kubernetes.kustomize import Patch, apply_patches
+from sengu.models.assembly.configs.kubernetes.manifests import (
     IS_MANIFEST,
     documents_in,
     files_of_pods,
@@ -25,13 +26,13 @@ from sengu.models.assembly.configs.manifests import (
     rendered_documents,
     unknown_kinds,
 )
+from sengu.models.assembly.configs.kubernetes.pod_files import pod_config
 from sengu.models.assembly.configs.non_config import (
     OF_POSTGRESQL,
     describe_non_config,
     is_of_postgresql,
 )
 from sengu.models.assembly.configs.parsing import parse_detected
-from sengu.models.assembly.configs.pod_files import pod_config
 from sengu.models.assembly.configs.programs import (
     PROGRAMS,
     may_be_own,

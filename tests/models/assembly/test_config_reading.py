@@ -11,7 +11,7 @@ import pytest
 from sengu.experiments.api.configs import draft
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.manifests import Manifest
+from sengu.models.assembly.configs.kubernetes.manifests import Manifest
 from sengu.models.assembly.configs.reading import parse_configs, read_configs
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.placeholders import is_placeholder, strip_template

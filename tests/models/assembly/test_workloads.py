@@ -7,7 +7,7 @@ import pytest
 import sengu
 from sengu.experiments.spec.configs.drafts.every import drafted, summarise
 from sengu.experiments.spec.configs.folders import read_files
-from sengu.models.assembly.configs.helm import render
+from sengu.models.assembly.configs.kubernetes.helm import render
 from sengu.models.base.files.shell.files import joined
 
 

@@ -15,10 +15,11 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.assembly.configs.ansible.hosts import Hosts, read_hosts, words_of
 from sengu.models.assembly.configs.ansible.results import PART, configs_of, doubts
-from sengu.models.assembly.configs.ansible.sources import Sources, Variables, nearness
+from sengu.models.assembly.configs.ansible.sources import Sources, Variables
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.parsing import Parser
-from sengu.models.assembly.configs.programs import production_first, program_of
+from sengu.models.assembly.configs.paths import closeness, production_first
+from sengu.models.assembly.configs.programs import program_of
 from sengu.models.base.files.hosts import names_nobody
 from sengu.models.base.files.placeholders import strip_template
 from sengu.models.consul.config import CONSUL_FILES
@@ -148,9 +149,11 @@ def _attempts(
 ) -> Iterator[tuple[Hosts, Variables]]:
     """Yield inventories with the plays of each playbook, from the most evident to fallbacks."""
     rivals = [other.file for other in inventories[:20] if not sources.is_test(other.file)]
-    best = {file: max((nearness(file, other) for other in rivals), default=0) for file in playbooks}
+    best = {
+        file: max((closeness(file, other) for other in rivals), default=0) for file in playbooks
+    }
     for inventory in inventories[:3]:  # of several projects, a playbook belongs to the nearest
-        near = [file for file in playbooks if nearness(file, inventory.file) >= best[file]]
+        near = [file for file in playbooks if closeness(file, inventory.file) >= best[file]]
         yield inventory, {file: sources.load(file) for file in near or playbooks}
     names = _patterns(sources) if playbooks else []
     if playbooks and not (inventories and all(map(inventories[0].matching, names))):

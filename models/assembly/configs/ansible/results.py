@@ -10,8 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.config import PGBOUNCER
 from sengu.models.assembly.configs.config import Config, Instance
-from sengu.models.assembly.configs.parsing import Parser, parse_lines
-from sengu.models.assembly.configs.pod_files import parsed
+from sengu.models.assembly.configs.parsing import Parser, parse_lines, parse_synthetic
 from sengu.models.assembly.configs.processes import CONFIG_NAME, Processes, overlaid, scripted
 from sengu.models.assembly.configs.programs import SYSTEMD
 from sengu.models.assembly.configs.repository import is_false_match
@@ -73,7 +72,7 @@ def _of_missing_roles(run: Run, found: list[Config]) -> list[Config]:
         (program, host): Config(
             program,
             marks[host].source,
-            Directive((), marks[host], parsed(program, text, marks[host]) if text else ()),
+            Directive((), marks[host], parse_synthetic(program, text, marks[host]) if text else ()),
             hosts=run.hosts[host].names,
             instance=Instance(marks[host]),
         )

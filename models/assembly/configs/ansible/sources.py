@@ -10,6 +10,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any, Final
 
+from sengu.models.assembly.configs.paths import closeness
 from sengu.models.assembly.configs.text import text_or_nothing
 
 Variables = dict[str, Any]
@@ -57,7 +58,7 @@ class Sources:
         for file in self.files:
             self._within.setdefault(os.path.dirname(file), []).append(file)
         self.yaml = [file for file in self.files if file.endswith((".yml", ".yaml"))]
-        self._depth = nearness(min(self.files, default=""), max(self.files, default=""))
+        self._depth = closeness(min(self.files, default=""), max(self.files, default=""))
         folders = map(Path, self._within)
         self.roles = [*dict.fromkeys(folder.parent for folder in folders if folder.name in _ROLE)]
 
@@ -106,9 +107,4 @@ class Sources:
         names = {Path(name).name, name.rpartition(".")[2]}
         same = [role for role in self.roles if role.name in names]
         above = [role for role in self.roles if playbook.is_relative_to(role)]
-        return max(same or above, key=lambda role: nearness(role, playbook), default=None)
-
-
-def nearness(first: str | Path, second: str | Path) -> int:
-    """Return the number of leading folders that two paths share."""
-    return len({*Path(first).parents} & {*Path(second).parents}) - 1
+        return max(same or above, key=lambda role: closeness(role, playbook), default=None)

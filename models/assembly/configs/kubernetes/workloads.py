@@ -11,10 +11,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from sengu.models.assembly.configs.config import Config
-from sengu.models.assembly.configs.operators import ZALANDO_APART
-from sengu.models.assembly.configs.pod_clusters import with_pods
-from sengu.models.assembly.configs.pod_files import directive
-from sengu.models.assembly.configs.programs import production_first
+from sengu.models.assembly.configs.kubernetes.operators import ZALANDO_APART
+from sengu.models.assembly.configs.kubernetes.pod_clusters import with_pods
+from sengu.models.assembly.configs.kubernetes.pod_files import directive
+from sengu.models.assembly.configs.paths import production_first
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.values import on
 from sengu.models.kubernetes.config import KUBECTL, MANIFESTS, listed_pods

@@ -8,7 +8,8 @@ from pathlib import PurePath
 from typing import Final
 
 from sengu.models.assembly.configs.config import Config
-from sengu.models.assembly.configs.pod_containers import Workload, closeness
+from sengu.models.assembly.configs.kubernetes.pod_containers import Workload
+from sengu.models.assembly.configs.paths import closeness
 from sengu.models.base.files.formats.mappings import is_yaml
 from sengu.models.base.files.values import on
 from sengu.models.redis.config import REDIS_FILES

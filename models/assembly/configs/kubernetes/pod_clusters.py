@@ -14,13 +14,13 @@ from itertools import chain
 from pathlib import PurePath
 from typing import Final
 
-from sengu.models.assembly.configs import pod_files
 from sengu.models.assembly.configs.config import Config, with_notes
-from sengu.models.assembly.configs.manifests import Manifest
-from sengu.models.assembly.configs.operators import pooler
-from sengu.models.assembly.configs.pod_containers import Workload, closeness
-from sengu.models.assembly.configs.pod_files import PodFile, directive, pod_config
-from sengu.models.assembly.configs.pod_groups import (
+from sengu.models.assembly.configs.kubernetes import pod_files
+from sengu.models.assembly.configs.kubernetes.manifests import Manifest
+from sengu.models.assembly.configs.kubernetes.operators import pooler
+from sengu.models.assembly.configs.kubernetes.pod_containers import Workload
+from sengu.models.assembly.configs.kubernetes.pod_files import PodFile, directive, pod_config
+from sengu.models.assembly.configs.kubernetes.pod_groups import (
     ROLE,
     beside_servers,
     choose_clusters,
@@ -30,9 +30,9 @@ from sengu.models.assembly.configs.pod_groups import (
     runs_redis_cluster,
     store_of,
 )
-from sengu.models.assembly.configs.pod_names import pods_by_name, with_pod_names
+from sengu.models.assembly.configs.kubernetes.pod_names import pods_by_name, with_pod_names
+from sengu.models.assembly.configs.paths import closeness, production_first
 from sengu.models.assembly.configs.processes import overlaid, scripted
-from sengu.models.assembly.configs.programs import production_first
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.placeholders import is_placeholder

@@ -14,9 +14,9 @@ from functools import reduce
 from pathlib import Path
 from typing import Final
 
-from sengu.models.assembly.configs import mysql_operators, pod_files
-from sengu.models.assembly.configs.operators import cloudnative_pg, pooler
-from sengu.models.assembly.configs.pod_files import (
+from sengu.models.assembly.configs.kubernetes import mysql_operators, pod_files
+from sengu.models.assembly.configs.kubernetes.operators import cloudnative_pg, pooler
+from sengu.models.assembly.configs.kubernetes.pod_files import (
     PodFile,
     directive,
     lines_in,

@@ -16,8 +16,8 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from sengu.models.assembly.configs.pod_files import directive
-from sengu.models.assembly.configs.programs import production_first
+from sengu.models.assembly.configs.kubernetes.pod_files import directive
+from sengu.models.assembly.configs.paths import production_first
 from sengu.models.assembly.configs.text import read_text
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError

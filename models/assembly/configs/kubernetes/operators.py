@@ -14,8 +14,8 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
-from sengu.models.assembly.configs import mysql_operators, pod_files
-from sengu.models.assembly.configs.pod_files import (
+from sengu.models.assembly.configs.kubernetes import mysql_operators, pod_files
+from sengu.models.assembly.configs.kubernetes.pod_files import (
     PodFile,
     directive,
     lines_in,

@@ -11,16 +11,17 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
-from itertools import takewhile
 from pathlib import Path
 from typing import Final
 
 from sengu.models.assembly.configs.config import Config, Instance
 from sengu.models.assembly.configs.dockerfile import Image, read_dockerfile
 from sengu.models.assembly.configs.embedded import block_at, entries_of
-from sengu.models.assembly.configs.manifests import Manifest
-from sengu.models.assembly.configs.operators import name_of
-from sengu.models.assembly.configs.pod_files import parsed, pods_named
+from sengu.models.assembly.configs.kubernetes.manifests import Manifest
+from sengu.models.assembly.configs.kubernetes.operators import name_of
+from sengu.models.assembly.configs.kubernetes.pod_files import pods_named
+from sengu.models.assembly.configs.parsing import parse_synthetic
+from sengu.models.assembly.configs.paths import closeness
 from sengu.models.assembly.configs.processes import (
     TOOLS,
     Processes,
@@ -54,11 +55,6 @@ _IMPLIED: Final = (
 """The settings that it implies: the bus of Redis Cluster, and Galera's port or name."""
 
 _WEB_PORTS: Final = {"80", "443", "3000", "5000", "8000", "8080"}
-
-
-def closeness(file: str, other: str) -> int:
-    """Count the leading path components that two files share."""
-    return len([*takewhile(bool, map(str.__eq__, Path(file).parts, Path(other).parts))])
 
 
 class Workload:
@@ -133,12 +129,12 @@ class Workload:
         scripts = tuple({command.mark.source: None for command in processes.container.commands})
         instance = Instance(self.pod_set.mark, (), release, is_container=True, inputs=scripts)
         for config in processes.configs(instance):
-            implied = (
+            implied = "\n".join(
                 text
-                for implying, sign, text in _IMPLIED
-                if implying is config.program and re.search(sign, signs)
+                for program, sign, text in _IMPLIED
+                if program is config.program and re.search(sign, signs)
             )
-            lines = (line for text in implied for line in parsed(config.program, text, entry.mark))
+            lines = parse_synthetic(config.program, implied, entry.mark) if implied else ()
             root = replace(config.root, inside=(*lines, *config.root.inside))
             is_server = ports & {"3306", "6379", "26379"} or _SERVERS.fullmatch(name)
             if root.inside or is_server or not config.program.store:

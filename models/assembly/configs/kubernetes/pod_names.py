@@ -6,8 +6,8 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from sengu.models.assembly.configs.manifests import Manifest
-from sengu.models.assembly.configs.pod_containers import Workload
+from sengu.models.assembly.configs.kubernetes.manifests import Manifest
+from sengu.models.assembly.configs.kubernetes.pod_containers import Workload
 from sengu.models.base.files.directives import Directive
 
 _ADDRESS: Final = re.compile(

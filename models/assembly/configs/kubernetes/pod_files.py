@@ -8,16 +8,14 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
-from functools import partial
 from typing import NamedTuple
 
 from sengu.models.assembly.configs.config import Config, Instance
-from sengu.models.assembly.configs.parsing import parse_as, parse_lines
+from sengu.models.assembly.configs.parsing import parse_synthetic
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.programs import ConfiguredProgram
-from sengu.models.base.files.shell.files import lines_at
 from sengu.models.base.files.sourced import MOST_HOSTS
 from sengu.models.base.files.values import number
 from sengu.models.kubernetes.pods import PodSet, kept_apart, numbered, pinned_to
@@ -86,16 +84,11 @@ def lines_in(*texts: Directive | None) -> list[Directive]:
     ]
 
 
-def parsed(program: ConfiguredProgram, text: str, mark: Mark) -> tuple[Directive, ...]:
-    """Parse a synthetic file, all lines at one place."""
-    found = parse_lines(lines_at(text, mark), "pod", partial(parse_as, program))
-    return tuple(line for config in found for line in config.root.inside)
-
-
 def mysql(pods: PodSet, options: Directive | None, *defaults: str) -> Iterator[PodFile]:
     """MySQL in each pod, with these defaults and then the user's option file."""
-    lines = parsed(MYSQL_FILES, "\n".join(("[mysqld]", *defaults)), pods.mark)
-    lines += parsed(MYSQL_FILES, f"[mysqld]\n{options.value}", options.mark) if options else ()
+    lines = parse_synthetic(MYSQL_FILES, "\n".join(("[mysqld]", *defaults)), pods.mark)
+    if options:
+        lines += parse_synthetic(MYSQL_FILES, f"[mysqld]\n{options.value}", options.mark)
     return (
         PodFile(MYSQL_FILES, directive(pods.mark, inside=lines), pods, pod) for pod in pods.pods
     )
@@ -106,7 +99,7 @@ def copies(
 ) -> Iterator[PodFile]:
     """A proxy with this file in as many pods as ``key`` says."""
     pods = pods_named("", name, about, key, 1)
-    root = directive(pods.mark, inside=parsed(program, text, pods.mark))
+    root = directive(pods.mark, inside=parse_synthetic(program, text, pods.mark))
     return (PodFile(program, root, None, pod) for pod in pods.pods)
 
 

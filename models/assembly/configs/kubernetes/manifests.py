@@ -12,11 +12,11 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Final
 
-from sengu.models.assembly.configs.charts import Chart, charts_in, charts_of_release
 from sengu.models.assembly.configs.config import Config
-from sengu.models.assembly.configs.helm import render
-from sengu.models.assembly.configs.operators import RESOURCES, kind_of, name_of, pods_of
-from sengu.models.assembly.configs.pod_files import PodFile, directive
+from sengu.models.assembly.configs.kubernetes.charts import Chart, charts_in, charts_of_release
+from sengu.models.assembly.configs.kubernetes.helm import render
+from sengu.models.assembly.configs.kubernetes.operators import RESOURCES, kind_of, name_of, pods_of
+from sengu.models.assembly.configs.kubernetes.pod_files import PodFile, directive
 from sengu.models.assembly.configs.processes import interpolated
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError

@@ -15,7 +15,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from sengu.models.assembly.configs.helm_functions import (
+from sengu.models.assembly.configs.kubernetes.helm_functions import (
     FUNCTIONS,
     as_text,
     index,

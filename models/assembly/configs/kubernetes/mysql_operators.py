@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from sengu.models.assembly.configs import pod_files
-from sengu.models.assembly.configs.pod_files import PodFile, copies, pods_named
+from sengu.models.assembly.configs.kubernetes import pod_files
+from sengu.models.assembly.configs.kubernetes.pod_files import PodFile, copies, pods_named
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.values import on
 from sengu.models.haproxy.config import HAPROXY_FILES

@@ -1,0 +1,12 @@
+"""Kubernetes: from manifests and charts to the configuration files that each pod would have.
+
+manifests.py      the documents of a file; kustomize.py: overlays and patches
+helm.py           rendering the templates of a chart; helm_functions.py: the functions they call
+charts.py         values of well-known charts
+operators.py      resources of operators; mysql_operators.py: those for MySQL
+pod_containers.py the containers of a StatefulSet or Deployment
+pod_groups.py     which workloads form a cluster; pod_clusters.py: the files of that cluster
+pod_names.py      the pods behind DNS names
+pod_files.py      synthetic configuration files of pods
+workloads.py      the pods of all files together
+"""

@@ -1,0 +1,25 @@
+"""Choose among files by their paths: the production environment, and the nearest file."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from itertools import takewhile
+from pathlib import PurePath
+
+
+def production_first(files: Iterable[str]) -> list[str]:
+    """Sort the files of several environments: that of production, then the least nested."""
+    paths = {file: PurePath(file).parts for file in files}
+    shared = set.intersection(*map(set, paths.values())) if paths else set()
+
+    def rank(file: str) -> tuple[bool, int, str]:
+        own = (part for part in paths[file] if part not in shared)
+        return not any(part.startswith(("prod", "live")) for part in own), len(paths[file]), file
+
+    return sorted(paths, key=rank)
+
+
+def closeness(first: str | PurePath, second: str | PurePath) -> int:
+    """Count the leading components that two paths share."""
+    same = map(str.__eq__, PurePath(first).parts, PurePath(second).parts)
+    return len([*takewhile(bool, same)])
