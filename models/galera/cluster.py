@@ -3,6 +3,10 @@
 Source: ``pc_proto.cpp``. ``have_quorum``: a component is primary if it has more than half of the
 votes of the last primary view. ``is_prim``: without such a component, the members of that view
 form one when all of them are back.
+
+A component of only arbitrators counts as non-primary. In Galera 26.4.23 it stays primary, but
+raises its protocol version to 127, so every node that returns aborts (``group_check_proto_ver`` in
+``gcs_group.cpp``; measured, and mariadb-corporation/galera#671). Either way it needs a bootstrap.
 """
 
 from __future__ import annotations
@@ -13,7 +17,7 @@ from types import MappingProxyType
 from typing import Final
 
 from sengu.models.base.hosts.process import Process
-from sengu.models.galera.member import Member, View
+from sengu.models.galera.member import Arbitrator, Member, View
 from sengu.models.galera.spec import GaleraSpec
 from sengu.sim.engine import Kernel
 from sengu.sim.laws import Law, Uniform
@@ -87,6 +91,10 @@ class Link(Entity):
 
 
 _NOBODY: Final = View(0, (), primary=False)
+
+
+def _has_data(members: Iterable[Member]) -> bool:
+    return not all(isinstance(member.process.program, Arbitrator) for member in members)
 
 
 class Cluster(Entity):
@@ -178,6 +186,7 @@ class Cluster(Entity):
             return
         if primary is None:
             primary = self._becomes_primary(members, primaries)
+        primary = primary and _has_data(members)
         self.number += 1
         view = View(self.number, tuple(member.address for member in members), primary=primary)
         if primary and primaries and not {*primaries[0].members} <= {*view.members}:
@@ -223,6 +232,10 @@ class Cluster(Entity):
         self.number += 1
         rest = tuple(peer.address for peer in peers)
         primary = view.primary and self.has_quorum(view, rest, [member.address])
+        if primary and not _has_data(peers):
+            primary = False
+            for peer in peers:
+                peer.last_primary = None  # the last node's return does not restore it
         listed = tuple(address for address in view.members if address != member.address)
         smaller = View(self.number, listed, primary=primary)
         self._record(peers[0], smaller)

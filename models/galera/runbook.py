@@ -52,11 +52,16 @@ class GaleraRunbook(RunbookOf[GaleraStore]):
         host = first.process.host.name
         if first.listening:
             sets = "SET GLOBAL wsrep_provider_options='pc.bootstrap=YES'"
-            boots = (f'mysql -h {host} -e "{sets}"',)
+            boots = [f'mysql -h {host} -e "{sets}"']
         else:
             state = "/var/lib/mysql/grastate.dat"
             sets = f"sed -i 's/^safe_to_bootstrap: 0/safe_to_bootstrap: 1/' {state}"
-            boots = (f"ssh {host} '{sets} && systemctl stop mysql && galera_new_cluster'",)
+            arbitrators = self.store.spec.garbd  # one that was left alone makes nodes abort
+            boots = [
+                *(f"ssh {other} systemctl stop garb" for other in arbitrators),
+                f"ssh {host} '{sets} && systemctl stop mysql && galera_new_cluster'",
+                *(f"ssh {other} systemctl start garb" for other in arbitrators),
+            ]
         self.does(partial(_bootstrap, first), *boots)
 
     def astray(self) -> tuple[str, ...]:

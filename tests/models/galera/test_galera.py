@@ -85,6 +85,15 @@ def test_half_of_the_votes_are_not_enough() -> None:
     assert writers(tried(cut, 900, people=AT_ONCE, **two)) in ("a", "ab")
 
 
+def test_a_lone_arbitrator_admits_no_node() -> None:
+    """If this fails, a stale node serves beside ``garbd``; real nodes abort there."""
+    options = {"members": ["a", "b"], "garbd": ["c"]}
+    both = "shutdown b at 5s for 60s; shutdown a at 30s for 90s"
+    assert writers(tried(both, 600, **options)) == ""
+    assert writers(tried(both, 900, people=AT_ONCE, **options)) == "ab"
+    assert writers(tried("shutdown b at 5s for 60s", 600, **options)) == "ab"
+
+
 def test_two_halves_that_both_go_on_are_a_split_brain() -> None:
     """If this fails, ``pc.ignore_sb`` looks like a remedy."""
     options = {"members": ["a", "b"], "pc-ignore-sb": "yes"}
