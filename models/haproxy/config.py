@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any, Final
@@ -33,7 +33,9 @@ from sengu.models.haproxy.backends import Backend, ServerLine, proxy_of, section
 from sengu.models.haproxy.config_sections import (
     PROXY,
     SERVER,
+    Section,
     application_section,
+    route_clients,
     servers_of,
     store_section,
     timeouts,
@@ -148,8 +150,10 @@ def _add(draft: Draft) -> None:
     """Add the sections that lead to a data store; without any, those of applications."""
     listen: dict[str, Any] = {}
     limits: dict[str, Sourced] = {}
-    for name, backend, section in _store_sections(draft):
-        listen[name] = section
+    sections = _store_sections(draft)
+    route_clients(draft, sections)
+    for name, _, backend, options in sections:
+        listen[name] = options
         limits = limits or timeouts(draft, backend)
     if not listen:
         for backend in backends(draft.deployment):
@@ -168,28 +172,27 @@ def _add(draft: Draft) -> None:
         draft.blocks["haproxy"] = {"proxy": {**proxy, **draft.restart("haproxy")}}
 
 
-def _store_sections(draft: Draft) -> Iterator[tuple[str, Backend, dict[str, Any]]]:
-    """Yield the sections of data stores by name, and route clients through the best of each."""
-    routed_to_leader: set[str] = set()
+def _store_sections(draft: Draft) -> Iterable[Section]:
+    """Return the sections of data stores; all instances get the first one of each name."""
+    found: dict[str, Section] = {}
     for backend in backends(draft.deployment):
         kind = backend.store or ""
         blocks = (draft.blocks.get(key, {}) for key in _BLOCKS.get(kind, (kind,)))
         store = next((name for block in blocks for name in block), None)
         if store is None:
             continue
+        place = draft.place(backend.section)
         if _is_floating(draft.deployment, backend):
-            place = draft.place(backend.section)
             if any(not server.is_disabled for server in backend.servers):
                 draft.guesses.append(f"that {backend.name} ({place}) follows the source")
             continue
         name = as_name(backend.section.words[1])
-        yield name, backend, store_section(draft, backend, store)
-        if not backend.checked or backend.check.passes == "readers" or store in routed_to_leader:
-            continue
-        if backend.check.passes == "leader" or "haproxy" not in draft.stores[store]:
-            draft.stores[store] = {"resolver": "fixed", "haproxy": name}
-        if backend.check.passes == "leader":
-            routed_to_leader.add(store)
+        section = Section(name, store, backend, store_section(draft, backend, store))
+        first = found.setdefault(name, section)
+        if first.check != section.check:
+            simulated = draft.place(first.backend.section)
+            draft.guesses.append(f"that each HAProxy checks as in {simulated} ({place} differs)")
+    return found.values()
 
 
 def _is_internal(deployment: Deployment, backend: Backend) -> bool:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.hosts import (
@@ -25,6 +25,20 @@ _CHECKS: Final = ("redis-check", "mysql-check", "pgsql-check")
 
 PROXY: Final = Options("haproxy.HaproxySpec")
 SERVER: Final = Options("haproxy.ListenSpec", but=("of", "check", "expect", "uri"))
+
+
+class Section(NamedTuple):
+    """A section that leads to a data store, with its name and options in the design."""
+
+    name: str
+    store: str
+    backend: Backend
+    options: dict[str, Any]
+
+    @property
+    def check(self) -> dict[str, object]:
+        """The values of its health check."""
+        return {key: option.value for key, option in self.options.items() if key != "backup"}
 
 
 def servers_of(backend: Backend) -> Iterator[Server]:
@@ -63,6 +77,44 @@ def store_section(draft: Draft, backend: Backend, store: str) -> dict[str, Any]:
             uri = "/primary" if check.passes == "leader" else "/replica"
         found["uri"] = Sourced(uri + separator + query, draft.origin(check.line))
     return found | _checks(draft, backend) | _backup(draft, backend, draft.servers_of(store))
+
+
+def route_clients(draft: Draft, sections: Iterable[Section]) -> None:
+    """Route the clients of each data store through the section that best finds its primary.
+
+    A section of a design leads to all servers; those that the file leaves out become backups.
+    """
+    usable = [section for section in sections if _takes_writes(draft, section)]
+    usable.sort(key=lambda section: section.backend.check.passes != "leader")
+    for name, store, backend, options in usable:
+        if "haproxy" in draft.stores[store]:
+            continue
+        draft.stores[store] = {"resolver": "fixed", "haproxy": name}
+        if missing := _unlisted(draft, backend, store):
+            origin = draft.place(backend.section)
+            backups = options["backup"].value if "backup" in options else []
+            options["backup"] = Sourced([*backups, *missing], f"{ASSUMED}: not in {origin}")
+            guess = f"that HAProxy's {backend.name} fails over to {', '.join(missing)}"
+            draft.guesses.append(f"{guess} (not in {origin})")
+
+
+def _takes_writes(draft: Draft, section: Section) -> bool:
+    """Whether a section is checked and can lead to the primary; one of only replicas cannot."""
+    _, store, backend, _ = section
+    if not backend.checked or backend.check.passes == "readers":
+        return False
+    lacks_source = draft.servers_of(store)[0] in _unlisted(draft, backend, store)
+    return backend.check.passes == "leader" or not (lacks_source and "mysql" in draft.blocks)
+
+
+def _unlisted(draft: Draft, backend: Backend, store: str) -> list[str]:
+    """The servers of a data store that a section lacks; none if it lists an unknown one."""
+    listed = {as_name(draft.machine(server.called)) for server in servers_of(backend)}
+    servers = draft.servers_of(store)
+    known = {host for host in servers if listed & {*map(as_name, draft.aliases(host))}}
+    if len(known) < len(listed) or "" in listed:
+        return []
+    return [host for host in servers if host not in known and host not in draft.assumed_hosts]
 
 
 def application_section(draft: Draft, backend: Backend, listen: str) -> dict[str, Any]:

@@ -10,6 +10,7 @@ import sengu
 from sengu.experiments.api.configs import deployment_of
 from sengu.experiments.spec.configs.drafts.every import summarise
 from sengu.models.assembly.design.design import DesignSpec
+from tests.support import deployments
 
 HAPROXY = """\
 defaults
@@ -215,3 +216,33 @@ def test_spilo_has_its_own_defaults(tmp_path: Path) -> None:
     """Replicas that lag by some megabytes would not be promoted."""
     design = Reading(tmp_path, compose("spilo", "SCOPE: shop, ETCD_HOSTS: 'e1:2379'")).design
     assert design.patroni["shop"].maximum_lag_on_failover == 32 * 2**20
+
+
+REPLICATION = {
+    "compose.yaml": "services:\n"
+    "  db1: {image: mysql, command: --log-bin}\n"
+    "  db2: {image: mysql, command: --log-bin --read-only}\n"
+    f"  front: {PROXY}\n"
+}
+
+
+def section(name: str, *hosts: str) -> str:
+    lines = (f" server {host} {host}:3306 check\n" for host in hosts)
+    return f"listen {name}\n bind :3306\n option mysql-check\n{''.join(lines)}"
+
+
+def test_writes_go_only_to_the_servers_that_a_section_lists(tmp_path: Path) -> None:
+    """Writes would be spread over read-only replicas, or take the section of the readers."""
+    proxy = {"haproxy.cfg": section("read", "db2") + section("write", "db1")}
+    design = deployments.design_of(deployments.write(tmp_path, REPLICATION | proxy))
+    assert design.applications["app"].stores["mysql"].haproxy == "write"
+    assert design.haproxy["proxy"].listen["write"].backup == ("db2",)
+    assert "write fails over to db2" in str(summarise(deployment_of([tmp_path])))
+
+
+def test_proxies_with_different_checks_are_reported(tmp_path: Path) -> None:
+    """One file would silently replace the other."""
+    files = servers() | {"a.cfg": HAPROXY, "b.cfg": HAPROXY.replace("/primary", "/health")}
+    folder = deployments.write(tmp_path, files)
+    assert "checks as in a.cfg:3 (b.cfg:3 differs)" in str(summarise(deployment_of([folder])))
+    assert deployments.design_of(folder).haproxy["proxy"].listen["primary"].uri == "/primary"
