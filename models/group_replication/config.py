@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit, in_style
-from sengu.models.base.files.groups import Member
 from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
@@ -53,10 +52,9 @@ def _locate(inventory: Inventory) -> None:
         roster.add(Server(host_aliases([word]), [line]) for word in _listed(line))
     for listed in inventory.before(STORE):
         roster.add(listed)
-    members = [*roster.members("db")]
-    group = locate_equals(
-        inventory, "group-replication", members if seeds else _joined(inventory, members)
-    )
+    if not seeds:
+        _drop_spares(roster)
+    group = locate_equals(inventory, "group-replication", [*roster.members("db")])
     if len(group.known) < 2 and routed:
         doubt = "leads to a group whose members no file names; `cluster.status()` in mysqlsh does"
         inventory.doubts.append(f"{inventory.place(routed[0])}: {doubt}")
@@ -70,20 +68,19 @@ def _locate(inventory: Inventory) -> None:
         inventory.add(replace(group, line=line, voters=group.hosts, title="Group Replication"))
 
 
-def _joined(inventory: Inventory, members: list[Member]) -> list[Member]:
-    """The servers that a script of MySQL Shell joins, if it names them all; others are spare."""
-    deployment = inventory.deployment
-    lines = (*lines_of(deployment, "server", "seed"), *lines_of(deployment, "server", "added"))
+def _drop_spares(roster: Roster) -> None:
+    """Keep only the servers that a script of MySQL Shell joins, if it names them all."""
+    inventory, deployment = roster.inventory, roster.inventory.deployment
+    seeds = lines_of(deployment, "server", "seed")
+    lines = (*seeds, *lines_of(deployment, "server", "added"))
     named = {line.words[2] for line in lines}
-    joined = [member for member in members if named & {*inventory.aliases(member.host)}]
-    has_seed = bool(lines_of(deployment, "server", "seed"))
-    if not has_seed or lines_of(deployment, "unnamed") or not 2 < len(joined) == len(named):
-        return members
-    if spare := [member.host for member in members if member not in joined]:
+    hosts = [inventory.machine(server.called) for server in roster.servers]
+    spare = [host for host in hosts if named.isdisjoint(inventory.aliases(host))]
+    names_all = seeds and not lines_of(deployment, "unnamed")
+    if names_all and spare and 2 < len(hosts) - len(spare) == len(named):
         inventory.guesses.append(f"that {', '.join(spare)} never join (no script adds them)")
-        for host in spare:
-            del inventory.hosts[host]
-    return joined
+        pairs = zip(roster.servers, hosts, strict=True)
+        roster.servers = [server for server, host in pairs if host not in spare]
 
 
 def _add(draft: Draft) -> None:
@@ -99,7 +96,9 @@ def _add(draft: Draft) -> None:
         (line for line in modes if line and line.value.lower() in ("off", "0", "false")), None
     ):
         place = draft.origin(multi)
-        draft.uncertain.append(f"a single primary (multi-primary mode, {place}, is not simulated)")
+        draft.uncertain.append(
+            f"how multi-primary mode fails (simulated with one primary, {place})"
+        )
     names = {server.text("group-replication-group-name") for server in servers} - {""}
     if len(names) > 1 or lines_of(draft.deployment, "creates", "clusterset"):
         draft.uncertain.append("that all servers are in one group (give each group alone)")

@@ -136,9 +136,8 @@ def block_of(draft: Draft, group: Group) -> dict[str, Any]:
         host: priority
         for host, _, settings in group.members
         if settings
-        for priority in draft.options(
-            SERVER, _uncommented(settings.each("replica-priority"))
-        ).values()
+        for name in ("slave-priority", "replica-priority")
+        for priority in draft.options(SERVER, _uncommented(settings.each(name))).values()
     }
     if len({priority.value for priority in priorities.values()}) > 1:
         del block["replica-priority"]

@@ -121,7 +121,7 @@ def _locate(inventory: Inventory) -> None:
             inventory.uncertain.append(f"the nodes of Redis Cluster ({reason})")
         if not files:
             counts = f"{len(shards)} masters and {len(config.root.inside) - len(shards)} replicas"
-            inventory.guesses.append(f"that Redis Cluster has {counts} (no file creates it)")
+            inventory.guesses.append(f"that Redis Cluster has {counts} (no create command found)")
         nodes = {node: inventory.origin(node) for shard in shards for node in shard.nodes}
         members = [Member(inventory.host(host_at(node), at), at) for node, at in nodes.items()]
         masters = [inventory.host(shard.hosts[0]) for shard in shards]

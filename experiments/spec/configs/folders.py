@@ -49,9 +49,11 @@ _VENDORED: Final = ("node_modules", "__pycache__", "site-packages")
 _SHARED: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")
 """Formats of many programs: a broken file stops the run only if it is named after a known one."""
 
-_NO_SETTINGS: Final = "has only documents and files of tools such as Vagrant or Terraform"
+_NO_SETTINGS: Final = "has only documents and files of tools such as Terraform"
 
-_CODE: Final = re.compile(r"\.(?:sh|bash|bat|ps1)(?:\.j2)?$|(?:Dockerfile|compose|stack)[^/]*$")
+_CODE: Final = re.compile(
+    r"\.(?:sh|bash|bat|ps1)(?:\.j2)?$|(?:Dockerfile|Vagrantfile|compose|stack)[^/]*$"
+)
 
 _CONFIGURATION: Final = re.compile(r"\.(?:conf|cnf|cfg|ya?ml|hcl|json|ini|service)$")
 """A file of another name that cannot be parsed only has some words in common with a program's."""

@@ -26,8 +26,8 @@ _SOURCE: Final = re.compile(r"^(?:from [\w.]+ )?import [\w.*(]|^SQLALCHEMY_\w+\s
 
 _PYTHON: Final = re.compile(r"^DATABASES\s*=|\bcreate_(?:async_)?engine\(", re.MULTILINE)
 
-_PIPELINE: Final = re.compile(r"^\s+(?:runs-on|script):", re.MULTILINE)
-"""A job of GitHub or GitLab, whose databases serve its tests."""
+_NO_APPLICATION: Final = re.compile(r"^\s+(?:runs-on|script):|^scrape_configs:", re.MULTILINE)
+"""A CI job of GitHub or GitLab, whose databases serve its tests; the targets of Prometheus."""
 
 
 def read_connections(text: str, name: str) -> Directive:
@@ -36,7 +36,7 @@ def read_connections(text: str, name: str) -> Directive:
 
 
 def _read(text: str, name: str) -> list[Directive]:
-    if _PIPELINE.search(text):
+    if _NO_APPLICATION.search(text):
         return []
     is_python = _PYTHON.search(text) is not None
     if is_python or _SOURCE.search(text):
@@ -44,7 +44,7 @@ def _read(text: str, name: str) -> list[Directive]:
             return read_python(text, name)
         except SpecError:
             found = connections_in(lines_of(text, name))
-            if is_python and not found:
+            if is_python and not found and not name.endswith(".sh"):
                 raise
             return found
     if POOLER.search(text):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import lru_cache
 from typing import Final
 
 from sengu.models.application.config import APPLICATION_FILES, PGBOUNCER
@@ -150,6 +151,7 @@ _SAMPLE: Final = 250_000
 _SOURCE_FILES: Final = (".js", ".jsx", ".ts", ".tsx", ".py", ".java", ".go", ".php", ".rb", ".cs")
 
 
+@lru_cache(maxsize=2)  # each step of reading a file asks
 def program_of(text: str, name: str) -> ConfiguredProgram | None:
     """Detect the program by its signature keywords; None for a design or anything else."""
     text = text[:_SAMPLE]

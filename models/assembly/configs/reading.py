@@ -168,7 +168,7 @@ def parse_configs(text: str, name: str, patches: Sequence[Patch] = ()) -> list[C
             reason = "values of a chart that sengu does not know: give what helm template prints"
             raise ForeignFileError(name, 1, 1, reason)
         return []
-    is_code = text.startswith("#!") or Path(name).name.startswith("Dockerfile")
+    is_code = text.startswith("#!") or Path(name).name.startswith(("Dockerfile", "Vagrantfile"))
     if is_code and found_program not in _IN_SCRIPTS:
         reason = f"a script that sengu cannot follow; give the files of {found_program.name}"
         raise ForeignFileError(name, 1, 1, reason)

@@ -19,12 +19,13 @@ from sengu.models.base.files.programs import ConfiguredProgram
 
 _NEVER: Final = re.compile(
     r"\.(?:md|rst|adoc|html|css|svg|png|jpe?g|gif|pdf|ipynb|jar|rpm|deb|lock|tf|tfvars|schema\.json)$"
+    r"|\.(?:woff2?|[ot]tf|eot|webp|ico|mp[34]|zip|t?gz|[mp]o|pot|s[ac]ss|less|min\.js|js\.map)$"
     r"|(?:[~#]|\.(?:bak|orig|old|swp|rpmsave|rpmnew|dpkg-\w+))$"
-    r"|(?:^|/)(?:licen[sc]e[\w.]*|vagrantfile\w*|notes\.txt|_[\w-]+\.tpl)$"
+    r"|(?:^|/)(?:licen[sc]e[\w.]*|vagrantfile\w+|notes\.txt|_[\w-]+\.tpl)$"
     r"|(?:^|/)package(?:-lock)?\.json$",
     re.IGNORECASE,
 )
-"""Documents, which quote configuration that nobody runs; images; backups; files of build tools."""
+"""Documents, which quote configuration that nobody runs; web assets; backups; build files."""
 
 _SAMPLE: Final = re.compile(r"default|example|sample|\.dist\b", re.IGNORECASE)
 

@@ -44,8 +44,8 @@ _SWITCH: Final = re.compile(r"-[ditP]+|--(?:rm|detach|privileged|init|tty|intera
 
 
 def is_script(text: str, name: str) -> bool:
-    """Whether it is a shell script or a Makefile."""
-    has_name = name.endswith((".sh", ".bash")) or _is_makefile(name)
+    """Whether it is a shell script, or a Makefile or Vagrantfile, which hold scripts."""
+    has_name = name.endswith((".sh", ".bash", "Vagrantfile")) or _is_makefile(name)
     return has_name or re.match(r"#!.*sh\b", text) is not None
 
 
@@ -61,12 +61,26 @@ def _as_script(line: str) -> str:
     return line.lstrip("\t").lstrip("@") if line[:1].isspace() else ""
 
 
+def _inline_scripts(vagrantfile: str) -> Iterator[str]:
+    """Yield the lines of Ruby's here-documents, and an empty one for any other line."""
+    delimiter = ""
+    for line in vagrantfile.split("\n"):
+        if delimiter and line.strip() != delimiter:
+            yield re.sub(r"#\{[^}]*\}", "${value}", line)
+        else:
+            opening = None if delimiter else re.match(r"[^#]*<<[-~]?['\"]?([A-Z_]\w*)", line)
+            delimiter = opening[1] if opening else ""
+            yield ""
+
+
 def read_script(text: str, name: str, parse: Parser) -> list[Config]:
     """Return the configurations that a script sets up, started in its folder or the one above."""
     if not _RELEVANT.search(text):
         return []
     if _is_makefile(name):
         text = "\n".join(map(_as_script, text.split("\n")))
+    elif name.endswith("Vagrantfile"):
+        text = "\n".join(_inline_scripts(text))
     folder = Path(name).parent
     mounts = [(_HOME, str(folder))]
     if folder.name not in ("", ".."):

@@ -133,7 +133,7 @@ class Summary:
             if len(tags) > 1:
                 yield f"that all run {name} {release.number} ({self._draft.place(release.line)})"
             if release.floating and store == "redis":
-                yield f"that {name} {release.number} acts as the default version (see --version)"
+                yield f"the exact release of {name} {release.number} (set it with --version)"
 
     @property
     def read(self) -> list[str]:

@@ -56,6 +56,7 @@ class Roster:
         self.inventory = inventory
         self.servers: list[Server] = []
         self._listed: set[int] = set()
+        self._unknown: set[str] = set()
         servers = [(server, self._declare(server)) for server in own]
         self.closed = sum(is_declared for _, is_declared in servers) > 1
         for entry, is_declared in servers:
@@ -113,11 +114,12 @@ class Roster:
             else:
                 self._join(known, entry)
                 met.append(known)
+        size = len(met) + len(new)
         for entry in new:
             left = [other for other in self.servers if other not in met]
             alike = next((other for other in left if not _differ(entry, other)), None)
             if alike is None and self.closed:
-                self._report_unknown(entry)
+                self._report_unknown(entry, size)
             elif alike is None:
                 self.servers.append(entry)
             else:
@@ -125,10 +127,16 @@ class Roster:
                 self._join(alike, entry)
             met.append(alike or entry)
 
-    def _report_unknown(self, listed: Server) -> None:
-        if listed.addresses and listed.lines and listed.addresses[0][:1].isalnum():
-            name, place = listed.addresses[0], self.inventory.place(listed.lines[0])
-            self.inventory.guesses.append(f"that {name} ({place}) is no further server")
+    def _report_unknown(self, listed: Server, size: int) -> None:
+        """Report a listed server that nothing declares; ``size`` is the length of its list."""
+        if not (listed.addresses and listed.lines and listed.addresses[0][:1].isalnum()):
+            return
+        name, place = listed.addresses[0], self.inventory.place(listed.lines[0])
+        if name not in self._unknown:
+            self._unknown.add(name)
+            is_longer = size > len(self.servers)
+            level = self.inventory.uncertain if is_longer else self.inventory.guesses
+            level.append(f"that {name} ({place}) is not an additional server")
 
     def _join(self, known: Server, entry: Server) -> None:
         names = [
@@ -169,9 +177,9 @@ class Roster:
         """
         used: set[str] = set()
         unlisted = [server for server in self.servers if id(server) not in self._listed]
-        if self.closed and len(unlisted) == 1 < len(self._listed):
-            name = self.inventory.machine(unlisted[0].called)
-            self.inventory.guesses.append(f"that {name} is a server too (no list names it)")
+        if self.closed and unlisted and len(self._listed) > 1:
+            names = ", ".join(self.inventory.machine(server.called) for server in unlisted)
+            self.inventory.guesses.append(f"that the cluster includes {names} (in no server list)")
         ports = {server.port for server in self.servers if not server.addresses}
         if len(ports - {""}) > 1:
             self.inventory.guesses.append("that each server has a host of its own")

@@ -202,7 +202,7 @@ def test_an_unknown_number_of_hosts_is_reported(tmp_path: Path) -> None:
     machines = "c.vm.define \"db#{i}\"\nc.vm.define 'lb'\nc.vm.define 'web'\n"
     files = {"my.cnf.j2": GALERA, "site.yml": INSTALL, "Vagrantfile": machines}
     summary = summarise(read(tmp_path, files))
-    assert summary.uncertain == ("that the group db has 3 hosts (no file says)",)
+    assert summary.uncertain == ("that the group db has 3 hosts (no size found)",)
 
 
 def test_a_choice_on_the_command_line_is_reported(tmp_path: Path) -> None:
@@ -292,3 +292,19 @@ def test_regex_replace_keeps_its_group_references(tmp_path):
     template = GALERA.replace("groups.db | join", members)
     deployment = read(tmp_path, CLUSTER | {"my.cnf.j2": template})
     assert "gcomm://a:4567,b:4567,c:4567" in str(deployment.configs[0].root)
+
+
+def test_a_condition_on_an_unknown_host_name_is_reported(tmp_path: Path) -> None:
+    """The settings of a host whose own name is not in the inventory would vanish in silence."""
+    own = "{% if ansible_hostname == 'prod-1' %}\nwsrep_provider_options=pc.weight=2\n{% endif %}\n"
+    summary = summarise(read(tmp_path, CLUSTER | {"my.cnf.j2": GALERA + own}))
+    assert "that no host is called prod-1 (a condition in my.cnf.j2)" in summary.guesses
+
+
+def test_a_rescue_section_sets_hosts_up(tmp_path: Path) -> None:
+    """Roles that install a program only if its check fails would install nothing."""
+    block = "  - block: [{command: mysqladmin ping}]\n    rescue:\n"
+    install = "    - template: src=my.cnf.j2 dest=/etc/my.cnf\n"
+    summary = summarise(read(tmp_path, CLUSTER | tasks(block + install)))
+    assert summary.read == ["Galera on a, b, c (hosts)"]
+    assert not any("no task installs" in guess for guess in summary.guesses)

@@ -225,7 +225,7 @@ def test_a_refused_deployment_is_never_called_sound(tmp_path, capsys):
                 + "".join(f"  {n}: {{image: mysql, command: --log-bin}}\n" for n in "abc"),
                 "haproxy.cfg": "listen db\n server a a:3306\n server b b:3306\n",
             },
-            "that c is a server too",
+            "that the cluster includes c",
         ),
     ],
 )
@@ -322,3 +322,41 @@ SPRING = "spring:\n  redis:\n    cluster:\n      nodes: ['localhost:7000']\n"
 def test_only_real_servers_are_counted(files, hosts, tmp_path):
     """A wildcard address, a spare container, a client's settings or a sample would count."""
     assert programs(deployment_of([write(tmp_path, files)])) == hosts
+
+
+def test_scripts_inside_a_vagrantfile_are_read(tmp_path):
+    """A repository whose only file is a Vagrantfile would be refused."""
+    vagrantfile = """$setup = <<-SCRIPT
+cat > /etc/mysql/conf.d/galera.cnf <<EOF
+[mysqld]
+wsrep_cluster_name=#{name}
+wsrep_cluster_address=gcomm://ga,gb,gc
+EOF
+SCRIPT
+Vagrant.configure("2") { |config| config.vm.provision "shell", inline: $setup }
+"""
+    folder = write(tmp_path, {"Vagrantfile": vagrantfile})
+    assert programs(deployment_of([folder])) == {"Galera": "ga gb gc"}
+
+
+def test_a_longer_member_list_makes_the_reading_inconclusive(tmp_path):
+    """Two of three nodes would pass for the cluster, if the third one's file is missing."""
+    command = "--wsrep-cluster-address=gcomm://a,b,c"
+    nodes = "".join(f"  {name}: {{image: mariadb, command: '{command}'}}\n" for name in "ab")
+    summary = summarise(deployment_of([write(tmp_path, {"compose.yaml": f"services:\n{nodes}"})]))
+    assert summary.uncertain == ("that c (compose.yaml:2) is not an additional server",)
+
+
+def test_each_replica_keeps_its_priority_under_the_old_name(tmp_path):
+    """Sentinel would promote a replica that must never be promoted."""
+    replica = "  {}: {{image: redis, command: --slaveof main 6379 --slave-priority {}}}\n"
+    replicas = replica.format("near", 10) + replica.format("far", 0)
+    folder = write(tmp_path, {"compose.yaml": f"services:\n  main: {{image: redis}}\n{replicas}"})
+    assert design_of(folder).redis["redis"].replica_priorities == {"near": 10, "far": 0}
+
+
+def test_targets_of_prometheus_are_no_application(tmp_path):
+    """Its URLs would draw a warning about timeouts, and replace the assumed application."""
+    targets = "scrape_configs:\n- static_configs:\n  - targets:\n    - redis://main:6379\n"
+    folder = write(tmp_path, {"compose.yaml": SERVERS, "prometheus.yml": targets})
+    assert "no-answer-timeout" not in rules(folder)

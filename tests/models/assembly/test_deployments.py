@@ -70,7 +70,7 @@ def test_inventory_rules_and_design_agree(
     [
         ("proxy-alone", "ga, gb, gc are a single server"),
         ("three-on-one-host", "several on box"),
-        ("multi-primary", "multi-primary mode, ma.cnf:8"),
+        ("multi-primary", "multi-primary mode fails (simulated with one primary, ma.cnf:8)"),
         ("spare-slots", "the files show 1, simulated are 2"),
     ],
 )

@@ -228,7 +228,7 @@ def test_each_pod_is_a_host(name: str, tmp_path: Path) -> None:
     files, expected = CASES[name]
     programs, guesses, _ = read(tmp_path, files)
     assert programs == expected
-    assert "UNCERTAIN" not in guesses and "no further server" not in guesses
+    assert "UNCERTAIN" not in guesses and "an additional server" not in guesses
     assert "that a pod starts in 2min" in guesses
 
 

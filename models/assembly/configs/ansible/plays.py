@@ -164,7 +164,8 @@ class Run(State):
                     self._set(call, task)
         for arguments, inner, members in included.values():
             if module == "block":
-                self._tasks([*listed(task[key]), *listed(task.get("always"))], members, inner)
+                for part in (key, "rescue", "always"):  # a failed check often starts the set-up
+                    self._tasks(task.get(part), members, inner)
             else:
                 follow = self._role if "role" in module else self._include
                 follow(arguments, members, inner)

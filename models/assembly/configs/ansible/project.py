@@ -123,7 +123,7 @@ def _inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
     homes = (folder for playbook in playbooks for folder in Path(playbook).parents[:2])
     vagrant = dict.fromkeys(str(home / "Vagrantfile") for home in homes)
     inventories: list[Hosts] = []
-    for file in (*production_first(sources.files), *vagrant):
+    for file in (*production_first({*sources.files} - {*vagrant}), *vagrant):
         is_plain = playbooks and Path(file).suffix in ("", ".ini", ".txt", ".yml", ".yaml", ".inv")
         text = sources.text(file) if is_plain or _INVENTORY.search(file) else ""
         is_likely = _INVENTORY.search(file) or file in vagrant

@@ -6,6 +6,7 @@ import re
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
+from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.config import PGBOUNCER
@@ -46,6 +47,9 @@ _ROLES: Final = (
 
 _OTHER: Final = re.compile(r"\.(?:sh|py|repo|list|bak|orig)$|/(?:s?bin|init\.d|logrotate\.d)/")
 """Paths of scripts, backups and other files that configure no program."""
+
+_HOSTNAME: Final = re.compile(r"(?m)^[^#\n]*ansible_(?:hostname|fqdn) *[=!]= *['\"]([\w.-]+)['\"]")
+"""A comparison of a host's own name, which need not be its name in the inventory."""
 
 
 def configs_of(run: Run, parse: Parser) -> list[Config]:
@@ -97,7 +101,7 @@ def doubts(run: Run, configs: list[Config]) -> tuple[tuple[str, ...], tuple[str,
     for group in run.inventory.assumed:
         hosts = run.groups[group]
         if stores := [config.program.store for config in configs if {*config.hosts} & {*hosts}]:
-            guesses[f"that the group {group} has {len(hosts)} hosts (no file says)"] = any(stores)
+            guesses[f"that the group {group} has {len(hosts)} hosts (no size found)"] = any(stores)
     unread: dict[str, list[str]] = {}
     for name, host in run.hosts.items():
         for path in host.unread:
@@ -117,10 +121,20 @@ def doubts(run: Run, configs: list[Config]) -> tuple[tuple[str, ...], tuple[str,
             guesses[f"that the {count} hosts at {address} are separate machines"] = False
     for name in sorted(run.lacking)[:3]:
         guesses[f"that each condition on {name} holds (no file defines it)"] = True
+    for name, file in [*_unknown_hostnames(run)][:3]:
+        guesses[f"that no host is called {name} (a condition in {file})"] = False
     if run.is_exhausted:
         guesses["what the last tasks do (the playbooks are too long)"] = True
     on_store = tuple(guess for guess in guesses if guesses[guess])
     return on_store, tuple(guess for guess in guesses if not guesses[guess])
+
+
+def _unknown_hostnames(run: Run) -> Iterator[tuple[str, str]]:
+    """Yield the names, each with its file, that conditions expect and the inventory lacks."""
+    known = {name for host in run.hosts.values() for name in host.names}
+    for file in sorted(run.sources.used):
+        names = dict.fromkeys(_HOSTNAME.findall(run.sources.text(file)))
+        yield from ((name, Path(file).name) for name in names if name not in known)
 
 
 def _configs_on(host: Host, instance: Instance, parse: Parser) -> list[Config]:
