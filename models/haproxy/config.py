@@ -204,6 +204,8 @@ def _is_internal(deployment: Deployment, backend: Backend) -> bool:
 def _why_bypassed(draft: Draft, files: Sequence[Config]) -> str:
     if proxy := max((backend.proxy for backend in backends(draft.deployment)), default=""):
         return f"it is not simulated in front of {proxy}"
+    if draft.has_co_primaries:
+        return "it leads to several sources"
     if any(backend.store and not backend.checked for backend in backends(draft.deployment)):
         return "it does not check the servers"
     names = ", ".join({draft.label(config.name): None for config in files if config.root.inside})

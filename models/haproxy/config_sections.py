@@ -103,8 +103,10 @@ def _takes_writes(draft: Draft, section: Section) -> bool:
     _, store, backend, _ = section
     if not backend.checked or backend.check.passes == "readers":
         return False
+    if backend.check.passes == "leader" or store not in draft.blocks.get("mysql", ()):
+        return True
     lacks_source = draft.servers_of(store)[0] in _unlisted(draft, backend, store)
-    return backend.check.passes == "leader" or not (lacks_source and "mysql" in draft.blocks)
+    return not (lacks_source or draft.has_co_primaries)
 
 
 def _unlisted(draft: Draft, backend: Backend, store: str) -> list[str]:

@@ -88,7 +88,7 @@ def _add(draft: Draft) -> None:
     hosts = [host for group in draft.groups_of("keepalived") for host in group.hosts]
     proxy = fronts == "haproxy" and "haproxy" in draft.blocks
     store = next(iter(draft.stores)) if fronts == "store" and len(draft.stores) == 1 else ""
-    if len(hosts) < max(2, len(sharing)) or not (proxy or store):
+    if len(hosts) < max(2, len(sharing)) or not (proxy or store) or draft.has_co_primaries:
         return
     if store:
         draft.stores[store] = {"resolver": "keepalived"}

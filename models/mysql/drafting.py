@@ -75,16 +75,30 @@ def _locate(inventory: Inventory) -> None:
     for listed in (sources[:1], *inventory.before("mysql")):
         roster.add(listed)
     _drop_strays(roster)
-    sources = [server for server in roster.servers if server.first]
-    unknown = [server for server in roster.servers if server.first is None]
     members = [*roster.members("db")]
-    if len(sources) > 1:
-        tops = [s for s in sources if all("replica" not in line.words for line in s.lines)]
-        level = inventory.uncertain if len(tops) > 1 and len(members) > 3 else inventory.guesses
-        level.append(f"that only {members[0].host} is a source (the files name several)")
-    elif len(members) > 1 and not sources and len(unknown) != 1:
-        inventory.guesses.append(f"that {members[0].host} is the source")
+    if len(members) > 1:
+        _report_sources(roster, members[0].host)
     inventory.add(Group("mysql", inventory.pad(members, "db", 2), STORE))
+
+
+def _report_sources(roster: Roster, source: str) -> None:
+    """Report a topology other than one known source with its replicas.
+
+    Sources of a master-master pair interleave their keys with ``auto_increment_increment``.
+    """
+    inventory = roster.inventory
+    sources = [server for server in roster.servers if server.first]
+    tops = [top for top in sources if all("replica" not in line.words for line in top.lines)]
+    steps = (own.text("auto-increment-increment") for own in mysql_servers(inventory.deployment))
+    interleaves = any(step.isdecimal() and step != "1" for step in steps)
+    if len(sources) > 1 and len(tops) == 1:
+        inventory.guesses.append(f"that all replicate from {source}, not in a chain")
+    elif len(sources) > 1 or (interleaves and not sources):
+        simulated = f"simulated with {source} as the only source"
+        inventory.uncertain.append(f"how several MySQL sources fail over ({simulated})")
+        inventory.has_co_primaries = not is_managed(inventory.deployment)
+    elif not sources and sum(server.first is None for server in roster.servers) != 1:
+        inventory.guesses.append(f"that {source} is the source")
 
 
 def _drop_strays(roster: Roster) -> None:

@@ -51,6 +51,9 @@ class Inventory:
         pods: the hosts that are Kubernetes pods, and how each hands over before it stops.
         shared: the hosts that each run a copy of one Compose file, by that file.
         files: the own file of a host that it does not name.
+        has_co_primaries: whether several servers take writes where the design has one primary.
+            A proxy without a role check would send writes to a simulated replica, so clients
+            bypass it.
         used: the places of the directives that were taken into account.
         uncertain: guesses of the kind or size of a data store; ``guesses``: lesser ones.
         doubts: what the files leave open, and how to settle it.
@@ -73,6 +76,7 @@ class Inventory:
         self.machines = Machines(self.deployment)
         self.shared: dict[str, Sequence[str]] = {}
         self.files: dict[str, str] = {}
+        self.has_co_primaries = False
         self._located: set[str] = set()
         self.used: set[Mark] = set()
         self.errors: list[SpecError] = []

@@ -246,3 +246,23 @@ def test_proxies_with_different_checks_are_reported(tmp_path: Path) -> None:
     folder = deployments.write(tmp_path, files)
     assert "checks as in a.cfg:3 (b.cfg:3 differs)" in str(summarise(deployment_of([folder])))
     assert deployments.design_of(folder).haproxy["proxy"].listen["primary"].uri == "/primary"
+
+
+@pytest.mark.parametrize(
+    "front",
+    [
+        {"haproxy.cfg": section("write", "db1", "db2")},
+        {f"db{n}/keepalived.conf": keepalived(84 + n, "mysqld") for n in (1, 2)},
+    ],
+    ids=["HAProxy", "keepalived"],
+)
+def test_master_master_is_inconclusive_and_serves(front: dict[str, str], tmp_path: Path) -> None:
+    """Writes would go to the server that the design makes a replica: down without any fault."""
+    script = "".join(
+        f"mysql -h {host} -e \"CHANGE MASTER TO MASTER_HOST='{source}'\"\n"
+        for host, source in (("db1", "db2"), ("db2", "db1"))
+    )
+    folder = deployments.write(tmp_path, front | {"setup.sh": script})
+    summary = summarise(deployment_of([folder]))
+    assert "several MySQL sources" in summary.obstacle and "that clients bypass" in str(summary)
+    assert deployments.design_of(folder).applications["app"].stores["mysql"].resolver == "hosts"
