@@ -11,7 +11,7 @@ from typing import Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.shell.files import Files, Span, lines_at
+from sengu.models.base.files.shell.files import Files, Span, Text, lines_at
 from sengu.models.base.files.shell.interpreter import Shell
 from sengu.models.base.files.shell.utilities import Command
 
@@ -71,6 +71,11 @@ class Container:
         name = "".join(self.service.words[:1])
         initial = (replace(command, host=name) for command in shell.commands[own:])
         return [*shell.commands[:own], *initial]
+
+    def written(self) -> dict[str, Text]:
+        """Return its in-memory files, after its commands have been evaluated."""
+        _ = self.commands
+        return self.files.written
 
     def started(self, executable: str) -> Iterator[Command]:
         """Yield the commands of an executable, whose name is a pattern."""

@@ -283,3 +283,25 @@ def test_rendering_ends(template: str, tmp_path: Path) -> None:
     """A broken template would hang the whole run."""
     (tmp_path / "values.yaml").write_text("n: 2\n")
     assert len(render(template, str(tmp_path / "templates/a.yaml")) or ()) < 2
+
+
+def test_an_init_container_that_only_writes_a_file_counts(tmp_path):
+    """The Sentinels would get default timers, as ``cat`` and ``cp`` start no program."""
+    mount = "volumeMounts: [{name: conf, mountPath: /c}]"
+    script = "printf '%s\\\\n' " + " ".join(f"'{line}'" for line in WATCH.split("\n"))
+    init = f'name: init, image: busybox, command: [sh, -c, "{script} > /c/s.conf"], {mount}'
+    main = f"name: main, image: redis, command: [redis-sentinel, /c/s.conf], {mount}"
+    pod = f"initContainers: [{{{init}}}], containers: [{{{main}}}], volumes: [{{name: conf}}]"
+    files = {"all.yaml": workload("cache", 3, REDIS.format("--port, '6379'"))}
+    *_, design = read(tmp_path, files | {"watch.yaml": workload("watch", 3, pod)})
+    assert "down-after-milliseconds: 4s" in design
+
+
+def test_a_redis_without_a_role_is_no_replica(tmp_path):
+    """A development server beside ``cache-primary`` would count as a further replica."""
+    roles = {"cache-primary": "--port, '6379'", "cache": "--port, '6379'"}
+    roles["cache-replica"] = "--replicaof, cache-primary-0, '6379'"
+    text = "".join(workload(name, 1, REDIS.format(flags)) for name, flags in roles.items())
+    hosts, guesses, _ = read(tmp_path, {"all.yaml": text})
+    assert hosts["Redis"] == "cache-primary-0 cache-replica-0"
+    assert "is meant, not cache " in guesses

@@ -169,7 +169,7 @@ def _cluster_files(
     configs = [config for workload in cluster for config in _adopted(workload, others)]
     watchers = [config for config in configs if config.program is SENTINEL_FILES]
     if watchers and not watchers[0].root.last("sentinel", "monitor"):
-        guesses += ("that the quorum of the Sentinels is a majority (no file sets it)",)
+        guesses += ("that the quorum of the Sentinels is a majority (no sentinel monitor found)",)
     servers = [member for member in cluster if not only_watches(member)]
     pods = sentinel_pods = _pod_set(servers, guesses)
     if watching := [*filter(only_watches, cluster)]:

@@ -159,9 +159,9 @@ class Workload:
                 image.files.written |= _moved(volume, inner, target)
             container = self._container(entry, image, pod)
             processes = Processes(container, (pod,), self._lines)
-            if container.commands:
-                for volume, inner, target in mounts:
-                    volume.update(_moved(image.files.written, target, inner))
+            written = container.written()
+            for volume, inner, target in mounts:
+                volume.update(_moved(written, target, inner))
             yield processes
 
     def _container(self, entry: Directive, image: Image, pod: str) -> Container:

@@ -12,7 +12,7 @@ from sengu.models.assembly.configs.kubernetes.pod_containers import Workload
 from sengu.models.assembly.configs.paths import closeness
 from sengu.models.base.files.formats.mappings import is_yaml
 from sengu.models.base.files.values import on
-from sengu.models.redis.config import REDIS_FILES
+from sengu.models.redis.config import REDIS_FILES, master_line
 from sengu.models.redis_cluster.config import CLUSTER_NODES
 from sengu.models.sentinel.config import SENTINEL_FILES
 
@@ -80,6 +80,9 @@ def _belongs(new: Workload, cluster: Sequence[Workload]) -> bool:
         return False
     if only_watches(new):
         return is_near or not any(_runs(member, SENTINEL_FILES) for member in cluster)
+    follows = any(master_line(config.root) for config in new.programs)
+    if _runs(new, REDIS_FILES) and _LEADS.search(first.name):
+        is_near &= follows or ROLE.search(new.name) is not None  # else a Redis of its own
     have_roles = all(ROLE.search(member.name) for member in (new, first))
     return is_near and (alike(new.name, first.name) or have_roles)
 
