@@ -41,7 +41,7 @@ def locate(
 
 
 def hosts_of(sharing: Iterable[Instance]) -> list[Server]:
-    """The hosts of the instances, and the peers that have no file here; two line least."""
+    """The hosts of the instances, and the peers that have no file here; at least two."""
     places: list[Server] = []
     peers: dict[str, Directive] = {}
     for instance in sharing:
@@ -83,7 +83,7 @@ def _beside(
     hosts = [name if name in members else next(free, "") for name in names]
     if is_proxy and len(sharing) == 1 and not sharing[0].hosts:
         hosts += free
-    return [members[host] for host in hosts if host]
+    return [members[host] for host in dict.fromkeys(hosts) if host]
 
 
 def _on_own_hosts(

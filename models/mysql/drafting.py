@@ -89,15 +89,16 @@ def _report_sources(roster: Roster, source: str) -> None:
     inventory = roster.inventory
     sources = [server for server in roster.servers if server.first]
     tops = [top for top in sources if all("replica" not in line.words for line in top.lines)]
+    unknown = sum(server.first is None for server in roster.servers)
     steps = (own.text("auto-increment-increment") for own in mysql_servers(inventory.deployment))
     interleaves = any(step.isdecimal() and step != "1" for step in steps)
     if len(sources) > 1 and len(tops) == 1:
         inventory.guesses.append(f"that all replicate from {source}, not in a chain")
-    elif len(sources) > 1 or (interleaves and not sources):
+    elif len(sources) > 1 or (interleaves and not sources and unknown > 1):
         simulated = f"simulated with {source} as the only source"
         inventory.uncertain.append(f"how several MySQL sources fail over ({simulated})")
         inventory.has_co_primaries = not is_managed(inventory.deployment)
-    elif not sources and sum(server.first is None for server in roster.servers) != 1:
+    elif not sources and unknown != 1:
         inventory.guesses.append(f"that {source} is the source")
 
 

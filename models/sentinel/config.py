@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.addresses import Address, address_of
@@ -94,7 +94,7 @@ def watches(inventory: Inventory) -> list[Watch]:
         about: dict[str, list[Directive]] = {}
         for line in config.root.each("sentinel"):
             about.setdefault("".join(line.words[2:3]), []).append(line)
-        for monitor in config.root.each("sentinel", "monitor"):
+        for monitor in map(_with_port, config.root.each("sentinel", "monitor")):
             if len(monitor.words) < 6:
                 message = "sentinel monitor needs a name, an address, a port and a quorum"
                 inventory.errors.append(monitor.mark.error(message))
@@ -110,6 +110,14 @@ def watches(inventory: Inventory) -> list[Watch]:
                     f"more than {MOST_HOSTS} masters are too many for a design"
                 )
     return [*found.values()] or [*_unnamed(inventory)]
+
+
+def _with_port(monitor: Directive) -> Directive:
+    """One placeholder may stand for both the address and the port."""
+    words = monitor.words
+    if len(words) == 5 and is_placeholder(words[3]):
+        return replace(monitor, words=(*words[:4], "6379", words[4]))
+    return monitor
 
 
 def _unnamed(inventory: Inventory) -> Iterator[Watch]:
@@ -149,7 +157,8 @@ def _locate_sentinels(inventory: Inventory, watch: Watch, servers: list[str]) ->
     """
     machines, files = _known(inventory, watch), inventory.deployment.of(SENTINEL_FILES)
     is_declared, quorum = any(file.instance or file.pod_set for file in files), watch.quorum or 2
-    has_run = len(machines) > 1 or bool(watch.replicas) or any(map(_has_run, watch.files))
+    has_peers = len(machines) > 1 and not is_placeholder(watch.monitor.words[3])  # not templates
+    has_run = has_peers or bool(watch.replicas) or any(map(_has_run, watch.files))
     missing = 2 * quorum - 1 - len(machines) if len(machines) < quorum and not is_declared else 0
     if missing and has_run:
         inventory.uncertain.append(

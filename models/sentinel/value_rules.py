@@ -53,7 +53,8 @@ def _lines(deployment: Deployment) -> Iterator[Directive]:
 def refused_line(deployment: Deployment) -> Iterator[Breach]:
     """A word behind the value begins with #, ``monitor`` lacks a word, or a name is misspelt."""
     for line in _lines(deployment):
-        if line.words[:2] == ("sentinel", "monitor") and len(line.words) < 6:
+        is_open = any(map(is_placeholder, line.words))  # one may stand for several words
+        if line.words[:2] == ("sentinel", "monitor") and len(line.words) < 6 and not is_open:
             wanted = "a name, an address, a port and a quorum"
             yield Breach(line.mark, f"sentinel monitor: {len(line.words) - 2} of 4 values", wanted)
         words = line.words

@@ -42,6 +42,7 @@ from sengu.models.assembly.configs.repository import (
 )
 from sengu.models.assembly.configs.text import read_text
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.files.formats.mappings import is_yaml
 
 _VENDORED: Final = ("node_modules", "__pycache__", "site-packages")
 """Folders of installed packages, whose sample files are not the user's deployment."""
@@ -52,7 +53,7 @@ _SHARED: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")
 _NO_SETTINGS: Final = "has only documents and files of tools such as Terraform"
 
 _CODE: Final = re.compile(
-    r"\.(?:sh|bash|bat|ps1)(?:\.j2)?$|(?:Dockerfile|Vagrantfile|compose|stack)[^/]*$"
+    r"\.(?:sh|bash|bat|ps1|ya?ml)(?:\.j2)?$|(?:Dockerfile|Vagrantfile|compose|stack)[^/]*$"
 )
 
 _CONFIGURATION: Final = re.compile(r"\.(?:conf|cnf|cfg|ya?ml|hcl|json|ini|service)$")
@@ -69,7 +70,7 @@ class FileSet:
         skipped: files of other programs.
         errors: configuration files that cannot be read, and empty folders.
         paths: the files in the folders, relative to these.
-        code: the scripts, Dockerfiles and Compose files, which are not read line by line.
+        code: the scripts, Dockerfiles and YAML files, which are not read line by line.
     """
 
     configs: list[Config] = field(default_factory=list)
@@ -132,10 +133,13 @@ def read_files(words: Iterable[str | Path]) -> FileSet:
             found.skipped += [ForeignFileError(word, 0, 0, _NO_SETTINGS)] * (not selected)
             listed |= dict.fromkeys(selected, True)
             found.paths += (os.path.relpath(file, word) for file in selected)
-    found.code = [file for file in listed if _CODE.search(file) and "test" not in Path(file).name]
     overlays = read_overlays([*listed])
     roles = read_project([*listed], parse_configs)
     found.configs += roles.configs
+    code = (file for file in listed if _CODE.search(file) and "test" not in Path(file).name)
+    # Variables of Ansible override each other, so a value that is not in force is normal there.
+    of_ansible = {*filter(is_yaml, roles.used)}
+    found.code = [file for file in code if os.path.normpath(file) not in of_ansible]
     found.skipped += (
         ForeignFileError(file, 0, 0, why)
         for file, why in (overlays.skipped | roles.skipped).items()

@@ -33,6 +33,7 @@ from sengu.models.base.files.sourced import MOST_HOSTS
 
 _PARTS: Final = re.compile(
     r"router|proxy|maxscale|orchestrator|patroni|garb|pgpool|repmgr|keepalived|predixy|\bmha"
+    r"|replication.manager"
 )
 """Names of proxies and failover managers."""
 

@@ -20,7 +20,7 @@ _BLOCKS: Final = {
     if "-" in name and name != "parallel-syncs"  # a single word may be anybody's
 }
 _SETTING: Final = re.compile(
-    rf"({'|'.join(_BLOCKS).replace('-', '[-_]')})[\"']?(?:[ =:]+[^\s\d=:]\S*)?[ =:\"']+(\d+)\b"
+    rf"({'|'.join(_BLOCKS).replace('-', '[-_]')})[\"']?(?:[ =:]+[^\s\d=:]\S*)??[ =:\"'\\]+(\d+)\b"
 )
 _MOST_CHARACTERS: Final = 250_000
 

@@ -27,10 +27,15 @@ _STORES: Final = {
 }
 """By block: the name of a data store, and the programs in ``--version`` that give its version."""
 
-_PROXIES: Final = ("HAProxy", "ProxySQL", "MySQL Router", "keepalived", "vip-manager", "etcd")
+_PROXIES: Final = (
+    *("HAProxy", "ProxySQL", "MySQL Router", "PgBouncer"),
+    *("keepalived", "vip-manager", "etcd"),
+)
 """Programs whose absence leaves the kind of data store as it is."""
 
-_MANAGERS: Final = re.compile(r"maxscale|orchestrator|patroni|garb|pgpool|repmgr|\bmha")
+_MANAGERS: Final = re.compile(
+    r"maxscale|orchestrator|patroni|garb|pgpool|repmgr|\bmha|replication.manager"
+)
 """Names of services that decide how a data store fails over."""
 
 _MOST_FILES: Final = 3

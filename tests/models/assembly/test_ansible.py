@@ -233,6 +233,20 @@ def test_aliases_of_one_machine_are_reported(tmp_path: Path) -> None:
     assert "that the 3 hosts at 192.0.2.1 are separate machines" in guesses
 
 
+def test_aliases_with_different_programs_share_a_host(tmp_path: Path) -> None:
+    """A proxy on a database's machine would survive the loss of that machine."""
+    play = "- hosts: lb\n  tasks:\n  - template: src=proxy.j2 dest=/etc/haproxy/haproxy.cfg\n"
+    hosts = HOSTS + "[lb]\nfront ansible_host=192.0.2.1\n"
+    files = CLUSTER | {"hosts": hosts, "proxy.j2": PROXY, "site.yml": INSTALL + play}
+    assert summarise(read(tmp_path, files)).read[1].startswith("HAProxy on a ")
+
+
+def test_an_unsupported_failover_manager_makes_it_inconclusive(tmp_path: Path) -> None:
+    """Its cluster would be judged as one that an operator fails over."""
+    files = CLUSTER | {"roles/replication_manager/templates/cluster.toml": "[cluster]\n"}
+    assert "replication-manager plays no part" in summarise(read(tmp_path, files)).obstacle
+
+
 def test_a_missing_role_is_reported(tmp_path: Path) -> None:
     """A proxy from Galaxy would vanish, and a refusal would blame the inventory."""
     site = INSTALL + "- hosts: lb\n  roles: [acme.haproxy]\n"

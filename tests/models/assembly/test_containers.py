@@ -360,3 +360,11 @@ def test_targets_of_prometheus_are_no_application(tmp_path):
     targets = "scrape_configs:\n- static_configs:\n  - targets:\n    - redis://main:6379\n"
     folder = write(tmp_path, {"compose.yaml": SERVERS, "prometheus.yml": targets})
     assert "no-answer-timeout" not in rules(folder)
+
+
+def test_one_variable_may_hold_address_and_port(tmp_path):
+    """A valid line would be refused, and two templates judged as a cluster of two Sentinels."""
+    line = "sentinel monitor shop $MASTER 2\n"
+    folder = write(tmp_path, {"on-master.conf": line, "on-replica.conf": line})
+    assert design_of(folder).sentinel["shop"].quorum == 2
+    assert not rules(folder) & {"refused-line", "too-few-sentinels-left"}

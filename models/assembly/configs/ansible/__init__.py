@@ -2,6 +2,7 @@
 
 project.py   which inventory and playbooks count, and the fallbacks without them
 hosts.py     inventories: INI, YAML, Terraform templates, Vagrant groups
+aliases.py   several names of one machine
 sources.py   the YAML files and templates of the repository; loader.py: their YAML dialect
 plays.py     plays, roles and tasks, with their conditions and loops; variables.py: what they see
 modules.py   the effect of a module on the in-memory files and commands of a host

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.config import PGBOUNCER
+from sengu.models.assembly.configs.ansible.aliases import aliases, merge_aliases
 from sengu.models.assembly.configs.config import Config, Instance
 from sengu.models.assembly.configs.parsing import Parser, parse_lines, parse_synthetic
 from sengu.models.assembly.configs.processes import CONFIG_NAME, Processes, overlaid, scripted
@@ -19,7 +19,7 @@ from sengu.models.assembly.configs.scripts import containers_of
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
-from sengu.models.base.files.hosts import is_address, names_nobody
+from sengu.models.base.files.hosts import names_nobody
 from sengu.models.base.files.shell.files import Span, Text, joined
 from sengu.models.base.files.shell.utilities import Command
 from sengu.models.haproxy.config import HAPROXY_FILES
@@ -59,6 +59,7 @@ def configs_of(run: Run, parse: Parser) -> list[Config]:
     for name, mark in marks.items():
         configs += _configs_on(run.hosts[name], Instance(mark), parse)
     configs += _of_missing_roles(run, configs)
+    configs = merge_aliases(run.inventory, configs)
     commands = [
         replace(command, host=name)
         for name, host in run.hosts.items()
@@ -114,10 +115,9 @@ def doubts(run: Run, configs: list[Config]) -> tuple[tuple[str, ...], tuple[str,
     guesses |= {
         f"that {later} runs last (it overwrites {path})": True for path, later in run.rivals
     }
-    host_vars = run.inventory.host_vars.values()
-    addresses = Counter(str(variables.get("ansible_host")) for variables in host_vars)
-    for address, count in addresses.items():
-        if count > 1 and is_address(address) and not names_nobody(address):
+    placed = {config.hosts[0] for config in configs if config.hosts}
+    for (address, _), names in aliases(run.inventory).items():
+        if (count := len(placed.intersection(names))) > 1:
             guesses[f"that the {count} hosts at {address} are separate machines"] = False
     for name in sorted(run.lacking)[:3]:
         guesses[f"that each condition on {name} holds (no file defines it)"] = True
