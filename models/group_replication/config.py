@@ -39,6 +39,11 @@ SERVER: Final = Options("group_replication.GroupReplicationSpec")
 SEEDS: Final = "group-replication-group-seeds"
 _WEIGHT: Final = "group-replication-member-weight"
 _PORT: Final = 33061
+_OLD_DEFAULTS: Final = {
+    "group-replication-member-expel-timeout": "0s",
+    "group-replication-autorejoin-tries": 0,
+}
+"""The defaults that MySQL 8.0.21 changed (WL#13773 and WL#13706)."""
 
 
 def _locate(inventory: Inventory) -> None:
@@ -89,6 +94,9 @@ def _add(draft: Draft) -> None:
         return
     servers = group_servers(draft.deployment)
     group: dict[str, Any] = {"members": members.listed, **_version(draft)}
+    if draft.deployment.older("mysql", "8.0.21"):
+        origin = f"the default before 8.0.21 ({release_origin(draft)})"
+        group |= {key: Sourced(value, origin) for key, value in _OLD_DEFAULTS.items()}
     for server in servers:
         group |= draft.options(SERVER, server.inside)
     modes = (server.last("group-replication-single-primary-mode") for server in servers)

@@ -368,3 +368,13 @@ def test_one_variable_may_hold_address_and_port(tmp_path):
     folder = write(tmp_path, {"on-master.conf": line, "on-replica.conf": line})
     assert design_of(folder).sentinel["shop"].quorum == 2
     assert not rules(folder) & {"refused-line", "too-few-sentinels-left"}
+
+
+@pytest.mark.parametrize(("tag", "tries"), [("8.0.16", 0), ("8.0.21", 3), ("8.0", 3)])
+def test_an_old_group_has_the_defaults_of_its_version(tag, tries, tmp_path):
+    """A member would rejoin in the simulation, while ``check`` says that it never does."""
+    entry = f"{{image: 'mysql:{tag}', command: '--group-replication-group-seeds=a:1,b:1,c:1'}}"
+    compose = "services:\n" + "".join(f"  {name}: {entry}\n" for name in "abc")
+    group = design_of(write(tmp_path, {"compose.yaml": compose})).group_replication["mysql"]
+    assert group.group_replication_autorejoin_tries == tries
+    assert (group.group_replication_member_expel_timeout == 0) == (tries == 0)
