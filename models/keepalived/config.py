@@ -45,6 +45,7 @@ __all__ = [
 
 INSTANCE: Final = Options("keepalived.VrrpInstanceSpec", sign="_", but=("nopreempt",))
 SCRIPT: Final = Options("keepalived.TrackScriptSpec", sign="_", but=("of", "asks"))
+_DATABASES: Final = re.compile("postgres|patroni|pg_isready|mysql|mariadb|redis")
 _LEADER: Final = re.compile("primary|master|leader|read-write", re.IGNORECASE)
 """What a script asks for, or is called, that lets only the primary have the address."""
 
@@ -163,7 +164,21 @@ def _nopreempt(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
     return {}
 
 
-def _track_scripts(draft: Draft, instance: Instance, of: str) -> Iterator[tuple[str, Any]]:
+def _checked(draft: Draft, command: Directive, fronted: str) -> str:
+    """The subject of a script: what the address leads to, unless it names only the database."""
+    text = " ".join(command.words[1:]).lower()
+    if fronted != "proxy" or "proxy" in text or not _DATABASES.search(text):
+        return fronted
+    hosts = {*draft.groups["keepalived", "address"].hosts}
+    beside = (store for store in draft.stores if hosts <= {*draft.servers_of(store)})
+    if store := next(beside, ""):
+        return store
+    reason = f"{draft.place(command)} names only a database on other hosts"
+    draft.guesses.append(f"that keepalived checks HAProxy ({reason})")
+    return fronted
+
+
+def _track_scripts(draft: Draft, instance: Instance, fronted: str) -> Iterator[tuple[str, Any]]:
     """The tracked scripts and processes of an instance, as blocks of a design."""
     tracked = {
         line.words[0]: line for kind in TRACKED.values() for line in instance.line.inside_of(kind)
@@ -172,6 +187,7 @@ def _track_scripts(draft: Draft, instance: Instance, of: str) -> Iterator[tuple[
         if script.value not in tracked:
             continue
         command = script.last("script") or script.last("process")
+        of = _checked(draft, command, fronted) if command else fronted
         found = draft.options(SCRIPT, script.inside)
         if script.words[0] == "vrrp_track_process":
             # keepalived hears from the kernel at once; a script must ask.

@@ -266,3 +266,16 @@ def test_master_master_is_inconclusive_and_serves(front: dict[str, str], tmp_pat
     summary = summarise(deployment_of([folder]))
     assert "several MySQL sources" in summary.obstacle and "that clients bypass" in str(summary)
     assert deployments.design_of(folder).applications["app"].stores["mysql"].resolver == "hosts"
+
+
+@pytest.mark.parametrize(("tracked", "subject"), [("haproxy", "proxy"), ("postgres", "shop")])
+def test_keepalived_checks_what_its_script_names(
+    tracked: str, subject: str, tmp_path: Path
+) -> None:
+    """The address would leave a dead HAProxy, although the script checks only PostgreSQL."""
+    files = servers()
+    for priority, host in enumerate(("pg1", "pg2"), 100):
+        files[f"{host}/haproxy.cfg"] = HAPROXY
+        files[f"{host}/keepalived.conf"] = keepalived(priority, tracked)
+    design = deployments.design_of(deployments.write(tmp_path, files))
+    assert design.keepalived["address"].track_script["alive"].of == subject
