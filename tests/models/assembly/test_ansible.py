@@ -322,3 +322,15 @@ def test_a_rescue_section_sets_hosts_up(tmp_path: Path) -> None:
     summary = summarise(read(tmp_path, CLUSTER | tasks(block + install)))
     assert summary.read == ["Galera on a, b, c (hosts)"]
     assert not any("no task installs" in guess for guess in summary.guesses)
+
+
+def test_a_template_may_strip_the_indentation_of_its_tags(tmp_path: Path) -> None:
+    """Indented tags would shift the next line, and break the YAML of Patroni."""
+    template = (
+        "#jinja2: lstrip_blocks: True\nscope: shop\nname: {{ inventory_hostname }}\nbootstrap:\n"
+        "  dcs:\n    loop_wait: 5\n    {% if true %}\n    ttl: 45\n    {% endif %}\n"
+    )
+    files = tasks("  - template: src=patroni.yml.j2 dest=/etc/patroni.yml\n")
+    design = drafted(read(tmp_path, files | {"patroni.yml.j2": template}))
+    (line,) = (line for line in design.split("\n") if "ttl:" in line)
+    assert "45s" in line and line.endswith("patroni.yml.j2:8")

@@ -103,6 +103,10 @@ class Renderer:
     def _compile(self, text: str, marked: bool) -> Template:
         self.work += 20
         environment = self.environment
+        if header := re.match("#jinja2:.*", text):  # options for this template
+            strips = re.search(r"(?i)lstrip_blocks *: *[\"']?true", header[0]) is not None
+            environment = environment.overlay(lstrip_blocks=strips)
+            text = "{# #}" + text[header.end() :]
         tree = environment.parse(re.sub(r"\.iter(items|keys|values)\(", r".\1(", text))  # Python 2
         for node in tree.find_all((nodes.Filter, nodes.Test)):
             known: Any = environment.tests if isinstance(node, nodes.Test) else environment.filters
