@@ -25,16 +25,14 @@ from sengu.models.assembly.configs.processes import (
     scripted,
     split_image,
 )
+from sengu.models.assembly.configs.programs import MANAGERS
 from sengu.models.base.files.containers import Container, start_of
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.servers import ROLE
 from sengu.models.base.files.shell.files import Text
 from sengu.models.base.files.sourced import MOST_HOSTS
 
-_PARTS: Final = re.compile(
-    r"router|proxy|maxscale|orchestrator|patroni|garb|pgpool|repmgr|keepalived|predixy|\bmha"
-    r"|replication.manager"
-)
+_PARTS: Final = re.compile(f"router|proxy|keepalived|predixy|{MANAGERS.pattern}")
 """Names of proxies and failover managers."""
 
 _PUBLIC: Final = (

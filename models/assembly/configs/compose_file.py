@@ -14,10 +14,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Final
 
-from sengu.models.assembly.configs.processes import (
-    interpolated,
-    overlaid,
-)
+from sengu.models.assembly.configs.processes import interpolated, overlaid
 from sengu.models.assembly.configs.text import text_or_nothing
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError

@@ -119,6 +119,11 @@ IN_DESIGN_ORDER: Final = tuple(
 STORES: Final = ("postgresql", "redis", "mysql")
 """The kinds of data stores, each as its block in a design."""
 
+MANAGERS: Final = re.compile(
+    r"maxscale|orchestrator|patroni|garb|pgpool|repmgr|\bmha|replication.manager"
+)
+"""Names of services that decide how a data store fails over, whether supported or not."""
+
 _OWN: Final = keys("title|hosts|network|applications|faults|people|operator|description")
 """Keys of designs and profiles, which have blocks named after programs."""
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from itertools import combinations
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.models.assembly.configs.programs import PROGRAMS
+from sengu.models.assembly.configs.programs import MANAGERS, PROGRAMS
 from sengu.models.base.files.groups import Group
 from sengu.models.base.files.sourced import ASSUMED, describe_reading
 from sengu.models.base.spec.host_ranges import MANY, by_number, in_short
@@ -32,11 +32,6 @@ _PROXIES: Final = (
     *("keepalived", "vip-manager", "etcd"),
 )
 """Programs whose absence leaves the kind of data store as it is."""
-
-_MANAGERS: Final = re.compile(
-    r"maxscale|orchestrator|patroni|garb|pgpool|repmgr|\bmha|replication.manager"
-)
-"""Names of services that decide how a data store fails over."""
 
 _MOST_FILES: Final = 3
 
@@ -64,14 +59,14 @@ class Summary:
                 guesses.append(f"{name} on {_listed(guessed)}")
         instances = [config.instance for config in draft.deployment.configs if config.instance]
         for name in (name for instance in instances for name in instance.unread):
-            level = uncertain if _MANAGERS.search(name) else guesses
+            level = uncertain if MANAGERS.search(name) else guesses
             level.append(f"that the service {name} plays no part")
         uncertain += (guess for instance in instances for guess in instance.uncertain)
         guesses += (guess for instance in instances for guess in instance.guesses)
         uncertain += self._store_guesses()
         for name, path in self._missed(" ".join((*uncertain, *guesses))):
             # Compose would have a service for a manager.
-            is_absent = _MANAGERS.search(name.lower()) and any(i.is_container for i in instances)
+            is_absent = MANAGERS.search(name.lower()) and any(i.is_container for i in instances)
             level = guesses if name in _PROXIES or is_absent else uncertain
             level.append(f"that {name} plays no part (see {path})")
         timers = (timer for timer in draft.deployment.overlooked if timer.block in draft.blocks)
