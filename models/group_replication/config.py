@@ -94,7 +94,7 @@ def _add(draft: Draft) -> None:
         return
     servers = group_servers(draft.deployment)
     group: dict[str, Any] = {"members": members.listed, **_version(draft)}
-    if draft.deployment.older("mysql", "8.0.21"):
+    if has_old_defaults(draft.deployment):
         origin = f"the default before 8.0.21 ({release_origin(draft)})"
         group |= {key: Sourced(value, origin) for key, value in _OLD_DEFAULTS.items()}
     for server in servers:
@@ -119,6 +119,11 @@ def _add(draft: Draft) -> None:
         group["member-weights"] = weights
     draft.blocks["group-replication"] = {STORE: {**group, **draft.restart("mysqld")}}
     draft.stores[STORE] = {"resolver": "hosts"}
+
+
+def has_old_defaults(deployment: Deployment) -> bool:
+    """Whether MySQL is known to be older than 8.0.21, and so by default never rejoins."""
+    return bool(deployment.older("mysql", "8.0.21"))
 
 
 def _listed(seeds: Directive) -> Iterator[str]:

@@ -9,6 +9,7 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import number
+from sengu.models.group_replication.config import has_old_defaults
 from sengu.models.mysql.config import group_members, is_on
 
 if TYPE_CHECKING:
@@ -48,7 +49,7 @@ def begins_a_second_group(deployment: Deployment) -> Iterator[Breach]:
 )
 def never_comes_back(deployment: Deployment) -> Iterator[Breach]:
     """``group_replication_autorejoin_tries`` is 0; that was the default before 8.0.21."""
-    old = deployment.older("mysql", "8.0.21")
+    old = has_old_defaults(deployment)
     for server in group_members(deployment):
         name = "group_replication_autorejoin_tries"
         found = server.last("group-replication-autorejoin-tries")
