@@ -164,7 +164,7 @@ def _nopreempt(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
     return {}
 
 
-def _checked(draft: Draft, command: Directive, fronted: str) -> str:
+def _subject_of(draft: Draft, command: Directive, fronted: str) -> str:
     """The subject of a script: what the address leads to, unless it names only the database."""
     text = " ".join(command.words[1:]).lower()
     if fronted != "proxy" or "proxy" in text or not _DATABASES.search(text):
@@ -187,7 +187,7 @@ def _track_scripts(draft: Draft, instance: Instance, fronted: str) -> Iterator[t
         if script.value not in tracked:
             continue
         command = script.last("script") or script.last("process")
-        of = _checked(draft, command, fronted) if command else fronted
+        of = _subject_of(draft, command, fronted) if command else fronted
         found = draft.options(SCRIPT, script.inside)
         if script.words[0] == "vrrp_track_process":
             # keepalived hears from the kernel at once; a script must ask.

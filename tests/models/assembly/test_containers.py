@@ -378,3 +378,11 @@ def test_an_old_group_has_the_defaults_of_its_version(tag, tries, tmp_path):
     group = design_of(write(tmp_path, {"compose.yaml": compose})).group_replication["mysql"]
     assert group.group_replication_autorejoin_tries == tries
     assert (group.group_replication_member_expel_timeout == 0) == (tries == 0)
+
+
+def test_a_shell_script_is_not_blamed_as_python(tmp_path):
+    """A variable with the name of Django's setting would give "not valid Python here"."""
+    script = "DATABASES=$(psql -Atc 'select 1')\nfor name in $DATABASES; do echo; done\n"
+    folder = write(tmp_path, {"compose.yaml": SERVERS, "backup.sh": script})
+    (note,) = deployment_of([folder]).unread
+    assert "backup.sh" in note and "Python" not in note

@@ -256,7 +256,7 @@ def test_proxies_with_different_checks_are_reported(tmp_path: Path) -> None:
     ],
     ids=["HAProxy", "keepalived"],
 )
-def test_master_master_is_inconclusive_and_serves(front: dict[str, str], tmp_path: Path) -> None:
+def test_master_master_clients_bypass_the_proxy(front: dict[str, str], tmp_path: Path) -> None:
     """Writes would go to the server that the design makes a replica: down without any fault."""
     script = "".join(
         f"mysql -h {host} -e \"CHANGE MASTER TO MASTER_HOST='{source}'\"\n"
