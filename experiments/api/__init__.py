@@ -6,6 +6,7 @@ arguments.py       argument parsing and validation
 answer.py          base classes of results
 outputs.py         output files and folders, and the overwrite guard
 display.py         tables for a terminal, and as HTML for Jupyter
+markdown.py        escaping and tables for Markdown
 progress.py        progress bars, time estimates and early output
 
 designs.py         `Design` and `Profile`: loading, and copies with overrides

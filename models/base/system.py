@@ -89,7 +89,7 @@ def leads_to(event: str, fields: Fields) -> str:
 
 
 Harm = Literal["down_s", "split_brain_s", "writes_lost", "hosts"]
-"""What a change may reduce, as ``YearlyHarm`` of ``experiments/commands/faults`` calls it; or the
+"""What a change may reduce, as ``YearlyHarm`` of ``experiments/fmea`` calls it; or the
 number of hosts, at no harm."""
 
 

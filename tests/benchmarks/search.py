@@ -14,12 +14,12 @@ from statistics import geometric_mean
 from typing import Final, NamedTuple
 
 from sengu.experiments.api.designs import Design
-from sengu.experiments.commands.faults.failure_modes import BEGINS_NS
 from sengu.experiments.commands.faults.search.chain import Chain, Step
 from sengu.experiments.commands.faults.search.experiment import WORLDS, Experiment
 from sengu.experiments.commands.faults.search.explore import Search
 from sengu.experiments.commands.faults.search.goals import GOALS
 from sengu.experiments.commands.faults.search.space import VARIANTS, FaultSpace
+from sengu.experiments.fmea.failure_modes import BEGINS_NS
 from sengu.experiments.simulation.recording.garbage import freeze_modules
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.streams import Streams

@@ -16,10 +16,10 @@ def one_trial_each() -> Iterator[None]:
     """
     from sengu.experiments.commands.compare import answer as comparison
     from sengu.experiments.commands.faults import answer as faults
-    from sengu.experiments.commands.faults import single_incidents
     from sengu.experiments.commands.faults.search import preview
     from sengu.experiments.commands.look import simulation as look
     from sengu.experiments.commands.review import review
+    from sengu.experiments.fmea import single_incidents
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(faults, "TRIALS", 1)

@@ -17,14 +17,14 @@ from sengu.experiments.commands.board.table import FaultTable, ordered_faults
 from sengu.experiments.commands.board.view import describe_design
 from sengu.experiments.commands.board.year import main_rates, yearly_rows, yearly_verdict
 from sengu.experiments.commands.compare.commits import describe_commit_latency
-from sengu.experiments.commands.faults.findings import finding_of
-from sengu.experiments.commands.faults.remedies import with_remedies
-from sengu.experiments.commands.faults.single_incidents import sources_of
-from sengu.experiments.commands.faults.survey import survey_with
 from sengu.experiments.commands.review.differences import differences
 from sengu.experiments.commands.review.question import review
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
+from sengu.experiments.fmea.findings import finding_of
+from sengu.experiments.fmea.remedies import with_remedies
+from sengu.experiments.fmea.single_incidents import sources_of
+from sengu.experiments.fmea.survey import survey_with
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.study.analysis.assumed_rates import KINDS
 

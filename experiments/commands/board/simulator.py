@@ -14,14 +14,14 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from sengu.experiments.commands.faults.answer import TRIALS
-from sengu.experiments.commands.faults.single_incidents import (
+from sengu.experiments.fmea.single_incidents import (
     REPLICATIONS,
     YearSample,
     sample_year,
     sources_of,
 )
-from sengu.experiments.commands.faults.survey import TrialBatch
-from sengu.experiments.commands.faults.yearly import YearlyTotal, rank_by_harm
+from sengu.experiments.fmea.survey import TrialBatch
+from sengu.experiments.fmea.yearly import YearlyTotal, rank_by_harm
 from sengu.experiments.study.workers import (
     InThisProcess,
     MapInOrder,

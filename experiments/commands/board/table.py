@@ -10,17 +10,17 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.commands.faults.changes import Change
-from sengu.experiments.commands.faults.clauses import clause_of, hosts_of_masters
-from sengu.experiments.commands.faults.counterparts import side_by_side
-from sengu.experiments.commands.faults.failure_modes import (
+from sengu.experiments.fmea.changes import Change
+from sengu.experiments.fmea.clauses import clause_of, hosts_of_masters
+from sengu.experiments.fmea.counterparts import side_by_side
+from sengu.experiments.fmea.failure_modes import (
     REPAIRED_NS,
     FailureMode,
     possible_faults,
 )
-from sengu.experiments.commands.faults.findings import SHOWN, Finding, finding_of, rank_findings
-from sengu.experiments.commands.faults.survey import FaultOutcome, survey_with
-from sengu.experiments.commands.faults.wording import fault_row
+from sengu.experiments.fmea.findings import SHOWN, Finding, finding_of, rank_findings
+from sengu.experiments.fmea.survey import FaultOutcome, survey_with
+from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
 
 if TYPE_CHECKING:

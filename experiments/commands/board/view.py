@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.configs import check_design
 from sengu.experiments.commands.board.edits import NEW_STORES, is_movable
-from sengu.experiments.commands.faults.remedies import proposed_changes
 from sengu.experiments.commands.tune.time_outs import TimeOut, time_outs_of
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
+from sengu.experiments.fmea.remedies import proposed_changes
 from sengu.experiments.spec.positions import locate
 
 if TYPE_CHECKING:

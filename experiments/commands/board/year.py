@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.commands.faults.yearly import HARM_OF, recommend_by_incidents
+from sengu.experiments.fmea.yearly import HARM_OF, recommend_by_incidents
 from sengu.experiments.results.formatting import (
     Formatter,
     format_minutes,
@@ -22,7 +22,7 @@ from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:
     from sengu.experiments.api.prices import Prices
-    from sengu.experiments.commands.faults.yearly import YearlyTotal
+    from sengu.experiments.fmea.yearly import YearlyTotal
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
 

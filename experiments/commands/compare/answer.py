@@ -12,8 +12,8 @@ from sengu.experiments.api.progress import emit
 from sengu.experiments.api.studies import derive_exit_status
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
-from sengu.experiments.commands.faults.contrast import contrast_designs
 from sengu.experiments.figures.stored_study import hosts_of
+from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
 from sengu.experiments.results.summary_table import plain
 from sengu.experiments.spec.phrases import join_words

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.commands.incidents.markdown import escaped, table
+from sengu.experiments.api.markdown import escaped, table
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.explain.incident_report import IncidentReport

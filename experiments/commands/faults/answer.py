@@ -13,24 +13,24 @@ from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.display import Verbatim, format_paragraph
 from sengu.experiments.api.progress import emit, show_progress
-from sengu.experiments.commands.faults.changes import AWAY, Change, change_headline, changes
-from sengu.experiments.commands.faults.clauses import hosts_of_masters, struck_hosts
-from sengu.experiments.commands.faults.contrast import contrast_designs
-from sengu.experiments.commands.faults.failure_modes import (
+from sengu.experiments.fmea.changes import AWAY, Change, change_headline, changes
+from sengu.experiments.fmea.clauses import hosts_of_masters, struck_hosts
+from sengu.experiments.fmea.contrast import contrast_designs
+from sengu.experiments.fmea.failure_modes import (
     REPAIRED_NS,
     STOP_ALL,
     possible_faults,
     possible_pairs,
 )
-from sengu.experiments.commands.faults.findings import (
+from sengu.experiments.fmea.findings import (
     SHOWN,
     Finding,
     describe_failover,
     rank_findings,
 )
-from sengu.experiments.commands.faults.single_incidents import REPLICATIONS
-from sengu.experiments.commands.faults.survey import FaultOutcome, findings, worse_together
-from sengu.experiments.commands.faults.table import (
+from sengu.experiments.fmea.single_incidents import REPLICATIONS
+from sengu.experiments.fmea.survey import FaultOutcome, findings, worse_together
+from sengu.experiments.fmea.table import (
     alike,
     change_table,
     command,
@@ -40,8 +40,8 @@ from sengu.experiments.commands.faults.table import (
     row_of,
     table_so_far,
 )
-from sengu.experiments.commands.faults.wording import describe_stale_connections, headline
-from sengu.experiments.commands.faults.yearly import (
+from sengu.experiments.fmea.wording import describe_stale_connections, headline
+from sengu.experiments.fmea.yearly import (
     YearlyFault,
     YearlyTotal,
     yearly_faults,

@@ -5,19 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.commands.faults.changes import MANY_WRITES
-from sengu.experiments.commands.faults.consequences import LONG_S
-from sengu.experiments.commands.faults.survey import FaultOutcome
-from sengu.experiments.commands.faults.table import alike, name_of
-from sengu.experiments.commands.faults.wording import (
-    PERSON,
-    REPAIR,
-    SOME_TIME,
-    FaultRow,
-    OutageDuration,
-    fault_row,
-    headline,
-)
 from sengu.experiments.figures.labels import foot, head, make_high
 from sengu.experiments.figures.palette import (
     AT_RISK,
@@ -31,6 +18,19 @@ from sengu.experiments.figures.palette import (
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import house_style
+from sengu.experiments.fmea.changes import MANY_WRITES
+from sengu.experiments.fmea.consequences import LONG_S
+from sengu.experiments.fmea.survey import FaultOutcome
+from sengu.experiments.fmea.table import alike, name_of
+from sengu.experiments.fmea.wording import (
+    PERSON,
+    REPAIR,
+    SOME_TIME,
+    FaultRow,
+    OutageDuration,
+    fault_row,
+    headline,
+)
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -11,16 +11,16 @@ from functools import partial
 from itertools import combinations
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.remedies import proposed_changes
-from sengu.experiments.commands.faults.single_incidents import (
+from sengu.experiments.commands.improve.variant import NOTABLE, Variant, could_gain
+from sengu.experiments.fmea.remedies import proposed_changes
+from sengu.experiments.fmea.single_incidents import (
     REPLICATIONS,
     IncidentSource,
     YearSample,
     sample_year,
     sources_of,
 )
-from sengu.experiments.commands.faults.yearly import LEAST, YearlyFault, by_weight
-from sengu.experiments.commands.improve.variant import NOTABLE, Variant, could_gain
+from sengu.experiments.fmea.yearly import LEAST, YearlyFault, by_weight
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from typing import Final
 
 from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.commands.faults.remedies import strikes
-from sengu.experiments.commands.faults.yearly import (
+from sengu.experiments.fmea.remedies import strikes
+from sengu.experiments.fmea.yearly import (
     HARM_OF,
     LEAST,
     YearlyFault,

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.prices import Prices
-from sengu.experiments.commands.faults.yearly import HARMS, LEAST
 from sengu.experiments.commands.improve.variant import NOTABLE, Variant
+from sengu.experiments.fmea.yearly import HARMS, LEAST
 from sengu.experiments.results.formatting import format_minutes, short_number
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.spec.phrases import capital, join_words, pluralise

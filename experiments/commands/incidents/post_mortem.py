@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from shlex import quote
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.commands.incidents.markdown import as_code, escaped, table
+from sengu.experiments.api.markdown import as_code, escaped, table
 from sengu.experiments.results.formatting import format_clock, format_elapsed, short_number
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
 from sengu.experiments.spec.phrases import pluralise

@@ -13,9 +13,9 @@ from dataclasses import dataclass, field
 from math import log
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.consequences import Consequences
-from sengu.experiments.commands.faults.failure_modes import BEGINS_NS, FailureMode
-from sengu.experiments.commands.faults.survey import findings
+from sengu.experiments.fmea.consequences import Consequences
+from sengu.experiments.fmea.failure_modes import BEGINS_NS, FailureMode
+from sengu.experiments.fmea.survey import findings
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.world.faults import targets_of
 from sengu.experiments.spec.profile import FaultSpec

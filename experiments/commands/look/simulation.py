@@ -12,9 +12,9 @@ from sengu.experiments.api.display import Verbatim, format_notes
 from sengu.experiments.api.evidence import describe_evidence
 from sengu.experiments.api.progress import emit
 from sengu.experiments.commands.faults.answer import Faults, surveyed
-from sengu.experiments.commands.faults.findings import SHOWN, rank_findings
-from sengu.experiments.commands.faults.remedies import RemedySearch
-from sengu.experiments.commands.faults.table import finding_lines, fix_line, other_findings
+from sengu.experiments.fmea.findings import SHOWN, rank_findings
+from sengu.experiments.fmea.remedies import RemedySearch
+from sengu.experiments.fmea.table import finding_lines, fix_line, other_findings
 from sengu.experiments.results.formatting import (
     format_minutes,
     format_percent,

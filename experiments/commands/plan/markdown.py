@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.commands.incidents.markdown import as_code, escaped
+from sengu.experiments.api.markdown import as_code, escaped
 from sengu.experiments.commands.plan.runbook import RunbookStep
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.world.planned_rounds import PATIENCE_S

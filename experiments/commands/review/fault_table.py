@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.commands.faults.clauses import clause_of
-from sengu.experiments.commands.faults.table import alike
-from sengu.experiments.commands.faults.wording import fault_row
+from sengu.experiments.fmea.clauses import clause_of
+from sengu.experiments.fmea.table import alike
+from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.spec.phrases import capital, join_words
 
 if TYPE_CHECKING:
-    from sengu.experiments.commands.faults.survey import FaultOutcome
+    from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
 
 MAX_TARGETS: Final = 3

@@ -10,13 +10,13 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.evidence import systems_used
 from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.commands.faults.table import command as inject_command
 from sengu.experiments.commands.review import appendix, assumptions, verdict
 from sengu.experiments.commands.review.differences import describe_differences
 from sengu.experiments.commands.review.fault_table import fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import environment
 from sengu.experiments.figures.palette import css_variables
+from sengu.experiments.fmea.table import command as inject_command
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.spec.completion import in_words
 from sengu.experiments.spec.phrases import capital, pluralise

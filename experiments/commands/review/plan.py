@@ -20,8 +20,8 @@ from sengu.experiments.api.designs import Design
 from sengu.experiments.api.planning import MOST_YEARS_TO_DECIDE, build_study, read_variations
 from sengu.experiments.api.prices import NO_PRICES, Prices
 from sengu.experiments.api.progress import Notes
-from sengu.experiments.commands.faults.table import design_words
 from sengu.experiments.commands.run.promises import Asked
+from sengu.experiments.fmea.table import design_words
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.study.analysis.promise import AT_MOST

@@ -12,12 +12,12 @@ from sengu.experiments.api.designs import Design
 from sengu.experiments.api.progress import print_status
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
-from sengu.experiments.commands.faults.contrast import QUOTED
-from sengu.experiments.commands.faults.findings import SHOWN, Finding, rank_findings
-from sengu.experiments.commands.faults.remedies import with_remedies
 from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.figures.drawings.scene import Scene, key_scenes, record_scenes
+from sengu.experiments.fmea.contrast import QUOTED
+from sengu.experiments.fmea.findings import SHOWN, Finding, rank_findings
+from sengu.experiments.fmea.remedies import with_remedies
 from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script
 from sengu.experiments.study.analysis.paired_comparison import NEEDED
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend_by_years
@@ -26,8 +26,8 @@ from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:
-    from sengu.experiments.commands.faults.survey import FaultOutcome
     from sengu.experiments.commands.review.plan import PagePlan
+    from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.execution import Execution

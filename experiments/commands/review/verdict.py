@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.commands.faults.contrast import QUOTED, contrast_designs
+from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.results.formatting import format_minutes, format_seconds, short_number
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.spec.phrases import capital, join_words, pluralise
@@ -14,8 +14,8 @@ from sengu.experiments.study.analysis.promise import percent
 
 if TYPE_CHECKING:
     from sengu.experiments.api.prices import Prices
-    from sengu.experiments.commands.faults.findings import Finding, Remedy
     from sengu.experiments.commands.review.review import Review
+    from sengu.experiments.fmea.findings import Finding, Remedy
     from sengu.experiments.results.summary import DesignSummary
 
 HEADLINE_METRICS: Final = (

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.display import Renderable
-from sengu.experiments.commands.faults.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.commands.faults.findings import finding_of
-from sengu.experiments.commands.faults.survey import findings
-from sengu.experiments.commands.faults.wording import fault_row
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.fmea.findings import finding_of
+from sengu.experiments.fmea.survey import findings
+from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.study.analysis.promise import Promise, allowed_s, percent
 

@@ -23,7 +23,6 @@ from sengu.experiments.api.configs import check_design
 from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.progress import emit, show_progress
-from sengu.experiments.commands.faults.yearly import UNITS
 from sengu.experiments.commands.tune.choices import (
     BEST,
     TODAY,
@@ -55,6 +54,7 @@ from sengu.experiments.commands.tune.wording import (
     describe_result,
     leader_of,
 )
+from sengu.experiments.fmea.yearly import UNITS
 from sengu.experiments.study.analysis.assumed_rates import describe_rates
 from sengu.experiments.study.analysis.sweep import read_variation
 from sengu.experiments.study.worker_map import worker_map

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.single_incidents import masters_of
 from sengu.experiments.commands.tune.measuring import Bench, Measured
 from sengu.experiments.commands.tune.search import LEAST_S, Goal
 from sengu.experiments.commands.tune.time_outs import STEPS
+from sengu.experiments.fmea.single_incidents import masters_of
 from sengu.experiments.simulation.recording.failovers import SHORT_NS
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import to_seconds

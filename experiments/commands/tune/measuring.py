@@ -12,7 +12,8 @@ from functools import partial
 from statistics import median, quantiles
 from typing import Any, Final, NamedTuple
 
-from sengu.experiments.commands.faults.single_incidents import (
+from sengu.experiments.commands.tune.time_outs import Values
+from sengu.experiments.fmea.single_incidents import (
     REPLICATIONS,
     IncidentSource,
     YearlyHarm,
@@ -20,8 +21,7 @@ from sengu.experiments.commands.faults.single_incidents import (
     sample_year,
     sources_of,
 )
-from sengu.experiments.commands.faults.yearly import HARMS, YearlyFault, YearlyTotal
-from sengu.experiments.commands.tune.time_outs import Values
+from sengu.experiments.fmea.yearly import HARMS, YearlyFault, YearlyTotal
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 

@@ -15,9 +15,9 @@ from math import sqrt
 from statistics import fmean, stdev
 from typing import Final
 
-from sengu.experiments.commands.faults.single_incidents import REPLICATIONS
 from sengu.experiments.commands.tune.measuring import Bench, Measured
 from sengu.experiments.commands.tune.time_outs import TimeOut, Values, distance
+from sengu.experiments.fmea.single_incidents import REPLICATIONS
 
 LEAST_S: Final = 2.0
 """Chosen: who waits two seconds less, or has two less of trouble a year, has gained nothing."""

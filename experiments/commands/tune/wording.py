@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.commands.faults.clauses import hosts_of_masters
-from sengu.experiments.commands.faults.single_incidents import DEAD_S
 from sengu.experiments.commands.tune.choices import BEST, TODAY, Silences
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.time_outs import TimeOut
+from sengu.experiments.fmea.clauses import hosts_of_masters
+from sengu.experiments.fmea.single_incidents import DEAD_S
 from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.spec.phrases import join_words

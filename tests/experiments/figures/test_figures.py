@@ -14,9 +14,7 @@ from matplotlib.figure import Figure
 from matplotlib.patches import Rectangle
 from matplotlib.text import Text
 
-from sengu.experiments.commands.faults.consequences import Consequences
 from sengu.experiments.commands.faults.figure import plot_faults
-from sengu.experiments.commands.faults.survey import FaultOutcome
 from sengu.experiments.figures.ccdf import plot_downtime_distribution
 from sengu.experiments.figures.convergence import convergence_table, plot_convergence, step_sizes
 from sengu.experiments.figures.dns_names import plot_name_states
@@ -31,6 +29,8 @@ from sengu.experiments.figures.picture import NotDrawable, new_figure
 from sengu.experiments.figures.size import size_of
 from sengu.experiments.figures.tornado import plot_tornado
 from sengu.experiments.figures.waterfall import plot_waterfall
+from sengu.experiments.fmea.consequences import Consequences
+from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
 from sengu.experiments.results.schema import INCIDENTS, RUNS
 from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interval

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.commands.faults.failure_modes import possible_faults
-from sengu.experiments.commands.faults.findings import finding_of
-from sengu.experiments.commands.faults.survey import findings
-from sengu.experiments.commands.faults.table import row_of
 from sengu.experiments.commands.inject.answer import ordered_trials
 from sengu.experiments.commands.inject.remarks import remarks_on
+from sengu.experiments.fmea.failure_modes import possible_faults
+from sengu.experiments.fmea.findings import finding_of
+from sengu.experiments.fmea.survey import findings
+from sengu.experiments.fmea.table import row_of
 from sengu.experiments.simulation.timeline.timeline import trial_timeline
 from sengu.experiments.simulation.trials.harm import (
     AffectedApplications,

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.commands.faults.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.commands.faults.findings import finding_of
-from sengu.experiments.commands.faults.survey import findings
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.fmea.findings import finding_of
+from sengu.experiments.fmea.survey import findings
 from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
 from sengu.sim.clock import from_seconds
 

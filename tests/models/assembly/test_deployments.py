@@ -15,8 +15,8 @@ import pytest
 import sengu
 from sengu.experiments.api.configs import deployment_of
 from sengu.experiments.cli import main
-from sengu.experiments.commands.faults.clauses import hosts_of_masters
 from sengu.experiments.commands.tune.patch import edits_of, patch_of
+from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.results.assumed_parts import assumed_downtime_share
 from sengu.experiments.spec.configs.drafts.every import drafted, left_out, summarise
 from sengu.models.application.system import APPLICATION

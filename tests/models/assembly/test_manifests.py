@@ -9,8 +9,8 @@ import pytest
 import sengu
 from sengu.experiments.api.configs import check_configs
 from sengu.experiments.api.designs import Design
-from sengu.experiments.commands.faults.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.commands.plan.command_rewriter import CommandRewriter
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.spec.configs.drafts.every import drafted, left_out
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs

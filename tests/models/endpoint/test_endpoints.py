@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.commands.faults.consequences import tried
 from sengu.experiments.commands.inject.answer import ordered_trials
+from sengu.experiments.fmea.consequences import tried
 
 HOSTS = {"zone1": ["a", "web"], "zone2": ["b"]}
 LOST = "down a at 60s for 30min"

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import sengu
-from sengu.experiments.commands.faults.consequences import tried
 from sengu.experiments.commands.inject.remarks import remarks_on
+from sengu.experiments.fmea.consequences import tried
 from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S
 from tests.support.patroni_trials import Seen

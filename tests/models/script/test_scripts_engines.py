@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.commands.faults.failure_modes import possible_faults
+from sengu.experiments.fmea.failure_modes import possible_faults
 from sengu.experiments.simulation.trials.rig import Rig
 from sengu.experiments.simulation.trials.trial import TrialOrder, run_trial
 from sengu.experiments.simulation.world.building import build_world

@@ -13,10 +13,10 @@ from typing import Any, Final, NamedTuple
 
 import sengu
 from sengu.experiments.api.designs import Design, Profile
-from sengu.experiments.commands.faults.remedies import proposed_changes
-from sengu.experiments.commands.faults.single_incidents import sample_year, sources_of
 from sengu.experiments.commands.improve.answer import changed
 from sengu.experiments.commands.improve.variant import NOTABLE
+from sengu.experiments.fmea.remedies import proposed_changes
+from sengu.experiments.fmea.single_incidents import sample_year, sources_of
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.design.design import DesignSpec

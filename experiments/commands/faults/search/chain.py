@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final, Literal, NamedTuple
 
-from sengu.experiments.commands.faults.failure_modes import THEN
+from sengu.experiments.fmea.failure_modes import THEN
 from sengu.models.assembly.faults.kinds import FAULT_KINDS
 from sengu.sim.clock import NS_PER_S
 

@@ -27,7 +27,7 @@ from sengu.experiments.commands.faults.search.shrinking import drop_faults, shor
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import cause_of
 from sengu.experiments.commands.faults.search.window import window_of
-from sengu.experiments.commands.faults.table import design_words
+from sengu.experiments.fmea.table import design_words
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.worker_map import worker_map

@@ -11,12 +11,12 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import cycle
 from typing import Final
 
-from sengu.experiments.commands.faults.failure_modes import BEGINS_NS, REPAIRED_NS
 from sengu.experiments.commands.faults.search.chain import Candidate, Chain, Step, whole_seconds
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run
 from sengu.experiments.commands.faults.search.frontier import Frontier
 from sengu.experiments.commands.faults.search.shrinking import drop_faults, subsumes
 from sengu.experiments.commands.faults.search.space import FaultSpace
+from sengu.experiments.fmea.failure_modes import BEGINS_NS, REPAIRED_NS
 from sengu.experiments.study.workers import MapInOrder
 
 MOST_MECHANISMS: Final = 5

@@ -6,8 +6,6 @@ import shlex
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.commands.faults.consequences import tried
-from sengu.experiments.commands.faults.findings import Finding, finding_of
 from sengu.experiments.commands.faults.search.answer import replay_command, scope_text
 from sengu.experiments.commands.faults.search.chain import Chain
 from sengu.experiments.commands.faults.search.experiment import Experiment, release_worlds
@@ -15,7 +13,9 @@ from sengu.experiments.commands.faults.search.explore import Search
 from sengu.experiments.commands.faults.search.goals import ANY_HARM, GOALS
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import Event, story_of
-from sengu.experiments.commands.faults.survey import FaultOutcome
+from sengu.experiments.fmea.consequences import tried
+from sengu.experiments.fmea.findings import Finding, finding_of
+from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.sim.clock import format_duration
 
 if TYPE_CHECKING:

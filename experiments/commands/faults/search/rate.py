@@ -13,7 +13,6 @@ from collections.abc import Iterator, Sequence
 from math import log
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.failure_modes import BEGINS_NS
 from sengu.experiments.commands.faults.search.chain import (
     FAMILY_OF,
     TICK_NS,
@@ -24,6 +23,7 @@ from sengu.experiments.commands.faults.search.chain import (
 from sengu.experiments.commands.faults.search.experiment import Experiment
 from sengu.experiments.commands.faults.search.shrinking import drop_faults
 from sengu.experiments.commands.faults.search.space import FaultSpace
+from sengu.experiments.fmea.failure_modes import BEGINS_NS
 from sengu.experiments.simulation.trials.fault_script import option_words
 from sengu.experiments.simulation.world.faults import targets_of
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec

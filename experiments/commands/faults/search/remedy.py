@@ -14,12 +14,12 @@ from math import inf
 from typing import Final, Literal, NamedTuple, get_origin
 
 from sengu.experiments.api.designs import Design
-from sengu.experiments.commands.faults.failure_modes import BEGINS_NS, REPAIRED_NS
-from sengu.experiments.commands.faults.remedies import proposed_changes
 from sengu.experiments.commands.faults.search.chain import Candidate, Chain, Step, whole_seconds
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run
 from sengu.experiments.commands.faults.search.explore import Search
 from sengu.experiments.commands.faults.search.space import FaultSpace
+from sengu.experiments.fmea.failure_modes import BEGINS_NS, REPAIRED_NS
+from sengu.experiments.fmea.remedies import proposed_changes
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.errors import SpecError

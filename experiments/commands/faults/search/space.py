@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from itertools import chain, combinations, islice
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.failure_modes import REPAIRED_NS
 from sengu.experiments.commands.faults.search.chain import Candidate, whole_seconds
-from sengu.experiments.commands.faults.symmetry import host_roles
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS
+from sengu.experiments.fmea.symmetry import host_roles
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.world.building import build_world
 from sengu.models.assembly.design.design import DesignSpec

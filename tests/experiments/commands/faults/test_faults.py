@@ -9,15 +9,15 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.commands.faults.changes import AWAY, LOST, TWO_MASTERS, Change, changes
-from sengu.experiments.commands.faults.consequences import Consequences, Return
-from sengu.experiments.commands.faults.contrast import contrast_designs
-from sengu.experiments.commands.faults.failure_modes import (
+from sengu.experiments.fmea.changes import AWAY, LOST, TWO_MASTERS, Change, changes
+from sengu.experiments.fmea.consequences import Consequences, Return
+from sengu.experiments.fmea.contrast import contrast_designs
+from sengu.experiments.fmea.failure_modes import (
     REPAIRED_NS,
     possible_faults,
     possible_pairs,
 )
-from sengu.experiments.commands.faults.survey import FaultOutcome, findings
+from sengu.experiments.fmea.survey import FaultOutcome, findings
 from sengu.experiments.simulation.trials.trial import names_of
 from sengu.experiments.spec.catalogue import load_design
 

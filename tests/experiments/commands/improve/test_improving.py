@@ -8,12 +8,12 @@ import sengu
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.prices import read_prices
 from sengu.experiments.cli import main
-from sengu.experiments.commands.faults.remedies import proposed_changes
-from sengu.experiments.commands.faults.single_incidents import IncidentSource, YearlyHarm
-from sengu.experiments.commands.faults.yearly import YearlyFault
 from sengu.experiments.commands.improve.answer import changed
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.commands.improve.wording import describe_result
+from sengu.experiments.fmea.remedies import proposed_changes
+from sengu.experiments.fmea.single_incidents import IncidentSource, YearlyHarm
+from sengu.experiments.fmea.yearly import YearlyFault
 from tests.support.shipped_specs import design_of
 from tests.support.site_designs import TWO_ROOMS
 

@@ -11,7 +11,6 @@ import numpy as np
 import pytest
 
 import sengu
-from sengu.experiments.commands.faults.consequences import Consequences
 from sengu.experiments.commands.learn.causes import NO_FAULT, CauseClassifier
 from sengu.experiments.commands.learn.fault_effects import (
     FaultEffect,
@@ -38,6 +37,7 @@ from sengu.experiments.commands.learn.significance import (
     poisson_tail,
 )
 from sengu.experiments.commands.learn.yearly_counts import FaultCount
+from sengu.experiments.fmea.consequences import Consequences
 from sengu.experiments.results.statistics.rates import poisson_rate
 from sengu.experiments.simulation.recording.driven_world import RunOrder
 from sengu.experiments.simulation.recording.simulation import simulate

@@ -6,12 +6,12 @@ import pytest
 
 import sengu
 from sengu.experiments.api.design_input import DesignInput
-from sengu.experiments.commands.faults import single_incidents
-from sengu.experiments.commands.faults.single_incidents import sample_year, sources_of
 from sengu.experiments.commands.tune.answer import _Builder, _varied
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.time_outs import settings_of, steps_between, time_outs_of
 from sengu.experiments.commands.tune.wording import describe_baseline
+from sengu.experiments.fmea import single_incidents
+from sengu.experiments.fmea.single_incidents import sample_year, sources_of
 from sengu.experiments.simulation.recording import driven_world
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.checkpoint import SnapshotError

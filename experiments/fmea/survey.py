@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from statistics import median
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.consequences import (
+from sengu.experiments.fmea.consequences import (
     EVERYBODY,
     RETURNS,
     ConsequenceRecorder,
@@ -17,8 +17,8 @@ from sengu.experiments.commands.faults.consequences import (
     Return,
     UnservedUsers,
 )
-from sengu.experiments.commands.faults.failure_modes import THEN, FailureMode
-from sengu.experiments.commands.faults.symmetry import DesignParts, HostSymmetry
+from sengu.experiments.fmea.failure_modes import THEN, FailureMode
+from sengu.experiments.fmea.symmetry import DesignParts, HostSymmetry
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.rig import Rig

@@ -10,8 +10,8 @@ import math
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.consequences import LONG_S, RETURNS, Consequences, Return
-from sengu.experiments.commands.faults.survey import FaultOutcome
+from sengu.experiments.fmea.consequences import LONG_S, RETURNS, Consequences, Return
+from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.phrases import pluralise
 

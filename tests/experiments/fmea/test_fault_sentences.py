@@ -8,10 +8,10 @@ from pathlib import Path
 
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.faults.answer import FaultChanges, Faults, surveyed
-from sengu.experiments.commands.faults.consequences import RETURNS, Consequences
-from sengu.experiments.commands.faults.survey import FaultOutcome
-from sengu.experiments.commands.faults.table import change_table, fault_table
-from sengu.experiments.commands.faults.wording import headline
+from sengu.experiments.fmea.consequences import RETURNS, Consequences
+from sengu.experiments.fmea.survey import FaultOutcome
+from sengu.experiments.fmea.table import change_table, fault_table
+from sengu.experiments.fmea.wording import headline
 
 TABLES = 200
 PAIR = """\

@@ -11,17 +11,17 @@ from itertools import combinations
 from statistics import median
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.commands.faults.changes import LEAST_S, MANY_WRITES, Change
-from sengu.experiments.commands.faults.clauses import FaultClause, clause_of
-from sengu.experiments.commands.faults.consequences import LONG_S, Consequences
-from sengu.experiments.commands.faults.counterparts import MatchedFault, side_by_side
-from sengu.experiments.commands.faults.findings import finding_of
-from sengu.experiments.commands.faults.wording import PERSON, SOME_TIME, fault_row
+from sengu.experiments.fmea.changes import LEAST_S, MANY_WRITES, Change
+from sengu.experiments.fmea.clauses import FaultClause, clause_of
+from sengu.experiments.fmea.consequences import LONG_S, Consequences
+from sengu.experiments.fmea.counterparts import MatchedFault, side_by_side
+from sengu.experiments.fmea.findings import finding_of
+from sengu.experiments.fmea.wording import PERSON, SOME_TIME, fault_row
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.spec.host_ranges import in_short
 
 if TYPE_CHECKING:
-    from sengu.experiments.commands.faults.survey import FaultOutcome
+    from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
 
 QUOTED: Final = "“{}”"

@@ -9,11 +9,11 @@ from statistics import fmean
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.designs import Design
-from sengu.experiments.commands.faults.clauses import describe_fault, describe_outage, effect_of
-from sengu.experiments.commands.faults.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.commands.faults.findings import Finding, Remedy, harms_of
-from sengu.experiments.commands.faults.survey import FaultOutcome, survey_with
-from sengu.experiments.commands.faults.wording import PERSON, SOME_TIME, fault_row
+from sengu.experiments.fmea.clauses import describe_fault, describe_outage, effect_of
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.fmea.findings import Finding, Remedy, harms_of
+from sengu.experiments.fmea.survey import FaultOutcome, survey_with
+from sengu.experiments.fmea.wording import PERSON, SOME_TIME, fault_row
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.files.errors import SpecError

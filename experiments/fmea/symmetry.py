@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Final
 
-from sengu.experiments.commands.faults.failure_modes import FailureMode
+from sengu.experiments.fmea.failure_modes import FailureMode
 from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.world.building import build_world
 from sengu.models.assembly.design.design import DesignSpec

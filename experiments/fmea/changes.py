@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.consequences import LONG_S, Consequences
-from sengu.experiments.commands.faults.counterparts import Surveyed, side_by_side
-from sengu.experiments.commands.faults.survey import FaultOutcome
-from sengu.experiments.commands.faults.wording import (
+from sengu.experiments.fmea.consequences import LONG_S, Consequences
+from sengu.experiments.fmea.counterparts import Surveyed, side_by_side
+from sengu.experiments.fmea.survey import FaultOutcome
+from sengu.experiments.fmea.wording import (
     SOME_TIME,
     OutageDuration,
     fault_row,

@@ -5,13 +5,13 @@ from __future__ import annotations
 from itertools import permutations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.commands.faults.failure_modes import UPGRADE
-from sengu.experiments.commands.faults.wording import PERSON, FaultRow, OutageDuration, fault_row
+from sengu.experiments.fmea.failure_modes import UPGRADE
+from sengu.experiments.fmea.wording import PERSON, FaultRow, OutageDuration, fault_row
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
-    from sengu.experiments.commands.faults.survey import FaultOutcome
+    from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.models.assembly.design.design import DesignSpec
 

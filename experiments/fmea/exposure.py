@@ -10,15 +10,15 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.commands.faults.changes import MANY_WRITES
-from sengu.experiments.commands.faults.consequences import LONG_S
-from sengu.experiments.commands.faults.failure_modes import REPAIRED_NS
+from sengu.experiments.fmea.changes import MANY_WRITES
+from sengu.experiments.fmea.consequences import LONG_S
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS
 from sengu.experiments.simulation.world.faults import targets_of
 from sengu.sim.clock import YEAR_NS, to_seconds
 
 if TYPE_CHECKING:
-    from sengu.experiments.commands.faults.consequences import Consequences
-    from sengu.experiments.commands.faults.survey import FaultOutcome
+    from sengu.experiments.fmea.consequences import Consequences
+    from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec

@@ -4,10 +4,10 @@ import pytest
 
 import sengu
 from sengu.experiments.api.designs import Design, Profile, parse_design
-from sengu.experiments.commands.faults.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.commands.faults.findings import describe_failover, finding_of, rank_findings
-from sengu.experiments.commands.faults.remedies import with_remedies
-from sengu.experiments.commands.faults.survey import findings
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.fmea.findings import describe_failover, finding_of, rank_findings
+from sengu.experiments.fmea.remedies import with_remedies
+from sengu.experiments.fmea.survey import findings
 from tests.support.site_designs import TWO_ROOMS
 
 REDIS = parse_design("""

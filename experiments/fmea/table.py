@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
-from sengu.experiments.commands.faults.changes import Change
-from sengu.experiments.commands.faults.findings import SHOWN, Finding, harms_of
-from sengu.experiments.commands.faults.survey import FaultOutcome, worst_first
-from sengu.experiments.commands.faults.wording import LONG, FaultRow, fault_row
+from sengu.experiments.fmea.changes import Change
+from sengu.experiments.fmea.findings import SHOWN, Finding, harms_of
+from sengu.experiments.fmea.survey import FaultOutcome, worst_first
+from sengu.experiments.fmea.wording import LONG, FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
 from sengu.models.script.code import given_files, option_for
 

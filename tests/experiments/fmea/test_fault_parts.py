@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.commands.faults.failure_modes import (
+from sengu.experiments.fmea.failure_modes import (
     REPAIRED_NS,
     possible_faults,
     possible_pairs,
 )
-from sengu.experiments.commands.faults.survey import TrialBatch, try_at
-from sengu.experiments.commands.faults.symmetry import DesignParts
+from sengu.experiments.fmea.survey import TrialBatch, try_at
+from sengu.experiments.fmea.symmetry import DesignParts
 from sengu.experiments.spec.load import parse_spec
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.shipped_specs import design_of

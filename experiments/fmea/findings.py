@@ -9,20 +9,20 @@ import re
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.commands.faults.clauses import (
+from sengu.experiments.fmea.clauses import (
     describe_fault,
     effect_of,
     hosts_of_masters,
     struck_hosts,
 )
-from sengu.experiments.commands.faults.consequences import LONG_S
-from sengu.experiments.commands.faults.exposure import FaultRates, Incidents
-from sengu.experiments.commands.faults.failure_modes import STOP_ALL
-from sengu.experiments.commands.faults.wording import fault_row
+from sengu.experiments.fmea.consequences import LONG_S
+from sengu.experiments.fmea.exposure import FaultRates, Incidents
+from sengu.experiments.fmea.failure_modes import STOP_ALL
+from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import format_rate
 
 if TYPE_CHECKING:
-    from sengu.experiments.commands.faults.survey import FaultOutcome
+    from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec

@@ -4,7 +4,7 @@ import pytest
 
 import sengu
 from sengu import SpecError
-from sengu.experiments.commands.faults import single_incidents
+from sengu.experiments.fmea import single_incidents
 
 ALONE = {
     "hosts": ["db", "web"],

@@ -8,7 +8,7 @@ from functools import cached_property, partial
 from statistics import fmean
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.commands.faults.single_incidents import (
+from sengu.experiments.fmea.single_incidents import (
     PARTS,
     REPLICATIONS,
     IncidentSource,

@@ -11,9 +11,9 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from itertools import combinations, product
 from typing import NamedTuple
 
-from sengu.experiments.commands.faults.failure_modes import THEN
-from sengu.experiments.commands.faults.survey import FaultOutcome
-from sengu.experiments.commands.faults.wording import fault_row
+from sengu.experiments.fmea.failure_modes import THEN
+from sengu.experiments.fmea.survey import FaultOutcome
+from sengu.experiments.fmea.wording import fault_row
 from sengu.models.assembly.design.design import DesignSpec
 
 Surveyed = tuple[DesignSpec, Iterable[FaultOutcome]]

@@ -18,7 +18,7 @@ from itertools import pairwise
 from statistics import fmean
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.symmetry import HostSymmetry
+from sengu.experiments.fmea.symmetry import HostSymmetry
 from sengu.experiments.simulation.recording.driven_world import (
     Beginning,
     DrivenWorld,
