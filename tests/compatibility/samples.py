@@ -37,6 +37,8 @@ CALLS: Final = (
     "explanation.figure()",
     "explanation.post_mortem()",
     "explanation.csv()",
+    "chains.figure()",
+    "waits.figure('curve', metric='detection-time,false-failovers')",
 )
 """Calls on the samples whose results a snapshot describes, too."""
 
@@ -49,6 +51,7 @@ def samples(releases: Path) -> dict[str, Any]:
         **_scripts_and_tuning(releases / "0.1.0-3"),
         **_operations(releases / "0.3.0"),
         **_clusters(releases / "0.4.0"),
+        **_chains_and_repositories(releases / "0.5.0"),
     }
 
 
@@ -177,4 +180,18 @@ def _clusters(release: Path) -> dict[str, Any]:
         "of_stores": sengu.open_study(study).tables.stores,
         "worst": sengu.incidents(study, limit=3),
         "closed": sengu.Board("", None),
+    }
+
+
+def _chains_and_repositories(release: Path) -> dict[str, Any]:
+    basket = sengu.design(release / "designs/basket.yaml")
+    halls = sengu.profile(release / "designs/our-halls.yaml")
+    waits = {"sentinel.basket.down-after-milliseconds": ["2s", "30s"]}
+    return {
+        "provenance": basket.spec.provenance,
+        "halls": halls,
+        "chains": sengu.faults(basket, find="split-brain", depth=1, budget=30, workers=1),
+        "waits": sengu.sweep(basket, halls, waits, years=2, long_split_brain="20s", workers=1),
+        "repository": sengu.check(release / "configurations/kiosk"),
+        "ArgumentError": _error_of(lambda: sengu.faults(basket, find="no-such")),
     }
