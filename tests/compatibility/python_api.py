@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import json
 import re
 from collections import deque
 from collections.abc import Iterator, Mapping
@@ -19,8 +20,8 @@ MAX_DEPTH: Final = 9
 INTERNAL_MEMBERS: Final = frozenset(
     ("badness", "error_at", "parts", "first_residual_ns", "residual_at", "sample_ns", "value_at")
 )
-INTERNAL_CLASSES: Final = frozenset(("Found", "Logs", "Tried"))
-"""Working data that a result exposes, such as `plan.best`; its attributes are not public."""
+DOCUMENTED: Final = json.loads(Path(__file__).with_name("documented.json").read_bytes())
+"""Attributes of unexported classes that a manual, notebook or sample program has used."""
 
 
 def parameters(function: Any) -> Parameters | None:
@@ -111,16 +112,23 @@ def columns(frame: Any) -> dict[str, str]:
     return {str(name): kind(str(frame[name].dtype).lower()) for name in frame.columns}
 
 
-def _children(path: str, value: Any) -> Iterator[tuple[str, Any]]:
+def _offered_attributes(value: Any, public_classes: set[type]) -> list[str]:
+    """Return the file keys of a spec, all members of a public class, or the documented ones."""
+    cls = type(value)
+    if hasattr(cls, "model_fields"):
+        return list(cls.model_fields)
+    return dir(value) if cls in public_classes else DOCUMENTED.get(cls.__name__, [])
+
+
+def _children(path: str, value: Any, public_classes: set[type]) -> Iterator[tuple[str, Any]]:
     """Yield the expressions one step below ``path``, with their values."""
     kind, cls = kind_of(value), type(value)
     if kind == "mapping":
         yield from ((f"{path}[{key!r}]", value[key]) for key in value if isinstance(key, str))
     elif kind == "sequence" and value:
         yield f"{path}[0]", value[0]
-    elif kind in ("object", "exception") and _is_ours(cls) and cls.__name__ not in INTERNAL_CLASSES:
-        # Of a spec only the keys of its file are public.
-        for name in getattr(cls, "model_fields", None) or dir(value):
+    elif kind in ("object", "exception") and _is_ours(cls):
+        for name in _offered_attributes(value, public_classes):
             if _is_public(cls, name):
                 with suppress(AttributeError):
                     yield f"{path}.{name}", getattr(value, name)
@@ -129,8 +137,10 @@ def _children(path: str, value: Any) -> Iterator[tuple[str, Any]]:
 def explore(roots: Mapping[str, Any]) -> dict[str, Any]:
     """Return the kind of each expression reachable from ``roots``, and the columns of data frames.
 
-    A class is explored where it is first met.
+    A class is public if sengu exports it or returns it as a root. Each is explored only once.
     """
+    exported = (getattr(sengu, name) for name in sengu.__all__)
+    public_classes = {*map(type, roots.values()), *filter(inspect.isclass, exported)}
     values: dict[str, Any] = {}
     frames: dict[str, Any] = {}
     seen: set[type] = set()
@@ -146,5 +156,5 @@ def explore(roots: Mapping[str, Any]) -> dict[str, Any]:
                 continue
             seen.add(type(value))
         if len(re.findall(r"\.|\[", path)) < MAX_DEPTH:
-            queue += _children(path, value)
+            queue += _children(path, value, public_classes)
     return {"values": values, "columns": frames}
