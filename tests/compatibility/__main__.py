@@ -26,6 +26,9 @@ def parser() -> argparse.ArgumentParser:
     tasks.add_parser("check", parents=[selection], help="print differences; exit code 1 on a break")
     recording = tasks.add_parser("record", parents=[selection], help="print and accept differences")
     recording.add_argument("--reason", required=True, help="why the new output is right")
+    recording.add_argument(
+        "--exit-code", action="store_true", help="accept a new exit code of a single command"
+    )
     tasks.add_parser("snapshot", help="write api.json and cli.json").add_argument("release")
     return top
 
@@ -48,7 +51,7 @@ def replay_folders(folders: list[str], options: argparse.Namespace) -> int:
                 flush=True,
             )
             if options.task == "record":
-                record(RELEASES / folder, differing, options.reason)
+                record(RELEASES / folder, differing, options.reason, exit_code=options.exit_code)
             else:
                 broken |= any(step.difference.severity == Severity.BREAK for step in differing)
     return int(broken)

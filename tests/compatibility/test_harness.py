@@ -86,17 +86,17 @@ def test_recording_keeps_the_released_output(tmp_path: Path) -> None:
     released, corrected = tmp_path / "transcript.txt", tmp_path / "corrected.txt"
     released.write_text("$ sengu a\nold\n[exit 0]\n\n$ sengu b\n")
     differs = Difference(Severity.BREAK, [])
-    steps = [Step("sengu a", Output(2, "new"), differs), Step("sengu b", Output(0, ""), differs)]
+    steps = [Step("sengu a", Output(0, "new"), differs), Step("sengu b", Output(0, ""), differs)]
     record(tmp_path, steps, "A model was corrected.")
     assert released.read_text() == "$ sengu a\nold\n[exit 0]\n\n$ sengu b\n[exit 0]\n\n"
-    assert corrected.read_text() == "A model was corrected.\n\n$ sengu a\nnew\n[exit 2]\n\n"
+    assert corrected.read_text() == "A model was corrected.\n\n$ sengu a\nnew\n[exit 0]\n\n"
     record(tmp_path, [Step("sengu a", Output(0, "old"), differs)], "Undone.")
     assert not corrected.exists()
 
 
 def test_every_release_has_transcripts_and_every_correction_a_reason() -> None:
     """A release would drop out of the tests, or a break be accepted without a word."""
-    assert len(NAMES) >= 5
+    assert len(NAMES) >= 6
     assert {folder.partition("/")[0] for folder in FOLDERS} == set(NAMES)
     for file in RELEASES.rglob("corrected.txt"):
         corrected = Transcript.read(file)
@@ -105,3 +105,33 @@ def test_every_release_has_transcripts_and_every_correction_a_reason() -> None:
             corrected.outputs.keys()
             <= Transcript.read(file.with_name("transcript.txt")).outputs.keys()
         )
+
+
+def test_a_new_exit_code_is_recorded_alone_and_with_its_reason(tmp_path: Path) -> None:
+    """Recording in bulk would accept a command that has begun to fail."""
+    (tmp_path / "transcript.txt").write_text("$ sengu a\n[exit 0]\n\n$ sengu b\n[exit 0]\n")
+    steps = [Step(f"sengu {name}", Output(2, ""), Difference(Severity.BREAK, [])) for name in "ab"]
+    with pytest.raises(ValueError, match="--exit-code: sengu a"):
+        record(tmp_path, steps[:1], "Why.")
+    with pytest.raises(ValueError, match="record it alone"):
+        record(tmp_path, steps, "Why.", exit_code=True)
+    record(tmp_path, steps[:1], "Why.", exit_code=True)
+    assert Transcript.read(tmp_path / "corrected.txt").exit_reasons == {"sengu a": "Why."}
+
+
+@pytest.mark.parametrize("folder", FOLDERS)
+def test_each_changed_exit_code_has_a_reason(folder: str) -> None:
+    """A command could fail for a reason that nobody has looked at."""
+    released = Transcript.read(RELEASES / folder / "transcript.txt").outputs
+    corrected = Transcript.read(RELEASES / folder / "corrected.txt")
+    changed = {line for line, now in corrected.outputs.items() if now.code != released[line].code}
+    assert changed == set(corrected.exit_reasons)
+
+
+def test_every_sample_program_runs_to_its_end() -> None:
+    """The calls that follow an expected exception would never be tested."""
+    for program in RELEASES.glob("*/programs/[0-9]*.py"):
+        released = Transcript.read(program.with_name("transcript.txt")).outputs.keys()
+        failing = Transcript.read(program.with_name("corrected.txt")).exit_reasons.keys()
+        forms = {f"python {program.name}", f"python {program.stem}_as_is.py"}
+        assert forms & (released - failing), program

@@ -1,7 +1,8 @@
 """Transcripts: command lines, each after `$ `, with the output and exit code of a release.
 
 `transcript.txt` keeps what the release printed. Where a later version is right to differ,
-`corrected.txt` beside it holds the output that is expected now, below the reasons.
+`corrected.txt` beside it holds the output that is expected now, below the reasons. A changed exit
+code has its own reason, on its line: `[exit 2] The study was simulated with other models.`
 """
 
 from __future__ import annotations
@@ -22,6 +23,7 @@ FOLDERS: Final = sorted(
     file.parent.relative_to(RELEASES).as_posix() for file in RELEASES.rglob("transcript.txt")
 )
 MAX_DETAILS: Final = 12
+BLOCK: Final = re.compile(r"(?P<text>.*)^\[exit (?P<code>\d+)\] ?(?P<reason>.*)", re.S | re.M)
 
 
 @dataclass
@@ -30,29 +32,34 @@ class Transcript:
 
     header: str = ""
     outputs: dict[str, Output | None] = field(default_factory=dict)
+    exit_reasons: dict[str, str] = field(default_factory=dict)
 
     @classmethod
     def read(cls, file: Path) -> Transcript:
         """Parse a file; one that does not exist is empty."""
         text = file.read_text(encoding="utf-8") if file.exists() else ""
         header, *parts = re.split(r"^\$ (.*)\n", text, flags=re.MULTILINE)
-        return cls(header.strip(), dict(zip(parts[::2], map(_output, parts[1::2]), strict=True)))
+        transcript = cls(header.strip())
+        for command, block in zip(parts[::2], parts[1::2], strict=True):
+            match = BLOCK.fullmatch(block.rstrip())
+            transcript.outputs[command] = match and Output(
+                int(match["code"]), match["text"].rstrip()
+            )
+            if match and match["reason"]:
+                transcript.exit_reasons[command] = match["reason"]
+        return transcript
 
     def write(self, file: Path) -> None:
         """Save the transcript; without commands, remove the file."""
         blocks = [self.header] if self.header else []
         for command, output in self.outputs.items():
-            lines = [output.text, f"[exit {output.code}]"] if output else []
+            reason = self.exit_reasons.get(command, "")
+            lines = [output.text, f"[exit {output.code}] {reason}".rstrip()] if output else []
             blocks.append("\n".join(filter(None, [f"$ {command}", *lines])))
         if self.outputs:
             file.write_text("\n\n".join(blocks) + "\n\n", encoding="utf-8")
         else:
             file.unlink(missing_ok=True)
-
-
-def _output(block: str) -> Output | None:
-    text, _, code = block.rstrip().rpartition("[exit ")
-    return Output(int(code.rstrip("]")), text.rstrip()) if code else None
 
 
 class Step(NamedTuple):
@@ -85,8 +92,11 @@ def replay(folder: str) -> list[Step]:
     return steps
 
 
-def record(directory: Path, steps: list[Step], reason: str) -> None:
-    """Accept the outputs of ``steps``: as corrections, or as the first output of a new command."""
+def record(directory: Path, steps: list[Step], reason: str, *, exit_code: bool = False) -> None:
+    """Accept the outputs of ``steps``: as corrections, or as the first output of a new command.
+
+    Raise ValueError for a changed exit code, unless ``exit_code`` is set and it is the only step.
+    """
     released = Transcript.read(directory / "transcript.txt")
     corrected = Transcript.read(directory / "corrected.txt")
     before = dict(corrected.outputs)
@@ -95,7 +105,14 @@ def record(directory: Path, steps: list[Step], reason: str) -> None:
         if original is None:
             released.outputs[command] = output
             released.write(directory / "transcript.txt")
-        elif compare(command, original, output).severity == Severity.SAME:
+            continue
+        if output.code == original.code:
+            corrected.exit_reasons.pop(command, None)
+        elif output.code != (before.get(command) or original).code:
+            if not exit_code or len(steps) > 1:
+                raise ValueError(f"new exit code; record it alone, with --exit-code: {command}")
+            corrected.exit_reasons[command] = reason
+        if compare(command, original, output).severity == Severity.SAME:
             corrected.outputs.pop(command, None)
         else:
             corrected.outputs[command] = output
