@@ -32,7 +32,7 @@ from sengu.experiments.figures.timeline_layout import (
 from sengu.experiments.results.formatting import format_elapsed, short_number
 from sengu.experiments.simulation.timeline.timeline import Timeline, trial_timeline
 from sengu.experiments.simulation.trials.harm import harm_of
-from sengu.experiments.simulation.trials.trial import TrialOrder
+from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.spec.phrases import capital, join_words, pluralise
 from sengu.sim.clock import format_duration, to_seconds
 
@@ -250,7 +250,7 @@ def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
     return join_words([harm for harm, occurs in harms.items() if occurs]) or "users stay served"
 
 
-def draw_trial(order: TrialOrder, place: Place, rows: int = MOST_ROWS) -> Picture:
+def draw_trial(order: TrialConfig, place: Place, rows: int = MOST_ROWS) -> Picture:
     """Run a trial and draw it. The title is its harm, the subtitle its faults."""
     trial, timeline = trial_timeline(order)
     seconds, lost = trial.class_seconds(), sum(harm.lost for harm in harm_of(trial))
@@ -262,7 +262,7 @@ def draw_trial(order: TrialOrder, place: Place, rows: int = MOST_ROWS) -> Pictur
     return picture_on(ax, title_of(order))
 
 
-def title_of(order: TrialOrder) -> str:
+def title_of(order: TrialConfig) -> str:
     """The design and the faults of a trial, in the syntax of ``--fault``."""
     faults = "; ".join(
         f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"

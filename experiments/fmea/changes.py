@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.fmea.consequences import LONG_S, Consequences
-from sengu.experiments.fmea.counterparts import Surveyed, side_by_side
+from sengu.experiments.fmea.counterparts import SurveyedDesign, match_faults
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.wording import (
     SOME_TIME,
@@ -98,12 +98,12 @@ class Change(NamedTuple):
         return LOST if more >= MANY_WRITES else ""
 
 
-def changes(before: Surveyed, now: Surveyed) -> list[Change]:
+def changes(before: SurveyedDesign, now: SurveyedDesign) -> list[Change]:
     """Return the faults that are worse now, mixed, worse only for the next one, and better.
 
     Within each the worst comes first.
     """
-    every = [Change(row.name, *row.found[::-1]) for row in side_by_side([now, before])]
+    every = [Change(row.name, *row.found[::-1]) for row in match_faults([now, before])]
     changed = [one for one in every if one.direction]
     return sorted(changed, key=lambda one: (-one.direction, one.only_after, one.mixed))
 

@@ -9,7 +9,7 @@ from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.simulation.trials.causes import CauseRecorder, HarmKind
 from sengu.experiments.simulation.trials.harm import harm_of
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.experiments.simulation.world.service_state import ServiceState
 from sengu.models.base.stores.stages import Stage
 from sengu.sim.clock import to_seconds
@@ -119,7 +119,7 @@ class Consequences:
         )
 
 
-def tried(order: TrialOrder, *, passes: bool) -> Consequences:
+def simulate_consequences(order: TrialConfig, *, passes: bool) -> Consequences:
     """Run a trial and return what followed; ``passes``: its faults need no repair."""
     witness = ConsequenceRecorder()
     return witness.consequences(run_trial(order, witness.attach), passes=passes)
@@ -152,7 +152,7 @@ class ConsequenceRecorder:
     def consequences(self, trial: Trial, *, passes: bool) -> Consequences:
         """Return what followed in a trial that has ended; ``passes``: nothing needs repair."""
         over_ns = trial.start_ns + max(
-            one.at_ns + (one.lasts_ns or 0) for one in trial.order.faults
+            one.at_ns + (one.lasts_ns or 0) for one in trial.config.faults
         )
         by_hand = _acts_of_people(trial)
 

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.fmea.changes import LEAST_S, MANY_WRITES, Change
 from sengu.experiments.fmea.clauses import FaultClause, clause_of
 from sengu.experiments.fmea.consequences import LONG_S, Consequences
-from sengu.experiments.fmea.counterparts import MatchedFault, side_by_side
+from sengu.experiments.fmea.counterparts import MatchedFault, match_faults
 from sengu.experiments.fmea.findings import finding_of
 from sengu.experiments.fmea.wording import PERSON, SOME_TIME, fault_row
 from sengu.experiments.spec.phrases import join_words
@@ -73,7 +73,7 @@ def contrast_designs(
     designs: Mapping[str, DesignSpec], found: Mapping[str, Sequence[FaultOutcome]]
 ) -> list[ContrastSummary]:
     """Contrast two designs or more by their single faults, in a few sentences."""
-    rows = side_by_side([(design, found[name]) for name, design in designs.items()])
+    rows = match_faults([(design, found[name]) for name, design in designs.items()])
     own = [row for row in rows if all(map(_strikes_own_users, filter(None, row.found)))]
     counted = _counted_otherwise(own, designs)
     little = {row.name for row in own}

@@ -16,7 +16,7 @@ from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.wording import fault_row
 from sengu.models.assembly.design.design import DesignSpec
 
-Surveyed = tuple[DesignSpec, Iterable[FaultOutcome]]
+SurveyedDesign = tuple[DesignSpec, Iterable[FaultOutcome]]
 """A design, and what follows from its faults."""
 
 
@@ -30,11 +30,13 @@ class MatchedFault(NamedTuple):
     found: tuple[FaultOutcome | None, ...]
 
 
-def side_by_side(surveyed: Sequence[Surveyed]) -> list[MatchedFault]:
+def match_faults(analyse_design: Sequence[SurveyedDesign]) -> list[MatchedFault]:
     """Return each fault that any of the designs can have, with what follows in each of them."""
-    first = surveyed[0][0]
-    parts = [Counterparts(design, first) for design, _ in surveyed]
-    known = [one.by_common_name(found) for one, (_, found) in zip(parts, surveyed, strict=True)]
+    first = analyse_design[0][0]
+    parts = [Counterparts(design, first) for design, _ in analyse_design]
+    known = [
+        one.by_common_name(found) for one, (_, found) in zip(parts, analyse_design, strict=True)
+    ]
     names = dict.fromkeys(name for of_design, _ in known for name in of_design)
     rows = {
         name: MatchedFault(name, tuple(of.get(name) or also.get(name) for of, also in known))

@@ -21,8 +21,8 @@ from sengu.experiments.fmea.failure_modes import THEN, FailureMode
 from sengu.experiments.fmea.symmetry import DesignParts, HostSymmetry
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.causes import HarmKind
-from sengu.experiments.simulation.trials.rig import Rig
-from sengu.experiments.simulation.trials.trial import TrialOrder
+from sengu.experiments.simulation.trials.runner import TrialRunner
+from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.study.worker_map import worker_map
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
@@ -185,7 +185,7 @@ def _adds_harm(pair: FaultOutcome, parts: Sequence[FaultOutcome]) -> bool:
     return pair.down_worst_s + pair.split_brain_s > expected_s + MORE_S
 
 
-def findings(
+def survey_faults(
     design: DesignSpec,
     faults: Sequence[FailureMode],
     *,
@@ -224,7 +224,7 @@ def survey_with(
         alike[equals.tried_for(fault)].append(fault)
     works = _works(design, [some[0] for some in alike.values()], seeds)
     several = len(design.stores) > 1
-    for tried, some in map_over(try_at, works):
+    for tried, some in map_over(run_batch, works):
         for fault in alike[equals.tried_for(tried)]:
             found[fault.name] |= {
                 seed: _as_of(fault, tried, one, equals) for seed, one in some.items()
@@ -297,7 +297,7 @@ def _works(design: DesignSpec, faults: Iterable[FailureMode], seeds: range) -> I
                 yield TrialBatch(part, seeds[first : first + MOST_WORLDS], fault)
 
 
-def try_at(work: TrialBatch) -> tuple[FailureMode, dict[int, Consequences]]:
+def run_batch(work: TrialBatch) -> tuple[FailureMode, dict[int, Consequences]]:
     """Return the fault, and for each seed what followed."""
     design, seeds, fault = work
     found = {}
@@ -312,15 +312,19 @@ class _RigCache:
 
     def __init__(self) -> None:
         self._made_for: tuple[DesignSpec, range] | None = None
-        self._rigs: list[tuple[Rig, ConsequenceRecorder]] = []
+        self._rigs: list[tuple[TrialRunner, ConsequenceRecorder]] = []
 
-    def rigs_for(self, design: DesignSpec, seeds: range) -> list[tuple[Rig, ConsequenceRecorder]]:
+    def rigs_for(
+        self, design: DesignSpec, seeds: range
+    ) -> list[tuple[TrialRunner, ConsequenceRecorder]]:
         """Return the worlds of a design with these seeds."""
         if (design, seeds) != self._made_for:
             self.clear()
             for seed in seeds:
                 witness = ConsequenceRecorder()
-                self._rigs.append((Rig(TrialOrder(design, (), 0, seed), witness.attach), witness))
+                self._rigs.append(
+                    (TrialRunner(TrialConfig(design, (), 0, seed), witness.attach), witness)
+                )
             self._made_for = design, seeds
         return self._rigs
 

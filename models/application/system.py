@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.application.connections.driver import ENDS_SILENCE, KERNEL, Driver
 from sengu.models.application.connections.drivers import DRIVERS, reader_of
 from sengu.models.application.log_lines import APPLICATION_LOG
-from sengu.models.base.changes import host_elsewhere, started_again
+from sengu.models.base.changes import propose_host_move, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import ProposedChange, System
 from sengu.sim.clock import NS_PER_S
@@ -114,7 +114,13 @@ APPLICATION: Final = System(
     },
     beliefs={"application": "application", "load": "load"},
     log=APPLICATION_LOG,
-    changes=(finds_the_master, host_elsewhere, gives_up_sooner, leaves_old_master, started_again),
+    changes=(
+        finds_the_master,
+        propose_host_move,
+        gives_up_sooner,
+        leaves_old_master,
+        propose_supervisor,
+    ),
     decides={
         "reconnect": (("applications", "connect-timeout"), ("applications", "read-timeout")),
         "stuck": (("applications", "retry-interval"),),

@@ -68,10 +68,10 @@ def groups_of(design: DesignSpec, system: System) -> Iterator[tuple[str, str, An
 
 def decides(system: System) -> bool:
     """Whether the majority of its programs decides something."""
-    return voter_elsewhere in system.changes
+    return propose_voter_move in system.changes
 
 
-def voter_elsewhere(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Let one of those that decide together stand at another site.
 
     That is where the loss of one site takes the majority. A host that does nothing but vote can
@@ -114,7 +114,7 @@ def _moved(
     return _listed(path, (host if one is moved else one.host for one in group))
 
 
-def more_voters(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+def propose_more_voters(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Let three decide where it is one or two: only then may one of them fail."""
     for path, _, block in groups_of(design, system):
         key = block.short_form[0]
@@ -202,7 +202,7 @@ def _more_pods(
         )
 
 
-def host_elsewhere(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Another site for a host that has neither data nor a vote.
 
     The sites that share the work of an application go on to do so: who has spread it would not
@@ -222,7 +222,7 @@ def host_elsewhere(design: DesignSpec, system: System) -> Iterator[ProposedChang
                 yield ProposedChange(text, (f"hosts.{host}.site={site}",), "down_s", (here, site))
 
 
-def fewer_servers(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+def propose_fewer_replicas(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Leave out a replica where others are left, and its host if nothing else is there."""
     for path, name, block in groups_of(design, system):
         others = block.short_form[1]
@@ -251,7 +251,7 @@ def _room_at(design: DesignSpec, site: str) -> tuple[str, str, tuple[str, ...]]:
     return host, f"on a new host {at_site(design, site)}", (setting,)
 
 
-def started_again(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Let a supervisor start again what has crashed, but for stores that their provider runs.
 
     The time is that of systemd: ``DefaultRestartSec`` in systemd-system.conf(5).
@@ -265,7 +265,7 @@ def started_again(design: DesignSpec, system: System) -> Iterator[ProposedChange
             yield ProposedChange(text, (f"{path}.restart=100ms",), "down_s", struck)
 
 
-def beside_applications(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+def propose_local_proxies(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """A proxy on the host of each instance that uses it, where its loss harms no other."""
     for path, name, block in groups_of(design, system):
         sections = getattr(block, "listen", None)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from sengu.models.base.changes import more_voters, started_again, voter_elsewhere
+from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import System
 from sengu.models.consul.log_lines import CONSUL_LOG
@@ -37,5 +37,5 @@ CONSUL: Final = System(
     lanes={"consul": {"leader": "nominal", "members failed": "recovering", "no leader": "failed"}},
     beliefs={"consul": "Consul"},
     log=CONSUL_LOG,
-    changes=(voter_elsewhere, more_voters, started_again),
+    changes=(propose_voter_move, propose_more_voters, propose_supervisor),
 )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from sengu.models.base.changes import more_voters, started_again, voter_elsewhere
+from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import System
 from sengu.models.etcd.log_lines import ETCD_LOG
@@ -38,5 +38,5 @@ ETCD: Final = System(
     leaving="`etcdctl member remove` for the old one first, then `member add` for the new one",
     lanes={"etcd": {"leader": "nominal", "members missing": "recovering", "no leader": "failed"}},
     log=ETCD_LOG,
-    changes=(voter_elsewhere, more_voters, started_again),
+    changes=(propose_voter_move, propose_more_voters, propose_supervisor),
 )

@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.changes import (
     at_site,
     free_site,
-    more_voters,
     new_host,
-    started_again,
-    voter_elsewhere,
+    propose_more_voters,
+    propose_supervisor,
+    propose_voter_move,
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, ProposedChange, System, by_name
@@ -81,7 +81,7 @@ GALERA: Final = System(
     milestones={"suspected": "suspects", "removed": "view"},
     log=GALERA_LOG,
     decides={"detect": (("galera", "evs-suspect-timeout"),)},
-    changes=(voter_elsewhere, more_voters, arbitrator, started_again),
+    changes=(propose_voter_move, propose_more_voters, arbitrator, propose_supervisor),
 )
 
 GARBD: Final = System(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import more_voters, started_again, voter_elsewhere
+from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, Fields, ProposedChange, System
 from sengu.models.group_replication.log_lines import GROUP_LOG
@@ -91,5 +91,5 @@ GROUP_REPLICATION: Final = System(
     milestones={"expelled": "expelled", "elected": "primary-elected"},
     log=GROUP_LOG,
     decides={"agree": (("group-replication", "group-replication-member-expel-timeout"),)},
-    changes=(voter_elsewhere, more_voters, sooner, comes_back, started_again),
+    changes=(propose_voter_move, propose_more_voters, sooner, comes_back, propose_supervisor),
 )

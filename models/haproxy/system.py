@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, TypeVar
 
-from sengu.models.base.changes import beside_applications, started_again
+from sengu.models.base.changes import propose_local_proxies, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, Fields, ProposedChange, System
 from sengu.models.haproxy.log_lines import HAPROXY_LOG
@@ -88,6 +88,6 @@ HAPROXY: Final = System(
     },
     marks={"UP": _marked, "DOWN": _marked},
     log=HAPROXY_LOG,
-    changes=(asks_for_synced, sessions_end, beside_applications, started_again),
+    changes=(asks_for_synced, sessions_end, propose_local_proxies, propose_supervisor),
     decides={"publish": (("haproxy", "inter"),)},
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import started_again
+from sengu.models.base.changes import propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, Fields, ProposedChange, System
 from sengu.models.keepalived.log_lines import KEEPALIVED_LOG
@@ -60,6 +60,6 @@ KEEPALIVED: Final = System(
     beliefs={"keepalived": "keepalived"},
     marks={f"Entering {role} STATE": _entered for role in ("MASTER", "BACKUP", "FAULT")},
     log=KEEPALIVED_LOG,
-    changes=(track_haproxy, started_again),
+    changes=(track_haproxy, propose_supervisor),
     decides={"publish": (("keepalived", "advert-int"),)},
 )

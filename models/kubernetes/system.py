@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from sengu.models.base.changes import more_voters, started_again, voter_elsewhere
+from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import System
 
@@ -30,5 +30,5 @@ KUBERNETES: Final = System(
     lanes={
         "kubernetes": {"leader": "nominal", "members missing": "recovering", "no leader": "failed"}
     },
-    changes=(voter_elsewhere, more_voters, started_again),
+    changes=(propose_voter_move, propose_more_voters, propose_supervisor),
 )

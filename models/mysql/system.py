@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import (
     at_site,
-    fewer_servers,
     new_host,
+    propose_fewer_replicas,
+    propose_supervisor,
     round_trip_ns,
     servers,
-    started_again,
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, ProposedChange, System
@@ -124,6 +124,13 @@ MYSQL: Final = System(
             **HALTED,
         }
     },
-    changes=(orchestrator, slaves, fewer_servers, semi_sync, synced_logs, started_again),
+    changes=(
+        orchestrator,
+        slaves,
+        propose_fewer_replicas,
+        semi_sync,
+        synced_logs,
+        propose_supervisor,
+    ),
     log=MYSQL_LOG,
 )

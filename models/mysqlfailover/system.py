@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from sengu.models.base.changes import host_elsewhere, started_again
+from sengu.models.base.changes import propose_host_move, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import Fields, System, by_name
 from sengu.models.mysqlfailover.log_lines import MYSQLFAILOVER_LOG
@@ -60,7 +60,7 @@ MYSQLFAILOVER: Final = System(
         "db_failover_complete": "failover-complete",
         "db_monitor_exit": "exit",
     },
-    changes=(host_elsewhere, started_again),
+    changes=(propose_host_move, propose_supervisor),
     decides={"detect": (("mysqlfailover", "interval"),)},
     log=MYSQLFAILOVER_LOG,
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import more_voters, started_again, voter_elsewhere
+from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, ProposedChange, System, by_name
 from sengu.models.mysql.system import GIVES_UP_SOON
@@ -88,5 +88,5 @@ ORCHESTRATOR: Final = System(
         "detect": (("orchestrator", "instance-poll-seconds"),),
         "agree": (("mysql", "slave-net-timeout"),),
     },
-    changes=(settings, voter_elsewhere, more_voters, started_again),
+    changes=(settings, propose_voter_move, propose_more_voters, propose_supervisor),
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import round_trip_ns, started_again
+from sengu.models.base.changes import propose_supervisor, round_trip_ns
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, Fields, ProposedChange, System, by_name
 from sengu.models.patroni.log_lines import PATRONI_LOG
@@ -119,6 +119,6 @@ PATRONI: Final = System(
         "promoted": "promoted",
     },
     log=PATRONI_LOG,
-    changes=(usual_lease, synchronous_mode, watchdog, failsafe_mode, started_again),
+    changes=(usual_lease, synchronous_mode, watchdog, failsafe_mode, propose_supervisor),
     decides={"detect": (("patroni", "ttl"),)},
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import fewer_servers, servers, started_again
+from sengu.models.base.changes import propose_fewer_replicas, propose_supervisor, servers
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, ProposedChange, System, writes_lost
 from sengu.models.postgresql.log_lines import POSTGRESQL_LOG
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 def started_without_patroni(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Let a supervisor start a crashed server again, which Patroni does where there is one."""
     run = {f"postgresql.{name}.restart=100ms" for name in design.patroni}
-    yield from (one for one in started_again(design, system) if not run & {*one.settings})
+    yield from (one for one in propose_supervisor(design, system) if not run & {*one.settings})
 
 
 STOPS: Final = "'postgresql@*'"
@@ -64,5 +64,5 @@ POSTGRESQL: Final = System(
     },
     marks={"writes-lost": writes_lost},
     log=POSTGRESQL_LOG,
-    changes=(servers, fewer_servers, started_without_patroni),
+    changes=(servers, propose_fewer_replicas, started_without_patroni),
 )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from sengu.models.base.changes import beside_applications, started_again
+from sengu.models.base.changes import propose_local_proxies, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, System, leads_to
 
@@ -35,5 +35,5 @@ PROXYSQL: Final = System(
     },
     beliefs={"proxysql": "ProxySQL"},
     marks={"leads-to": leads_to},
-    changes=(beside_applications, started_again),
+    changes=(propose_local_proxies, propose_supervisor),
 )

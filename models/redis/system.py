@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import fewer_servers, servers, started_again
+from sengu.models.base.changes import propose_fewer_replicas, propose_supervisor, servers
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, ProposedChange, System, writes_lost
 from sengu.models.redis.log_lines import REDIS_LOG
@@ -72,5 +72,11 @@ REDIS: Final = System(
     },
     marks={"writes-lost": writes_lost},
     log=REDIS_LOG,
-    changes=(servers, fewer_servers, needs_a_replica, append_only_file, started_again),
+    changes=(
+        servers,
+        propose_fewer_replicas,
+        needs_a_replica,
+        append_only_file,
+        propose_supervisor,
+    ),
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import more_voters, started_again, voter_elsewhere
+from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import Fields, ProposedChange, System, by_name
 from sengu.models.sentinel.log_lines import SENTINEL_LOG
@@ -77,6 +77,6 @@ SENTINEL: Final = System(
         "-failover-abort-slave-timeout": by_name,
     },
     log=SENTINEL_LOG,
-    changes=(majority_quorum, voter_elsewhere, more_voters, started_again),
+    changes=(majority_quorum, propose_voter_move, propose_more_voters, propose_supervisor),
     decides={"detect": (("sentinel", "down-after-milliseconds"),)},
 )

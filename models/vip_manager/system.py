@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from sengu.models.base.changes import started_again
+from sengu.models.base.changes import propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, Fields, System
 from sengu.models.vip_manager.log_lines import VIP_MANAGER_LOG
@@ -42,6 +42,6 @@ VIP_MANAGER: Final = System(
     },
     beliefs={"vip-manager": "vip-manager"},
     marks={"Configuring address": _taken, "Removing address": _given_up},
-    changes=(started_again,),
+    changes=(propose_supervisor,),
     log=VIP_MANAGER_LOG,
 )

@@ -19,7 +19,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from sengu.experiments.simulation.trials.fault_script import parse_fault
-from sengu.experiments.simulation.trials.trial import TrialOrder, names_of, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, names_of, run_trial
 from sengu.experiments.spec.load import parse_spec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S
@@ -59,7 +59,7 @@ def measured(kind: str, hosts: int) -> tuple[float, float, int]:
     build_s = time.process_time() - started_s
     memory_mb = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
     events = [
-        run_trial(TrialOrder(design, faults, UNTIL_NS)).world.kernel.events
+        run_trial(TrialConfig(design, faults, UNTIL_NS)).world.kernel.events
         for faults in ((parse_fault(FAULT, names),), ())
     ]
     return build_s, memory_mb, events[0] - events[1]

@@ -12,7 +12,7 @@ from statistics import mean
 import pytest
 
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.metering import StateMeter
 from tests.support.shipped_specs import design_of
@@ -25,7 +25,7 @@ def trial(
 ) -> Trial:
     spec = design_of(design, sets)
     script = parse_script(spec, faults)
-    return run_trial(TrialOrder(spec, script, until_s * NS_PER_S, replication=replication))
+    return run_trial(TrialConfig(spec, script, until_s * NS_PER_S, replication=replication))
 
 
 def log_of(done: Trial) -> EventLog:
@@ -108,7 +108,7 @@ def _answers(replication: int) -> Counter[tuple[str, ...]]:
 
         meter.listen(heard)
 
-    run_trial(TrialOrder(spec, script, 3800 * NS_PER_S, replication=replication), attach)
+    run_trial(TrialConfig(spec, script, 3800 * NS_PER_S, replication=replication), attach)
     return held
 
 

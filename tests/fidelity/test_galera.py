@@ -13,7 +13,7 @@ import pytest
 
 import sengu
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import from_seconds, to_seconds
 from sengu.sim.metering import StateMeter
@@ -101,7 +101,7 @@ def simulated(fault: str) -> list[dict[str, float]]:
         def meter(trial: Trial, waits: dict[str, list[float]] = waits) -> None:
             _note_waits(trial, waits)
 
-        trial = run_trial(TrialOrder(spec, script, from_seconds(90), replication=number), meter)
+        trial = run_trial(TrialConfig(spec, script, from_seconds(90), replication=number), meter)
         longest = {f"gap_{name}": max(found, default=0.0) for name, found in waits.items()}
         in_all = {f"down_{name}": sum(found) for name, found in waits.items()}
         rows.append(_steps(trial) | longest | in_all)

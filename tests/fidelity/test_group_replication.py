@@ -16,7 +16,7 @@ import pytest
 
 import sengu
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.mysql_router.router import Router
 from sengu.sim.clock import from_seconds, to_seconds
@@ -129,7 +129,7 @@ def simulated(setting: str, fault: str) -> list[dict[str, float]]:
             for name, found in waits.items():
                 _note_waits(trial, name, found)
 
-        trial = run_trial(TrialOrder(spec, script, from_seconds(190), replication=number), meter)
+        trial = run_trial(TrialConfig(spec, script, from_seconds(190), replication=number), meter)
         longest = {f"gap_{name}": max(found, default=0.0) for name, found in waits.items()}
         in_all = {f"down_{name}": sum(found) for name, found in waits.items()}
         rows.append(_steps(trial) | longest | in_all)
@@ -212,6 +212,6 @@ def test_a_silent_secondary_stops_writes_again_and_again() -> None:
     spec = design("default")
     waits: list[float] = []
     script = parse_script(spec, (f"isolate b at 10s for {WATCHED_S}s",))
-    order = TrialOrder(spec, script, from_seconds(WATCHED_S + 10))
+    order = TrialConfig(spec, script, from_seconds(WATCHED_S + 10))
     run_trial(order, lambda trial: _note_waits(trial, "router", waits))
     assert sum(waits) == pytest.approx(sum(real) / 2, rel=0.25)

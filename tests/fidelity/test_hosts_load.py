@@ -13,7 +13,7 @@ from statistics import mean
 import pytest
 
 from sengu.experiments.simulation.recording.rows import Point, load_rows
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.metering import StateMeter
 from tests.support.shipped_specs import design_of
@@ -31,7 +31,7 @@ POINT = Point("deck-names", "no-faults", 0)
 def trial(*faults: str, until_s: int, sets: tuple[str, ...] = (), replication: int = 0) -> Trial:
     spec = design_of("deck-names", sets)
     script = parse_script(spec, faults)
-    return run_trial(TrialOrder(spec, script, until_s * NS_PER_S, replication=replication))
+    return run_trial(TrialConfig(spec, script, until_s * NS_PER_S, replication=replication))
 
 
 def shares(done: Trial) -> dict[str, float]:
@@ -139,7 +139,7 @@ def removal_s(fault: str, replication: int) -> float:
         meter = StateMeter(begun.world.kernel, "test/first", first, initial="foo1@foo-app01")
         meter.listen(heard)
 
-    run_trial(TrialOrder(spec, script, 25 * NS_PER_S, replication=replication), attach)
+    run_trial(TrialConfig(spec, script, 25 * NS_PER_S, replication=replication), attach)
     assert [who for who, _ in changed] == ["foo1@foo-app01"]
     return changed[0][1]
 

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 import pytest
 
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import from_seconds, to_seconds
 from tests.support.parameters import one_in
 from tests.support.shipped_specs import design_of
@@ -55,7 +55,7 @@ def simulated(fault: str) -> Moves:
     found = Moves([], [])
     for number in range(TRIALS):
         script = parse_script(design, (FAULTS[fault],))
-        trial = run_trial(TrialOrder(design, script, from_seconds(90), 0, number))
+        trial = run_trial(TrialConfig(design, script, from_seconds(90), 0, number))
         records = trial.world.trace.records
         taken = next(one for one in records if one.event == "Entering MASTER STATE")
         found.taken_s.append(to_seconds(taken.time_ns - trial.fault_ns))

@@ -9,7 +9,7 @@ from statistics import mean
 import pytest
 
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.sim.clock import from_seconds
 
@@ -26,7 +26,7 @@ def simulated(event: str, *sets: str) -> list[float]:
     _, design = load_design("cloudnative-pg", sets)
     script, found = parse_script(design, ("down node-a at 1s for 10min",)), []
     for replication in range(20):
-        trial = run_trial(TrialOrder(design, script, from_seconds(400), 0, replication))
+        trial = run_trial(TrialConfig(design, script, from_seconds(400), 0, replication))
         first = EventLog(trial.world.trace.records, trial.fault_ns).first(event)
         assert first is not None
         found.append(first.at_s)

@@ -13,7 +13,7 @@ import pytest
 
 import sengu
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.sim.clock import from_seconds, to_seconds
 from sengu.sim.metering import StateMeter
 from tests.support.measured_samples import is_alike
@@ -88,7 +88,7 @@ def simulated(setting: str, fault: str) -> list[dict[str, Any]]:
     rows = []
     for number in range(TRIALS):
         waits = [0.0]
-        order = TrialOrder(spec, script, from_seconds(100), replication=number)
+        order = TrialConfig(spec, script, from_seconds(100), replication=number)
         trial = run_trial(order, partial(_note_waits, waits))
         log = EventLog(trial.world.trace.records, trial.fault_ns)
         found = {"recovers": log.first("recover-dead-master"), "promoted": log.first("promoted")}
@@ -126,7 +126,9 @@ def test_a_recovery_blocks_the_next_one_as_measured(fault: str) -> None:
         own = (*SETTINGS["raft"], "orchestrator.db.pre-failover-processes=10s")
     common = ("mysql.db.crash-recovery=0s", "orchestrator.db.promotion-rules={b: prefer}")
     spec = sengu.Design.of(LAB, (*own, *common)).spec
-    trial = run_trial(TrialOrder(spec, parse_script(spec, SECOND_FAULTS[fault]), from_seconds(100)))
+    trial = run_trial(
+        TrialConfig(spec, parse_script(spec, SECOND_FAULTS[fault]), from_seconds(100))
+    )
     assert real == {str(len(trial.world.stores["db"].accepting))} == {"0"}
 
 

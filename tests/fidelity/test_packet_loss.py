@@ -10,7 +10,7 @@ from itertools import combinations
 import pytest
 
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.packet_loss import learnt_wait_s, p_silence
@@ -70,7 +70,7 @@ def _episode(p_loss: float, replication: int) -> tuple[int, float | None]:
     _, design = load_design("sentinel-2-hosts", ())
     script = parse_script(design, (f"loss a-b at 60s for {EPISODE_S}s p {p_loss:%}",))
     until_ns = (60 + EPISODE_S) * NS_PER_S
-    done = run_trial(TrialOrder(design, script, until_ns, 0, replication, "fast"))
+    done = run_trial(TrialConfig(design, script, until_ns, 0, replication, "fast"))
     log = EventLog(done.world.trace.records, done.fault_ns)
     tried = log.first("+try-failover")
     stop_s = EPISODE_S if tried is None else tried.at_s

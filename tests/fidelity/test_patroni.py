@@ -9,7 +9,7 @@ import pytest
 
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.sim.clock import from_seconds
 from tests.support.parameters import slow_unless
@@ -75,7 +75,7 @@ def test_after_a_long_silence_the_old_primary_takes_the_key_back() -> None:
     taken_back = 0
     for replication, row in enumerate(2 * rows):
         script = parse_script(design, (f"isolate a at 1s for {row['returned']}s",))
-        trial = run_trial(TrialOrder(design, script, from_seconds(150), 0, replication))
+        trial = run_trial(TrialConfig(design, script, from_seconds(150), 0, replication))
         log = EventLog(trial.world.trace.records, trial.fault_ns)
         if back := log.first("promoted", entity="patroni@a"):
             taken_back += 1
@@ -96,7 +96,7 @@ def test_without_etcd_a_primary_goes_on_for_a_retry_timeout(version: str, down_s
     script = parse_script(design, tuple(f"kill etcd@{host} at 1s" for host in "abc"))
     down = []
     for replication in range(TRIALS // 2):
-        trial = run_trial(TrialOrder(design, script, from_seconds(40), 0, replication))
+        trial = run_trial(TrialConfig(design, script, from_seconds(40), 0, replication))
         down.append(trial.class_seconds().get("down", 0.0))
     rows = [
         row

@@ -9,7 +9,7 @@ from statistics import median
 from typing import Final
 
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import from_seconds
 from tests.support.shipped_specs import design_of
 
@@ -34,7 +34,7 @@ def simulated() -> tuple[list[float], list[float]]:
     script = parse_script(design, ("isolate a at 1s for 60s",))
     downs, ups = [], []
     for number in range(TRIALS):
-        trial = run_trial(TrialOrder(design, script, from_seconds(60.0), 0, number))
+        trial = run_trial(TrialConfig(design, script, from_seconds(60.0), 0, number))
         log = EventLog(trial.world.trace.records, trial.fault_ns)
         down, up = (log.first(event, entity="haproxy@web1") for event in ("DOWN", "UP"))
         lock = log.first("acquired-lock")

@@ -13,7 +13,7 @@ from statistics import mean, median
 import pytest
 
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.models.patroni.patronis import PatroniCluster
 from sengu.sim.clock import from_seconds
@@ -47,7 +47,7 @@ def simulated(fault: str, *sets: str, trials: int = TRIALS) -> list[tuple[Trial,
             assert grid is not None
             renewed.append(grid.until(trial.fault_ns) or 0)
 
-        trial = run_trial(TrialOrder(design, script, from_seconds(200), 0, replication), note)
+        trial = run_trial(TrialConfig(design, script, from_seconds(200), 0, replication), note)
         found.append((trial, (trial.fault_ns - renewed[0]) / 1e9))
     return found
 

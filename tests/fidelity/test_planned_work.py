@@ -20,7 +20,7 @@ from sengu.experiments.commands.plan.rollout import (
     _ServiceMeters,
     simulate_rollout,
 )
-from sengu.experiments.simulation.trials.trial import TrialOrder, trial_at_rest
+from sengu.experiments.simulation.trials.trial import TrialConfig, trial_at_rest
 from sengu.experiments.simulation.world.planned_rounds import CARELESS, Manner, Work
 from sengu.experiments.simulation.world.planned_swaps import Switchovers
 from sengu.experiments.simulation.world.world import World
@@ -123,7 +123,7 @@ def simulated(cluster: str, work: str) -> tuple[RolloutResult, ...]:
 
 def after(design: DesignSpec, act: Act, number: int) -> RolloutResult:
     """What clients notice of something that is done at one moment."""
-    trial = trial_at_rest(TrialOrder(design, (), from_seconds(200.0), 0, number))
+    trial = trial_at_rest(TrialConfig(design, (), from_seconds(200.0), 0, number))
     writes, begin_ns = (
         _ServiceMeters(trial.world, "writes", _serves_writes),
         trial.start_ns + from_seconds(60.0),
@@ -174,7 +174,7 @@ def test_a_reload_sends_new_connections_to_replicas_for_as_long_as_measured() ->
     """If this fails, a reload of HAProxy looks free to clients that connect for each write."""
     rows = measured()["redis-5s", "haproxy-reload"]
     real = max(float(row["down_fresh"]) for row in rows)
-    trial = trial_at_rest(TrialOrder(design_of("redis-5s"), (), from_seconds(20.0), 0, 0))
+    trial = trial_at_rest(TrialConfig(design_of("redis-5s"), (), from_seconds(20.0), 0, 0))
     section = trial.world.processes["haproxy@lb1"].program.sections["shop"]  # type: ignore[union-attr]
     assert len(section.used) == 1
     reload_haproxy(trial.world)

@@ -13,7 +13,7 @@ import pytest
 
 import sengu
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S, from_seconds, to_seconds
 from sengu.sim.metering import StateMeter
@@ -98,7 +98,7 @@ def simulated(setup: str, fault: str) -> list[dict[str, float]]:
             for place, pool in enumerate(trial.world.applications["near"][0].pools, 1):
                 _longest_wait(trial, f"py_gap_{place}", pool, waits)
 
-        order = TrialOrder(spec, script, from_seconds(60), replication=number)
+        order = TrialConfig(spec, script, from_seconds(60), replication=number)
         rows.append(_row(run_trial(order, meter), away=fault in AWAY) | waits)
     return rows
 
@@ -215,7 +215,7 @@ def late_shards(fsync_ms: str) -> float:
     script = parse_script(spec, ("down lost at 10s",))
     late = 0
     for number in range(TRIED):
-        trial = run_trial(TrialOrder(spec, script, from_seconds(17), replication=number))
+        trial = run_trial(TrialConfig(spec, script, from_seconds(17), replication=number))
         log = EventLog(trial.world.trace.records, trial.fault_ns)
         late += LOST - len([*log.all("election-won")])
     return late / TRIED
@@ -238,7 +238,7 @@ def test_a_killed_master_is_replaced_as_that_version_does(version: str) -> None:
     script = parse_script(spec, ("kill cache-1@a at 10s",))
     won = []
     for number in range(TRIALS):
-        trial = run_trial(TrialOrder(spec, script, from_seconds(40), replication=number))
+        trial = run_trial(TrialConfig(spec, script, from_seconds(40), replication=number))
         log = EventLog(trial.world.trace.records, trial.fault_ns)
         won.append(max(one.at_s for one in log.all("election-won")))
     assert abs(Comparison("won", real, won).median_off) < 0.5

@@ -18,7 +18,7 @@ import pytest
 
 import sengu
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.sim.clock import from_seconds, to_seconds
 from sengu.sim.metering import StateMeter
 
@@ -72,11 +72,11 @@ def simulate(row: Row, runs: int) -> Iterator[Times]:
     design = sengu.design(parts).spec
     faults = parse_script(design, script)
     for replication in range(runs):
-        order = TrialOrder(design, faults, from_seconds(100), replication=replication)
+        order = TrialConfig(design, faults, from_seconds(100), replication=replication)
         yield _galera_times(order, back_s) if is_galera else _group_times(order, back_s)
 
 
-def _group_times(order: TrialOrder, back_s: float) -> Times:
+def _group_times(order: TrialConfig, back_s: float) -> Times:
     admitted_ns: list[int] = []
 
     def watch(trial: Trial) -> None:
@@ -97,7 +97,7 @@ def _group_times(order: TrialOrder, back_s: float) -> Times:
     return times | {"admitted": to_seconds(admitted_ns[0] - trial.fault_ns)}
 
 
-def _galera_times(order: TrialOrder, back_s: float) -> Times:
+def _galera_times(order: TrialConfig, back_s: float) -> Times:
     pauses_s: list[float] = []
 
     def note(accepts: bool, from_ns: int, to_ns: int) -> None:

@@ -10,7 +10,7 @@ from typing import Final
 import pytest
 
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import from_seconds
 from tests.support.shipped_specs import design_of
 
@@ -52,7 +52,7 @@ def simulated(fault: str) -> Times:
     script = parse_script(design, FAULTS[fault])
     found: Times = {name: [] for name in measured(fault)}
     for number in range(TRIALS):
-        trial = run_trial(TrialOrder(design, script, from_seconds(150), 0, number))
+        trial = run_trial(TrialConfig(design, script, from_seconds(150), 0, number))
         log = EventLog(trial.world.trace.records, trial.fault_ns)
         events = {
             "key_gone": log.first("lease-expired"),

@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from sengu.experiments.simulation.trials.rig import Rig
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.runner import TrialRunner
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.shipped import shipped
 from sengu.sim.checkpoint import Checkpoint, SnapshotError
 from sengu.sim.clock import NS_PER_S
@@ -88,7 +88,7 @@ def test_what_cannot_be_put_back_is_refused(one: Any) -> None:
 @pytest.mark.parametrize("name", shipped("design"))
 def test_each_design_at_rest_can_begin_again(name: str) -> None:
     """`sengu faults` would build a world for each trial: five times the work."""
-    rig = Rig(TrialOrder(design_of(name), (), 0))
+    rig = TrialRunner(TrialConfig(design_of(name), (), 0))
     assert rig._beginning._start is not None, "something in its world cannot be put back"
 
 
@@ -104,10 +104,10 @@ def test_each_design_at_rest_can_begin_again(name: str) -> None:
 def test_a_trial_does_not_depend_on_those_before_it(name: str, faults: tuple[str, str]) -> None:
     """The table of `sengu faults` would show other numbers than the command beside each row."""
     design, until_ns = design_of(name), 900 * NS_PER_S
-    rig = Rig(TrialOrder(design, (), 0, 3))
+    rig = TrialRunner(TrialConfig(design, (), 0, 3))
     for text in (*faults, *faults):
         script = parse_script(design, (text,))
-        alone = run_trial(TrialOrder(design, script, until_ns, 3))
+        alone = run_trial(TrialConfig(design, script, until_ns, 3))
         again = rig.run(script, until_ns)
         assert again.world.trace.records == alone.world.trace.records
         assert again.class_seconds() == alone.class_seconds()

@@ -25,7 +25,7 @@ import sengu
 from sengu import experiments, models, sim
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.simulation.timeline.collector import Collector
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim import state as observable
 from sengu.sim.clock import from_seconds
 from sengu.sim.state import Entity, StateError
@@ -128,11 +128,13 @@ def run_worlds() -> None:
     # No shipped profile has planned work.
     small = design_of("patroni-3-hosts")
     script = parse_script(small, ("shutdown a at 10s for 60s", "switchover pg at 90s"))
-    run_trial(TrialOrder(small, script, from_seconds(120)))
+    run_trial(TrialConfig(small, script, from_seconds(120)))
     scripted = sengu.design(WITH_SCRIPTS, scripts=[follow, once]).spec
     script = parse_script(scripted, ("delay east-west at 10s for 30s by 50ms",))
     # What a script has done is seen in timelines only.
-    run_trial(TrialOrder(scripted, script, from_seconds(120)), lambda trial: Collector(trial.world))
+    run_trial(
+        TrialConfig(scripted, script, from_seconds(120)), lambda trial: Collector(trial.world)
+    )
 
 
 def _subclasses(cls: type[Entity]) -> Iterator[type[Entity]]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.models.patroni.patronis import PatroniCluster
 from sengu.sim.clock import from_seconds
@@ -29,7 +29,7 @@ class Seen:
         changes = [*(f"patroni.pg.{one}" for one in sets), *also]
         _, design = load_design("patroni-3-hosts", changes)
         script = parse_script(design, faults)
-        order = TrialOrder(design, script, from_seconds(until_s), 0, replication)
+        order = TrialConfig(design, script, from_seconds(until_s), 0, replication)
         self.trial = run_trial(order, prepare)
         self.log = EventLog(self.trial.world.trace.records, self.trial.start_ns)
         self.cluster = cluster_of(self.trial)

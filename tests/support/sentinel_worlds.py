@@ -6,7 +6,7 @@ from sengu.experiments.simulation.trials.event_log import Event, EventLog
 from sengu.experiments.simulation.trials.trial import (
     Attach,
     Trial,
-    TrialOrder,
+    TrialConfig,
     parse_script,
     run_trial,
 )
@@ -25,7 +25,9 @@ def trial(
 ) -> Trial:
     """Run the design with these values changed, under this script."""
     spec = design_of("sentinel-3-hosts", (*AS_MEASURED, *sets))
-    order = TrialOrder(spec, parse_script(spec, faults), until_s * NS_PER_S, 0, replication, engine)
+    order = TrialConfig(
+        spec, parse_script(spec, faults), until_s * NS_PER_S, 0, replication, engine
+    )
     return run_trial(order, *attach)
 
 

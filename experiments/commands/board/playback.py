@@ -14,7 +14,7 @@ from sengu.experiments.figures.style import PALETTE
 from sengu.experiments.fmea.survey import AFTER_NS
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.harm import harm_of
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.spec.phrases import first_of
 from sengu.sim.clock import to_seconds
 
@@ -39,7 +39,7 @@ def record_playback(
     """Simulate fault commands; times are seconds since the first. Raises ValueError if invalid."""
     faults = parse_script(design, orders)
     until_ns = max(fault.at_ns + (fault.lasts_ns or 0) for fault in faults) + AFTER_NS
-    trial, scenes = record_scenes(TrialOrder(design, faults, until_ns, seed))
+    trial, scenes = record_scenes(TrialConfig(design, faults, until_ns, seed))
     end_s = to_seconds(trial.end_ns - trial.fault_ns)
     if scenes[-1].service == scenes[0].service:
         end_s = max(0.0, scenes[-1].at_s) + _MARGIN_S

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.fmea.changes import Change
 from sengu.experiments.fmea.clauses import clause_of, hosts_of_masters
-from sengu.experiments.fmea.counterparts import side_by_side
+from sengu.experiments.fmea.counterparts import match_faults
 from sengu.experiments.fmea.failure_modes import (
     REPAIRED_NS,
     FailureMode,
@@ -98,7 +98,7 @@ class FaultTable:
         """Yield the harmful faults. Until the table is complete, a missing side may yet come."""
         results = [outcomes.values() for outcomes in self._outcomes]
         seen = set()
-        for name, outcomes in side_by_side([*zip(self._designs, results, strict=True)]):
+        for name, outcomes in match_faults([*zip(self._designs, results, strict=True)]):
             now, before = (*outcomes, None)[:2]
             harms = tuple(outcome and tuple(_harms(outcome)) for outcome in outcomes)
             if not any(harms) or not (now or complete):

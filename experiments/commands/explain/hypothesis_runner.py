@@ -14,8 +14,8 @@ from sengu.experiments.simulation.logs.listener import Listener
 from sengu.experiments.simulation.logs.observed_events import programs_of
 from sengu.experiments.simulation.trials.fault_script import parse_fault
 from sengu.experiments.simulation.trials.harm import harm_of
-from sengu.experiments.simulation.trials.rig import Rig
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder
+from sengu.experiments.simulation.trials.runner import TrialRunner
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig
 from sengu.models.base.log_lines import LogLine
 from sengu.models.base.stores.stages import Stage
 from sengu.sim.clock import format_duration, from_seconds, to_seconds
@@ -94,7 +94,7 @@ class HypothesisRunner:
     def __init__(self, design: InferredDesign, seed: int) -> None:
         self.design = design
         self._listener = _StageListener()
-        self._rig = Rig(TrialOrder(design.spec, (), 0, seed), self._listener.attach)
+        self._rig = TrialRunner(TrialConfig(design.spec, (), 0, seed), self._listener.attach)
 
     def run(self, suspect: FaultHypothesis, lasts_s: float) -> SimulatedOutcome:
         """Simulate a fault of this duration; raises ValueError if the design cannot have it."""

@@ -29,7 +29,7 @@ from sengu.experiments.fmea.findings import (
     rank_findings,
 )
 from sengu.experiments.fmea.single_incidents import REPLICATIONS
-from sengu.experiments.fmea.survey import FaultOutcome, findings, worse_together
+from sengu.experiments.fmea.survey import FaultOutcome, survey_faults, worse_together
 from sengu.experiments.fmea.table import (
     alike,
     change_table,
@@ -73,7 +73,7 @@ MOST_COMMANDS = 3
 """Chosen: the rows for which the command that draws them is printed; ``--json`` has all."""
 
 
-def surveyed(
+def analyse_design(
     chosen: Design,
     *,
     pairs: bool = False,
@@ -112,7 +112,7 @@ def surveyed(
     with show_progress(0) as progress:
         if not pairs:
             progress.show(lambda: table_so_far(so_far))
-        found = findings(
+        found = survey_faults(
             chosen.spec,
             (*sorted(single, key=lambda one: one.name not in deaths), *double),
             trials=number,
@@ -141,12 +141,12 @@ def answered(
     now, before = Design.of(of, settings), None if against is None else Design.of(against)
     called = design_words(now.word, settings)
     if before is None:
-        found: Faults | FaultChanges = surveyed(now, called=called, **how)
+        found: Faults | FaultChanges = analyse_design(now, called=called, **how)
     else:
         if before.name == now.name and settings:
             now = now.named(f"{now.name}, {label(settings)}")
-        after = surveyed(now, called=called, at_first=None, **how)
-        found = after.against(surveyed(before, called=[before.word], at_first=None, **how))
+        after = analyse_design(now, called=called, at_first=None, **how)
+        found = after.against(analyse_design(before, called=[before.word], at_first=None, **how))
     if limit_s is not None:
         found.ending = _check_limit(found, limit_s, str(max_down))
     return found
@@ -171,7 +171,7 @@ def single_faults(design: DesignSpec, trials: int, seed: int, how: Execution) ->
     """Return the outcome of each single fault of a design, each tried so many times."""
     possible = possible_faults(design, REPAIRED_NS)
     with show_progress(0) as progress:
-        return findings(
+        return survey_faults(
             design,
             possible,
             trials=trials,
@@ -182,7 +182,7 @@ def single_faults(design: DesignSpec, trials: int, seed: int, how: Execution) ->
         )
 
 
-def a_year_of(
+def estimate_yearly_faults(
     of: DesignLike,
     profile: ProfileLike,
     settings: Sequence[str],

@@ -152,7 +152,7 @@ def faults(
 
     Raises SpecError for a design that is not sound, ValueError for any other argument.
     """
-    from sengu.experiments.commands.faults.answer import a_year_of, answered
+    from sengu.experiments.commands.faults.answer import answered, estimate_yearly_faults
 
     how: dict[str, Any] = {"pairs": pairs, "lasts": lasts, "trials": trials}
     run: dict[str, Any] = {"seed": seed, "workers": workers, "dask": dask}
@@ -164,7 +164,7 @@ def faults(
         return find_chains(of, find, profile=profile, settings=settings, **scope, **run)
     if profile is None:
         return answered(of, against, max_down, settings, **how, **run)
-    return a_year_of(of, profile, settings, seed, workers, dask)
+    return estimate_yearly_faults(of, profile, settings, seed, workers, dask)
 
 
 def _check_combination(

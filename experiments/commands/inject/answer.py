@@ -34,7 +34,7 @@ from sengu.experiments.simulation.trials.harm import (
 )
 from sengu.experiments.simulation.trials.trial import (
     Trial,
-    TrialOrder,
+    TrialConfig,
     parse_script,
     run_trial,
     runs_on_ns,
@@ -72,7 +72,7 @@ def ordered_trials(
     seed: int = 0,
     settings: Sequence[str] = (),
     profile: ProfileLike | None = None,
-) -> tuple[Design, list[TrialOrder]]:
+) -> tuple[Design, list[TrialConfig]]:
     """The design, and the trials, none of which has run; arguments and errors are `inject`'s."""
     for_design, for_profile = split_overrides(settings)
     if for_profile and profile is None:
@@ -95,7 +95,7 @@ def ordered_trials(
             raise ArgumentError("until", f"there is a fault at {format_duration(last_ns)}")
     number = read_integer("trials", trials, 1, MOST_TRIALS)
     first = read_integer("seed", seed)
-    order = TrialOrder(chosen.spec, script, until_ns, first, people=people)
+    order = TrialConfig(chosen.spec, script, until_ns, first, people=people)
     return chosen, [replace(order, replication=one) for one in range(number)]
 
 
@@ -104,7 +104,7 @@ def read_form(text: str) -> Form:
     return read_choice("form", text, FORMS)
 
 
-def _outcomes(orders: Iterable[tuple[int, TrialOrder]]) -> dict[int, Milestones]:
+def _outcomes(orders: Iterable[tuple[int, TrialConfig]]) -> dict[int, Milestones]:
     """Run some trials, and return the row of each by its number."""
     found = {}
     for number, order in orders:
@@ -113,7 +113,7 @@ def _outcomes(orders: Iterable[tuple[int, TrialOrder]]) -> dict[int, Milestones]
     return found
 
 
-def _watched(order: TrialOrder) -> tuple[Trial, AffectedApplications]:
+def _watched(order: TrialConfig) -> tuple[Trial, AffectedApplications]:
     """A trial that is over, with all that happened in it."""
     struck = AffectedApplications()
     return run_trial(order, struck.attach), struck
@@ -137,7 +137,7 @@ class Trials(Answer):
     def __init__(
         self,
         chosen: Design,
-        orders: Sequence[TrialOrder],
+        orders: Sequence[TrialConfig],
         *,
         workers: int = 1,
         silent: bool = False,
@@ -225,7 +225,7 @@ class Trials(Answer):
             "directory", Path(directory), lambda folder: write_drill(order, folder, self._form)
         )
 
-    def _order(self, trial: int) -> TrialOrder:
+    def _order(self, trial: int) -> TrialConfig:
         return self._orders[read_integer("trial", trial, 0, len(self._orders) - 1)]
 
     def parts(self) -> Iterable[Table]:

@@ -95,7 +95,7 @@ def _visible_addresses(trial: Trial, log: EventLog, instruments: Instruments) ->
     First and last leave out the Sentinels of a host that was struck: the polls did not reach them.
     """
     row: Milestones = {}
-    struck = {fault.target for fault in trial.order.faults if fault.kind in _HOST_FAULTS}
+    struck = {fault.target for fault in trial.config.faults if fault.kind in _HOST_FAULTS}
     in_touch = []
     for process, prefix in _sentinels(trial).items():
         promoted = log.first("+promoted-slave", entity=process)

@@ -29,7 +29,7 @@ def remarks_on(trial: Trial) -> Iterator[str]:
 
     Runs trials of its own.
     """
-    for place, fault in enumerate(trial.order.faults):
+    for place, fault in enumerate(trial.config.faults):
         said = f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
         if fault.kind == "kill" and trial.world.processes[fault.target].stays_dead:
             yield f"{said}: it stays dead from then on, as no restart is set for it"
@@ -60,14 +60,14 @@ def remarks_on(trial: Trial) -> Iterator[str]:
 
 def _what_ends_it(trial: Trial) -> str:
     """Look further, to see whether time does."""
-    until_ns = trial.order.until_ns
+    until_ns = trial.config.until_ns
     longer_ns = _HOUR_NS if until_ns < _HOUR_NS else 10 * until_ns
-    later = run_trial(replace(trial.order, until_ns=longer_ns)).world
+    later = run_trial(replace(trial.config, until_ns=longer_ns)).world
     if not still_failing(later):
         return f"To see more: --until {format_duration(longer_ns)}"
     gone = sorted({fault.target for fault in later.board.faults})
     stays = f"it stays so until {join_words(gone)} {'are' if gone[1:] else 'is'} back"
-    if trial.order.people is not None:
+    if trial.config.people is not None:
         return f"Operators cannot help: {stays}" if gone else "The profile's operators do not help"
     stays = stays if gone else "it stays so until somebody acts"
     return f"Nobody is on call in a trial: {stays}. To have operators: --profile evidence-2026"
@@ -75,7 +75,7 @@ def _what_ends_it(trial: Trial) -> str:
 
 def _why_nothing(trial: Trial, fault: FaultCommand) -> str:
     """Because the target is gone for good by then, or by chance."""
-    for one in trial.order.faults:
+    for one in trial.config.faults:
         same = one.target in (fault.target, fault.target.rpartition("@")[2])
         if same and one.lasts_ns is None and one.at_ns < fault.at_ns:
             before = f"{one.kind} {one.target} at {format_duration(one.at_ns)}"
@@ -88,8 +88,8 @@ def _nothing_follows(trial: Trial, place: int, fault: FaultCommand) -> bool:
     at_ns, told = trial.start_ns + fault.at_ns, _logged_events(trial)
     if any(one.time_ns == at_ns and one.entity == fault.target for one in told):
         return False
-    others = trial.order.faults[:place] + trial.order.faults[place + 1 :]
-    return _logged_events(run_trial(replace(trial.order, faults=others))) == told
+    others = trial.config.faults[:place] + trial.config.faults[place + 1 :]
+    return _logged_events(run_trial(replace(trial.config, faults=others))) == told
 
 
 def _logged_events(trial: Trial) -> list[Record]:

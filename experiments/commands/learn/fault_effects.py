@@ -15,7 +15,7 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.fmea.consequences import Consequences
 from sengu.experiments.fmea.failure_modes import BEGINS_NS, FailureMode
-from sengu.experiments.fmea.survey import findings
+from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.world.faults import targets_of
 from sengu.experiments.spec.profile import FaultSpec
@@ -127,7 +127,7 @@ def measure_effects(
     found: dict[str, tuple[Consequences, ...]] = {}
     for moments, names in groups:
         some = [alone[name] for name in sorted(names)]
-        results = findings(
+        results = survey_faults(
             design,
             some,
             trials=moments,

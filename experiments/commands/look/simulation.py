@@ -11,7 +11,7 @@ from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.display import Verbatim, format_notes
 from sengu.experiments.api.evidence import describe_evidence
 from sengu.experiments.api.progress import emit
-from sengu.experiments.commands.faults.answer import Faults, surveyed
+from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.fmea.findings import SHOWN, rank_findings
 from sengu.experiments.fmea.remedies import RemedySearch
 from sengu.experiments.fmea.table import finding_lines, fix_line, other_findings
@@ -55,7 +55,7 @@ class FirstLook:
     def run(self, everything: bool) -> None:
         """Print each part as soon as it is simulated; ``everything``: the tables, too."""
         emit("")
-        faults = surveyed(self._design, workers=self._workers, called=self._called)
+        faults = analyse_design(self._design, workers=self._workers, called=self._called)
         self._print_findings(faults, everything)
         if everything:
             emit(*faults.table_parts(), CAPACITY)

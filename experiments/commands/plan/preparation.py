@@ -10,7 +10,7 @@ from sengu.experiments.commands.plan.strategies import RolloutStrategy, simulate
 from sengu.experiments.simulation.world.planned_rounds import CAREFUL, Work
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.changes import more_voters
+from sengu.models.base.changes import propose_more_voters
 from sengu.models.base.system import ProposedChange
 from sengu.sim.clock import NS_PER_S
 
@@ -60,7 +60,7 @@ def find_best_saving(
 def _propose_changes(design: DesignSpec) -> Iterator[ProposedChange]:
     """Yield the changes of `sengu improve` that need no new host, and some for maintenance only."""
     for system in SYSTEMS:
-        kinds = (kind for kind in system.changes if kind is not more_voters)
+        kinds = (kind for kind in system.changes if kind is not propose_more_voters)
         changes = (change for kind in kinds for change in kind(design, system))
         yield from (change for change in changes if not change.struck and change.against != "hosts")
     for name, group in design.redis.items():

@@ -12,7 +12,12 @@ from functools import partial
 from itertools import count
 from typing import Final, NamedTuple
 
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, strike, trial_at_rest
+from sengu.experiments.simulation.trials.trial import (
+    Trial,
+    TrialConfig,
+    inject_faults,
+    trial_at_rest,
+)
 from sengu.experiments.simulation.world.planned_rounds import (
     Manner,
     Round,
@@ -81,7 +86,7 @@ def simulate_rollout(
 ) -> RolloutResult:
     """Simulate the rollout once and return its outcome."""
     orders = (
-        TrialOrder(design, (), _LONGEST_NS, seed, number) for number in count(replication, _APART)
+        TrialConfig(design, (), _LONGEST_NS, seed, number) for number in count(replication, _APART)
     )
     trial = next(
         drawn
@@ -100,7 +105,7 @@ def simulate_rollout(
     while not planned.over and world.kernel.now < begin_ns + _LONGEST_NS:
         world.kernel.run_until(world.kernel.now + _LOOKS_NS)
     until_ns = world.kernel.now + _AFTER_NS - trial.start_ns
-    ended = strike(replace(trial, order=replace(trial.order, until_ns=until_ns)))
+    ended = inject_faults(replace(trial, config=replace(trial.config, until_ns=until_ns)))
     lost = ended.writes_lost
 
     def gaps(held: Mapping[str, Intervals]) -> tuple[Gap, ...]:

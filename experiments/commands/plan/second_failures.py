@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from sengu.experiments.simulation.trials.rig import Rig
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script
+from sengu.experiments.simulation.trials.runner import TrialRunner
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S
 
@@ -24,7 +24,10 @@ def find_second_failures(
 
     Those whose loss ends service on any day are left out.
     """
-    rigs = [Rig(TrialOrder(design, (), _UNTIL_NS, replication=number)) for number in range(_TRIALS)]
+    rigs = [
+        TrialRunner(TrialConfig(design, (), _UNTIL_NS, replication=number))
+        for number in range(_TRIALS)
+    ]
 
     def ends_service(*faults: str) -> bool:
         script = parse_script(design, faults)

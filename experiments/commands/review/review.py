@@ -18,7 +18,7 @@ from sengu.experiments.figures.drawings.scene import Scene, key_scenes, record_s
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.findings import SHOWN, Finding, rank_findings
 from sengu.experiments.fmea.remedies import with_remedies
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.study.analysis.paired_comparison import NEEDED
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend_by_years
 from sengu.experiments.study.claiming import claim_directory
@@ -186,7 +186,7 @@ def _replay(finding: Finding, design: DesignSpec) -> tuple[Scene, Scene, Scene]:
     """Run the worst trial of a finding again, and pick its scenes."""
     outcome = finding.outcome
     faults = parse_script(design, outcome.orders)
-    order = TrialOrder(design, faults, parse_duration(outcome.until), outcome.worst_seed)
+    order = TrialConfig(design, faults, parse_duration(outcome.until), outcome.worst_seed)
     _, scenes = record_scenes(order)
     end_s = to_seconds(order.until_ns - order.first_fault_ns)
     return key_scenes(scenes, end_s, "down" if finding.harm == "outage" else "split-brain")

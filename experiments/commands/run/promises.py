@@ -9,7 +9,7 @@ from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.display import Renderable
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.findings import finding_of
-from sengu.experiments.fmea.survey import findings
+from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.study.analysis.promise import Promise, allowed_s, percent
@@ -63,7 +63,7 @@ def add_site_losses(said: list[str], asked: Asked, study: Study, how: Execution)
     for name, design in designs.items():
         lost = [f"down {site}" for site in design.sites]
         possible = [one for one in possible_faults(design, REPAIRED_NS) if one.name in lost]
-        found = findings(design, possible, trials=1, seed=study.seed, workers=how.workers)
+        found = survey_faults(design, possible, trials=1, seed=study.seed, workers=how.workers)
         whose = f"With {name}: " if len(designs) > 1 else ""
         for outcome in found:
             if fault_row(outcome).is_lasting and (finding := finding_of(outcome, design)):

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.simulation.timeline.lanes import lower_lanes
 from sengu.experiments.simulation.timeline.states import STATES
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.models.base.system import CALM, Lane, Look
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.watch import Watch
@@ -116,7 +116,7 @@ class SceneRecorder:
         )
 
 
-def record_scenes(order: TrialOrder) -> tuple[Trial, list[Scene]]:
+def record_scenes(order: TrialConfig) -> tuple[Trial, list[Scene]]:
     """Run a trial and return it with its scenes."""
     recorders: list[SceneRecorder] = []
     trial = run_trial(order, lambda trial: recorders.append(SceneRecorder(trial)))

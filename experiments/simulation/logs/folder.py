@@ -32,7 +32,7 @@ from sengu.experiments.simulation.logs.formats import (
     in_syslog,
 )
 from sengu.experiments.simulation.logs.listener import Listener
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.models.base.log_lines import LogLine, ProgramLog
 
 NIGHT_S: Final = 5 * 3600
@@ -107,7 +107,7 @@ def write_logs(trial: Trial, listener: Listener, folder: Path, shape: LogLayout)
     return written_
 
 
-def write_drill(order: TrialOrder, folder: Path, form: Form) -> list[Path]:
+def write_drill(order: TrialConfig, folder: Path, form: Form) -> list[Path]:
     """Run a trial, and write its logs as if it had been last night."""
     listener = Listener()
     trial = run_trial(order, listener.attach)

@@ -99,7 +99,7 @@ def _hosts(trial: Trial, trace: Sequence[Record]) -> Iterator[Record]:
     """What a host says when it goes down in order, and when it boots."""
     ordered = {
         command.target: "reboots" if command.kind == "reboot" else "powers-off"
-        for command in trial.order.faults
+        for command in trial.config.faults
         if command.kind in ("reboot", "shutdown")
     }
     for at, record in enumerate(trace):
@@ -234,7 +234,7 @@ def _worded(at_ns: int, who: str, told: str) -> Record:
 
 def _slow_disks(trial: Trial, programs: Programs) -> Iterator[Record]:
     """What etcd and the kernel say of an fsync that takes long."""
-    for fault in trial.order.faults:
+    for fault in trial.config.faults:
         lasts_ns = fault.lasts_ns or trial.end_ns - trial.start_ns - fault.at_ns
         stall_ns = lasts_ns if fault.kind == "disk-stall" else fault.options.added_fsync_ns or 0
         if stall_ns < LATE_NS:

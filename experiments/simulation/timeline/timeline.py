@@ -18,7 +18,7 @@ from sengu.experiments.simulation.timeline.selection import (
     with_shared_lanes,
 )
 from sengu.experiments.simulation.trials.still_failing import still_failing
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.sim.clock import NS_PER_S, format_duration, to_seconds
 
 if TYPE_CHECKING:
@@ -37,7 +37,7 @@ class Timeline:
     origin_s: float
 
 
-def trial_timeline(order: TrialOrder) -> tuple[Trial, Timeline]:
+def trial_timeline(order: TrialConfig) -> tuple[Trial, Timeline]:
     """Return a trial and its lanes: from a little before the first fault until nothing happens.
 
     If users lack something then, marks say for how long yet, and why. Two masters are shown to the

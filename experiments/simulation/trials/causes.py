@@ -159,14 +159,14 @@ class CauseRecorder:
         if isinstance(needs, Process):
             other = needs.path.replace("@", " on ")
             if stage == "backend":
-                programs = self._trial.order.design.programs()
+                programs = self._trial.config.design.programs()
                 kind = needs.path.partition("@")[0]
                 is_alone = sum(program.process == kind for program in programs) == 1
                 rest = "there is no second one" if is_alone else "still gets requests"
                 text = f"{other} {'hangs' if needs.alive else 'is down'}, and {rest}"
                 is_untracked = any(
                     needs.host.name in vrrp.hosts and not vrrp.track_script
-                    for vrrp in self._trial.order.design.keepalived.values()
+                    for vrrp in self._trial.config.design.keepalived.values()
                 )
                 return text + " (keepalived has no track_script)" * is_untracked
             return f"{name} cannot reach {other}"
@@ -191,7 +191,7 @@ class CauseRecorder:
         return text.format(manager=manager.title) + values
 
     def _options(self, stage: Stage, store: str) -> Iterator[str]:
-        design = self._trial.order.design
+        design = self._trial.config.design
         systems = dict.fromkeys(program.system for program in design.programs())
         wanted = [option for system in systems for option in system.decides.get(stage, ())]
         for place, name, block in design.blocks():

@@ -57,7 +57,7 @@ class Harm(NamedTuple):
 
 def harm_of(trial: Trial) -> list[Harm]:
     """What each data store has suffered in a trial that is over; a cluster is one store."""
-    managers, design = trial.world.managers, trial.order.design
+    managers, design = trial.world.managers, trial.config.design
     parts = {name: design.parts_of(name) for name in design.stores}
     return [
         _joined(name, [_of_store(trial, managers[one]) for one in several])

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.trials.still_failing import still_failing
-from sengu.experiments.simulation.trials.trial import TrialOrder, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, run_trial
 from sengu.experiments.simulation.world.world import World
 from sengu.models.application.application import Application
 from sengu.models.assembly.design.design import DesignSpec
@@ -24,7 +24,7 @@ class Failure(NamedTuple):
 
 def failure_without_faults(design: DesignSpec) -> Failure | None:
     """Why users are down, or two masters write, though nothing went wrong; None if all is well."""
-    world = run_trial(TrialOrder(design, (), _LASTS_NS)).world
+    world = run_trial(TrialConfig(design, (), _LASTS_NS)).world
     if world.service.second not in ("down", "split-brain"):
         return None
     reasons = still_failing(world)

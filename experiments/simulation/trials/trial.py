@@ -41,7 +41,7 @@ _RESTART_NS: Final = 600 * NS_PER_S
 
 
 @dataclass(frozen=True)
-class TrialOrder:
+class TrialConfig:
     """The parameters of a trial; fault times and ``until_ns`` count from the script's start.
 
     ``people``: who is on call; None: nobody.
@@ -112,7 +112,7 @@ def _first_from(at_ns: int, held: Iterable[tuple[float, int, int]]) -> int | Non
 class Trial:
     """A world under a script. ``start_ns`` is the kernel's time at which the script starts."""
 
-    order: TrialOrder
+    config: TrialConfig
     world: World
     recorder: Recorder
     servers: dict[str, ServerMeter]
@@ -122,12 +122,12 @@ class Trial:
     @property
     def fault_ns(self) -> int:
         """The kernel's time of the first fault."""
-        return self.start_ns + self.order.first_fault_ns
+        return self.start_ns + self.config.first_fault_ns
 
     @property
     def end_ns(self) -> int:
         """The kernel's time of the end."""
-        return self.start_ns + self.order.until_ns
+        return self.start_ns + self.config.until_ns
 
     @property
     def store(self) -> Store | None:
@@ -188,12 +188,12 @@ def parse_script(design: DesignSpec, texts: tuple[str, ...]) -> tuple[FaultComma
     return tuple(parse_fault(text, names) for text in texts)
 
 
-def run_trial(order: TrialOrder, *attach: Attach) -> Trial:
+def run_trial(order: TrialConfig, *attach: Attach) -> Trial:
     """Run one trial to its end; raises ValueError for a fault whose target does not exist."""
-    return strike(trial_at_rest(order, *attach))
+    return inject_faults(trial_at_rest(order, *attach))
 
 
-def trial_at_rest(order: TrialOrder, *attach: Attach) -> Trial:
+def trial_at_rest(order: TrialConfig, *attach: Attach) -> Trial:
     """Return a trial with its meters, in which nothing has happened and no fault is to come."""
     profile = no_faults().model_copy(update={"people": order.people})
     numbers = order.seed, order.replication
@@ -233,10 +233,10 @@ def _trace_calls(world: World) -> None:
             listen(instance, call)
 
 
-def strike(trial: Trial) -> Trial:
+def inject_faults(trial: Trial) -> Trial:
     """Let the ordered faults strike, and run the trial to its end."""
     world = trial.world
-    for fault in trial.order.faults:
+    for fault in trial.config.faults:
         at_ns = trial.start_ns + fault.at_ns
         replace(fault, at_ns=at_ns).schedule(world.board, world.targets)
     world.kernel.run_until(trial.end_ns)

@@ -9,7 +9,7 @@ from sengu.experiments.figures.drawings.drawing import draw, drawn_arrows, scene
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.figures.drawings.layout import Box
 from sengu.experiments.figures.drawings.scene import Scene, key_scenes, record_scenes
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.spec.catalogue import load_design
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.design.design import DesignSpec
@@ -24,7 +24,7 @@ SHOP = parse_design(
 
 def play(fault: str, design: DesignSpec = SHOP) -> list[Scene]:
     script = parse_script(design, (f"{fault} at 10s for 3min",))
-    return record_scenes(TrialOrder(design, script, from_seconds(400)))[1]
+    return record_scenes(TrialConfig(design, script, from_seconds(400)))[1]
 
 
 def overlap(one: Box, other: Box) -> bool:

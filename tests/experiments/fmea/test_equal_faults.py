@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sengu
 from sengu.experiments.api.designs import Design
-from sengu.experiments.commands.faults.answer import surveyed
+from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.fmea.symmetry import HostSymmetry
 
 SHOP = """
@@ -26,7 +26,7 @@ def test_only_hosts_that_differ_in_nothing_are_equal() -> None:
 def test_equal_faults_have_the_same_consequences() -> None:
     """A design with twenty application servers would take ten times as long."""
     told: list[str] = []
-    found = surveyed(
+    found = analyse_design(
         Design.of(sengu.design(SHOP)),
         pairs=False,
         lasts="30min",

@@ -9,7 +9,7 @@ from sengu.experiments.fmea.failure_modes import (
     possible_faults,
     possible_pairs,
 )
-from sengu.experiments.fmea.survey import TrialBatch, try_at
+from sengu.experiments.fmea.survey import TrialBatch, run_batch
 from sengu.experiments.fmea.symmetry import DesignParts
 from sengu.experiments.spec.load import parse_spec
 from sengu.models.assembly.design.design import DesignSpec
@@ -53,7 +53,7 @@ def test_a_part_has_the_consequences_of_the_whole(design: DesignSpec) -> None:
         sizes.add(len(part.hosts))
         if part is not design:
             whole = TrialBatch(design, range(7, 8), fault)
-            assert try_at(whole._replace(design=part)) == try_at(whole)
+            assert run_batch(whole._replace(design=part)) == run_batch(whole)
     assert sizes >= {3, 4, 7}
 
 

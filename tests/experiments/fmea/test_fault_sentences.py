@@ -7,7 +7,7 @@ import re
 from pathlib import Path
 
 from sengu.experiments.api.designs import Design
-from sengu.experiments.commands.faults.answer import FaultChanges, Faults, surveyed
+from sengu.experiments.commands.faults.answer import FaultChanges, Faults, analyse_design
 from sengu.experiments.fmea.consequences import RETURNS, Consequences
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.table import change_table, fault_table
@@ -81,7 +81,7 @@ def test_faults_of_assumed_hosts_count_where_no_other_host_is(tmp_path: Path) ->
     """A my.cnf names no host: 'no single fault does harm' would stand above a table of them."""
     written = tmp_path / "pair.yaml"
     written.write_text(f"{PAIR}provenance: {{assumed-hosts: [db1, db2, app]}}\n")
-    found = surveyed(Design.of(written), trials=1, workers=1)
+    found = analyse_design(Design.of(written), trials=1, workers=1)
     said = [part.strip() for part in found.parts() if isinstance(part, str)]
     assert len(found.harmful) > 1
     assert f"{headline(found.harmful, 'pair')}." in said

@@ -7,7 +7,7 @@ from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.findings import describe_failover, finding_of, rank_findings
 from sengu.experiments.fmea.remedies import with_remedies
-from sengu.experiments.fmea.survey import findings
+from sengu.experiments.fmea.survey import survey_faults
 from tests.support.site_designs import TWO_ROOMS
 
 REDIS = parse_design("""
@@ -31,7 +31,7 @@ applications: {web: {instances: [w], stores: [db]}}
 def survey(design, *faults):
     tried = [mode for mode in possible_faults(design.spec, REPAIRED_NS) if mode.name in faults]
     assert len(tried) == len(faults)
-    return findings(design.spec, tried, trials=1, seed=0, workers=1)
+    return survey_faults(design.spec, tried, trials=1, seed=0, workers=1)
 
 
 def ranked(design, outcomes, profile="two-regions"):

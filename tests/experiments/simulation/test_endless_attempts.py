@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.sim.clock import from_seconds
 from tests.support.shipped_specs import design_of
 
@@ -23,7 +23,7 @@ def tried(design: str, *faults: str, lasts_s: float, options=(), seed=1) -> Tria
     """What comes of faults that last so long."""
     spec = design_of(design, options)
     script = parse_script(spec, tuple(f"{fault} {lasts_s}s" for fault in faults))
-    return run_trial(TrialOrder(spec, script, from_seconds(lasts_s + 600), seed=seed))
+    return run_trial(TrialConfig(spec, script, from_seconds(lasts_s + 600), seed=seed))
 
 
 @pytest.mark.parametrize(
@@ -78,5 +78,5 @@ def test_a_failure_after_a_long_calm_ends_like_an_early_one() -> None:
     """If this fails, what went well for months counts as one long attempt."""
     spec = design_of("patroni-3-hosts")
     script = parse_script(spec, ("down b at 100d for 400s", "down c at 100d for 400s"))
-    trial = run_trial(TrialOrder(spec, script, from_seconds(101 * DAY_S)))
+    trial = run_trial(TrialConfig(spec, script, from_seconds(101 * DAY_S)))
     assert trial.recorder.seconds("down") < 500

@@ -12,7 +12,7 @@ from sengu.experiments.commands.inject.answer import ordered_trials
 from sengu.experiments.commands.inject.remarks import remarks_on
 from sengu.experiments.fmea.failure_modes import possible_faults
 from sengu.experiments.fmea.findings import finding_of
-from sengu.experiments.fmea.survey import findings
+from sengu.experiments.fmea.survey import survey_faults
 from sengu.experiments.fmea.table import row_of
 from sengu.experiments.simulation.timeline.timeline import trial_timeline
 from sengu.experiments.simulation.trials.harm import (
@@ -103,7 +103,7 @@ def test_a_split_brain_without_an_end_is_told_to_its_end(tmp_path: Path) -> None
     trial, harm = _tried(design, tmp_path, away, until="20min", scripts=[str(script)])
     assert "redis@a, redis@b: both accept writes" in " ".join(remarks_on(trial))
     assert "only one master can stay" in describe_lost_writes(harm)
-    _, timeline = trial_timeline(trial.order)
+    _, timeline = trial_timeline(trial.config)
     assert timeline.intervals["end_s"].max() - timeline.origin_s == pytest.approx(1200)
 
 
@@ -158,7 +158,7 @@ def test_some_users_are_not_all_users(tmp_path: Path) -> None:
     )
     design, wanted = sengu.design(str(file)).spec, {"cut a-b", "hang patroni@db1"}
     tried = [one for one in possible_faults(design, 1800 * NS_PER_S) if one.name in wanted]
-    found = findings(design, tried, trials=1, seed=0, workers=1)
+    found = survey_faults(design, tried, trials=1, seed=0, workers=1)
     said = " ".join(finding_of(outcome, design).title for outcome in found)
     assert "a and b are partitioned, half of the users are down until" in said
     assert "two masters of orders accept writes until" in said

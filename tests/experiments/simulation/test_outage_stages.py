@@ -8,7 +8,7 @@ from sengu.experiments.simulation.recording.driven_world import RunOrder
 from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.simulation.trials.trial import (
     Trial,
-    TrialOrder,
+    TrialConfig,
     no_faults,
     parse_script,
     run_trial,
@@ -21,7 +21,7 @@ from tests.support.shipped_specs import AS_MEASURED, design_of
 def trial(design: str, *faults: str, until_s: int = 600) -> Trial:
     """The design under a script, from its start."""
     spec = design_of(design, AS_MEASURED if design.startswith("sentinel-") else ())
-    return run_trial(TrialOrder(spec, parse_script(spec, faults), until_s * NS_PER_S, 0, 1))
+    return run_trial(TrialConfig(spec, parse_script(spec, faults), until_s * NS_PER_S, 0, 1))
 
 
 def stages(done: Trial) -> dict[str, float]:
@@ -55,7 +55,7 @@ def test_clients_that_stay_on_the_demoted_master_are_stuck() -> None:
     cut = "cut east-west at 60s for 45s"
     assert stages(trial("deck-redis", cut))["stuck"] > 60.0
     spec = design_of("deck-redis", ("applications.app.stores.foo.leaves-on-read-only=yes",))
-    leaving = run_trial(TrialOrder(spec, parse_script(spec, [cut]), 600 * NS_PER_S, 0, 1))
+    leaving = run_trial(TrialConfig(spec, parse_script(spec, [cut]), 600 * NS_PER_S, 0, 1))
     assert "stuck" not in stages(leaving)
 
 

@@ -7,8 +7,8 @@ import pytest
 import sengu
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.fmea.findings import finding_of
-from sengu.experiments.fmea.survey import findings
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.fmea.survey import survey_faults
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import from_seconds
 
 HOOKED = {
@@ -43,7 +43,7 @@ def test_the_update_method_decides_whether_a_replica_is_promoted(
     setting = f"cloudnative-pg.orders.primary-update-method={method}"
     spec = sengu.Design.of("cloudnative-pg", [setting]).spec
     script = parse_script(spec, ("rolling-update orders at 60s",))
-    trial = run_trial(TrialOrder(spec, script, from_seconds(900), engine="audit"))
+    trial = run_trial(TrialConfig(spec, script, from_seconds(900), engine="audit"))
     store = trial.world.stores["orders"]
     (master,) = store.accepting
     assert (master.process.host.name == "node-a") is stays
@@ -80,7 +80,7 @@ def test_a_clean_stop_of_all_nodes_is_in_the_table_of_faults() -> None:
     """Galera does not form again by itself, which no crash of one node shows."""
     spec = sengu.Design.of("galera-haproxy").spec
     stops = [mode for mode in possible_faults(spec, REPAIRED_NS) if mode.name == "stop-all db"]
-    (outcome,) = findings(spec, stops, trials=1, seed=0, workers=1)
+    (outcome,) = survey_faults(spec, stops, trials=1, seed=0, workers=1)
     assert finding_of(outcome, spec).effect == "nobody can write until an operator acts"
 
 

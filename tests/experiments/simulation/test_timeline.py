@@ -16,7 +16,7 @@ from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
 from sengu.experiments.simulation.timeline.marks import Places, marks_of
 from sengu.experiments.simulation.timeline.selection import MOST_LANES
 from sengu.experiments.simulation.timeline.timeline import Timeline, tables_of, trial_timeline
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.models.assembly.systems import SYSTEMS
@@ -27,9 +27,9 @@ from sengu.sim.trace import Record
 DAY_S = 86_400.0
 
 
-def order(design: str, *faults: str, until_s: int = 240) -> TrialOrder:
+def order(design: str, *faults: str, until_s: int = 240) -> TrialConfig:
     _, spec = load_design(design)
-    return TrialOrder(spec, parse_script(spec, faults), until_s * NS_PER_S)
+    return TrialConfig(spec, parse_script(spec, faults), until_s * NS_PER_S)
 
 
 def picture(design: str, *faults: str, until_s: int = 240) -> Timeline:

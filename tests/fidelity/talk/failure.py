@@ -11,7 +11,7 @@ from sengu.experiments.simulation.trials.event_log import EventLog
 from sengu.experiments.simulation.trials.trial import (
     Attach,
     Trial,
-    TrialOrder,
+    TrialConfig,
     parse_script,
     run_trial,
 )
@@ -30,7 +30,7 @@ class Command:
     sets: tuple[str, ...] = ()
     seed: int = 0
 
-    def order(self, replication: int = 0) -> TrialOrder:
+    def order(self, replication: int = 0) -> TrialConfig:
         """Return the trial of that number, as the command would run it."""
         return replace(_first_order(self), replication=replication)
 
@@ -43,10 +43,10 @@ class Command:
 
 
 @cache
-def _first_order(command: Command) -> TrialOrder:
+def _first_order(command: Command) -> TrialConfig:
     _, spec = load_design(command.design, command.sets)
     script = parse_script(spec, command.faults)
-    return TrialOrder(spec, script, parse_duration(command.until), command.seed)
+    return TrialConfig(spec, script, parse_duration(command.until), command.seed)
 
 
 def trials(command: Command, n: int, *attach: Attach) -> Iterator[tuple[Trial, EventLog]]:

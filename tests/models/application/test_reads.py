@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.sim.clock import from_seconds
 from sengu.sim.engine import Engine
 from tests.support.shipped_specs import design_of
@@ -14,7 +14,7 @@ READS = "applications.shop.stores.cart.reads={rate: 950/s}"
 
 def tried(fault: str, engine: Engine = "fast") -> Trial:
     design = design_of("keepalived-pair", (READS,))
-    order = TrialOrder(design, parse_script(design, (fault,)), from_seconds(60.0), engine=engine)
+    order = TrialConfig(design, parse_script(design, (fault,)), from_seconds(60.0), engine=engine)
     return run_trial(order)
 
 
@@ -44,7 +44,7 @@ def test_reads_follow_the_address_that_moves() -> None:
         ),
     )
     script = parse_script(design, ("down lb1 at 10s for 5min",))
-    trial = run_trial(TrialOrder(design, script, from_seconds(200.0)))
+    trial = run_trial(TrialConfig(design, script, from_seconds(200.0)))
     assert 3.0 < trial.class_seconds()["down"] < 12.0
 
 
@@ -64,6 +64,6 @@ def test_a_client_finds_the_master_among_several_hosts() -> None:
     )
     design = design_of("keepalived-pair", sets)
     script = parse_script(design, ("down db1 at 10s for 60s",))
-    trial = run_trial(TrialOrder(design, script, from_seconds(40.0)))
+    trial = run_trial(TrialConfig(design, script, from_seconds(40.0)))
     led_to = {pool.server for one in trial.world.instances for pool in one.pools}
     assert led_to == set(trial.world.stores["cart"].accepting)

@@ -9,7 +9,7 @@ import pytest
 
 import sengu
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.models.base.stores.store import Store
 from sengu.models.postgresql.server import PostgresqlServer
@@ -95,7 +95,7 @@ def test_a_primary_that_is_deleted_waits_for_its_clients(stop_delay: str, waits_
     settings = [f"cloudnative-pg.orders.stop-delay={stop_delay}"]
     _, design = load_design("cloudnative-pg", settings)
     script = parse_script(design, ("evict node-a at 60s",))
-    trial = run_trial(TrialOrder(design, script, from_seconds(400)))
+    trial = run_trial(TrialConfig(design, script, from_seconds(400)))
     promoted = EventLog(trial.world.trace.records, trial.fault_ns).first("chosen")
     assert promoted is not None
     assert waits_s < promoted.at_s < waits_s + 5
@@ -131,7 +131,7 @@ def test_max_sync_replicas_falls_to_the_minimum(least: int, waits_for: int) -> N
     wanted = f"{{number: 2, data-durability: preferred, min-sync-replicas: {least}}}"
     _, design = load_design("cloudnative-pg", [f"cloudnative-pg.orders.synchronous={wanted}"])
     script = parse_script(design, ("down node-b at 60s for 1h",))
-    trial = run_trial(TrialOrder(design, script, from_seconds(300)))
+    trial = run_trial(TrialConfig(design, script, from_seconds(300)))
     assert trial.world.stores["orders"].first_master.synchronous_number == waits_for
 
 
@@ -162,7 +162,7 @@ def store_after(faults: list[str], *settings: str) -> Store:
     _, design = load_design(
         "cloudnative-pg", [f"cloudnative-pg.orders.{text}" for text in settings]
     )
-    trial = run_trial(TrialOrder(design, parse_script(design, (*faults,)), from_seconds(300)))
+    trial = run_trial(TrialConfig(design, parse_script(design, (*faults,)), from_seconds(300)))
     return trial.world.stores["orders"]
 
 

@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.inject.answer import ordered_trials
-from sengu.experiments.fmea.consequences import tried
+from sengu.experiments.fmea.consequences import simulate_consequences
 
 HOSTS = {"zone1": ["a", "web"], "zone2": ["b"]}
 LOST = "down a at 60s for 30min"
@@ -124,7 +124,7 @@ def test_the_old_master_comes_back_as_a_stand_by() -> None:
             },
         }
         _, (order,) = ordered_trials(design, "isolate a at 60s for 5min", until="20min")
-        found = tried(order, passes=False)
+        found = simulate_consequences(order, passes=False)
         assert 25.0 < found.down_s < 60.0, store
         assert (found.split_brain_s, found.protection) == (0.0, "after repair"), store
 

@@ -8,9 +8,9 @@ import pytest
 
 import sengu
 from sengu.experiments.figures.drawings.topology import topology_of
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.profile import PeopleSpec
-from sengu.models.base.changes import beside_applications
+from sengu.models.base.changes import propose_local_proxies
 from sengu.models.proxysql.system import PROXYSQL
 from sengu.sim.clock import from_seconds
 from tests.support.prompt_operator import AT_ONCE
@@ -45,7 +45,7 @@ def tried(
         }
     ).spec
     script = parse_script(design, tuple(fault.split("; ")))
-    order = TrialOrder(design, script, from_seconds(lasts_s), people=people, engine=engine)
+    order = TrialConfig(design, script, from_seconds(lasts_s), people=people, engine=engine)
     return run_trial(order)
 
 
@@ -140,7 +140,7 @@ def test_proxysql_leaves_a_node_that_fails(fault: str, least_s: float) -> None:
     script = parse_script(
         design, (f"{fault} at 5s for 90s" if "iso" in fault else f"{fault} at 5s",)
     )
-    trial = run_trial(TrialOrder(design, script, from_seconds(60)))
+    trial = run_trial(TrialConfig(design, script, from_seconds(60)))
     assert least_s < trial.class_seconds()["down"] < least_s + 8
     (pool,) = trial.world.instances[0].pools
     assert pool.writes_to is trial.world.stores["db"].servers["mysql@b"]
@@ -210,10 +210,10 @@ def test_no_node_is_drawn_as_a_master() -> None:
 def test_a_single_proxysql_is_proposed_beside_each_application() -> None:
     """If this fails, `sengu improve` leaves the one host alone whose loss stops all."""
     design = sengu.design(BEHIND_ONE_PROXYSQL)
-    (change,) = beside_applications(design.spec, PROXYSQL)
+    (change,) = propose_local_proxies(design.spec, PROXYSQL)
     better = sengu.Design.of(design, change.settings).spec
     assert better.proxysql["db"].hosts == ("x", "y")
-    assert not [*beside_applications(better, PROXYSQL)]
+    assert not [*propose_local_proxies(better, PROXYSQL)]
 
 
 def test_a_sheet_sends_no_query_to_an_arbitrator() -> None:

@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.profile import PeopleSpec
 from sengu.sim.clock import from_seconds
 from sengu.sim.laws import Fixed
@@ -39,7 +39,7 @@ def tried(
     ).spec
     script = parse_script(design, tuple(fault.split("; ")))
     return run_trial(
-        TrialOrder(design, script, from_seconds(lasts_s), people=people, engine=engine)
+        TrialConfig(design, script, from_seconds(lasts_s), people=people, engine=engine)
     )
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.load import parse_spec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.errors import SpecError
@@ -92,7 +92,7 @@ def test_a_slow_section_does_not_hold_the_others_up() -> None:
     readers = "{of: pg, check: httpchk, uri: /replica, inter: 30s}"
     design = design_of("patroni-haproxy", (f"haproxy.local.listen.readers={readers}",))
     script = parse_script(design, ["restart haproxy@web1 at 60s after 1s"])
-    trial = run_trial(TrialOrder(design, script, from_seconds(120.0), 0, 0))
+    trial = run_trial(TrialConfig(design, script, from_seconds(120.0), 0, 0))
     marked_s = [
         (one.time_ns - trial.fault_ns) / 1e9 - 1.0
         for one in trial.world.trace.records
@@ -211,7 +211,7 @@ def test_requests_fail_until_haproxy_has_taken_an_instance_out(
     """If this fails, calls through a HAProxy do not depend on it, or not on its checks."""
     design = parse_spec(API, "api.yaml", DesignSpec)
     script = parse_script(design, (fault,))
-    trial = run_trial(TrialOrder(design, script, from_seconds(60.0)))
+    trial = run_trial(TrialConfig(design, script, from_seconds(60.0)))
     assert least_s <= trial.class_seconds()["down"] <= most_s
 
 

@@ -6,7 +6,7 @@ from functools import cache
 
 import pytest
 
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.study.estimators.importance_sampling.cycles import state_at_rest
 from sengu.models.keepalived.vrrp import VrrpInstance
 from sengu.sim.clock import from_seconds, to_seconds
@@ -21,7 +21,7 @@ def tried(
     """Run a trial of the shipped pair: lb1 has the address, and both lead to Redis."""
     design = design_of("keepalived-pair", sets)
     script = parse_script(design, faults)
-    return run_trial(TrialOrder(design, script, from_seconds(until_s), 0, replication))
+    return run_trial(TrialConfig(design, script, from_seconds(until_s), 0, replication))
 
 
 def entered(trial: Trial, role: str) -> list[tuple[float, str]]:

@@ -13,7 +13,7 @@ from sengu.experiments.api.configs import check_configs
 from sengu.experiments.cli import main
 from sengu.experiments.commands.tune.patch import edited, edits_of
 from sengu.experiments.fmea.remedies import proposed_changes
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.configs.drafts.every import drafted, left_out
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
@@ -117,7 +117,7 @@ def test_connector_j_writes_at_another_node_only_if_it_is_told(url: str, goes_on
     line = f"spring.datasource.url=jdbc:{url}connectTimeout=1000&socketTimeout=1000"
     spec = design({**GALERA, "application.properties": line})
     script = parse_script(spec, ("down one at 10s for 1h",))
-    down_s = dict(run_trial(TrialOrder(spec, script, from_seconds(100))).class_seconds())["down"]
+    down_s = dict(run_trial(TrialConfig(spec, script, from_seconds(100))).class_seconds())["down"]
     assert (down_s < 30) == goes_on
 
 
@@ -125,7 +125,9 @@ def test_the_first_host_that_answers_may_be_read_only() -> None:
     """If this fails, Connector/J seems to look for the primary of a group."""
     url = "jdbc:mysql://one,two,three/db?failOverReadOnly=false&connectTimeout=1000&socketTimeout=1000"
     spec = design({**set_up_by_the_shell(), "app.env": f"URL={url}"})
-    trial = run_trial(TrialOrder(spec, parse_script(spec, ("down one at 10s",)), from_seconds(200)))
+    trial = run_trial(
+        TrialConfig(spec, parse_script(spec, ("down one at 10s",)), from_seconds(200))
+    )
     assert dict(trial.class_seconds())["down"] > 180
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sengu
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.simulation.world.world import World
 from sengu.sim.clock import from_seconds
 
@@ -18,7 +18,7 @@ DESIGN = {
 def routes(fault: str, *settings: str) -> list[tuple[float, str]]:
     """Each change of the server that Router leads to, in seconds after the fault."""
     design = sengu.Design.of(DESIGN, [*settings]).spec
-    trial = run_trial(TrialOrder(design, parse_script(design, (fault,)), from_seconds(200)))
+    trial = run_trial(TrialConfig(design, parse_script(design, (fault,)), from_seconds(200)))
     return [
         ((record.time_ns - trial.fault_ns) / 1e9, dict(record.fields)["servers"])
         for record in trial.world.trace.records
@@ -50,7 +50,7 @@ def test_a_primary_that_shuts_down_stalls_the_refresh() -> None:
 
 def world_after(faults: tuple[str, ...], until_s: float, *settings: str) -> World:
     design = sengu.Design.of(DESIGN, [*settings]).spec
-    return run_trial(TrialOrder(design, parse_script(design, faults), from_seconds(until_s))).world
+    return run_trial(TrialConfig(design, parse_script(design, faults), from_seconds(until_s))).world
 
 
 def test_a_slow_refresh_reads_the_group_as_it_is_at_its_end() -> None:

@@ -9,7 +9,7 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.tune.time_outs import time_outs_of
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.configs.drafts.every import drafted
 from sengu.experiments.spec.profile import PeopleSpec
 from sengu.models.assembly.configs.deployment import Deployment
@@ -34,7 +34,7 @@ def tried(
 ) -> Trial:
     design = sengu.Design.of(SHORT, [*STEADY, *settings]).spec
     script = parse_script(design, tuple(fault.split("; ")))
-    return run_trial(TrialOrder(design, script, from_seconds(lasts_s), people=people))
+    return run_trial(TrialConfig(design, script, from_seconds(lasts_s), people=people))
 
 
 def writers(trial: Trial) -> str:
@@ -197,7 +197,7 @@ def test_proxysql_follows_the_primary_of_a_group() -> None:
     """If this fails, a group behind ProxySQL is down for good when its primary dies."""
     group = {"mysql": {}, "orchestrator": {}, "group-replication": {"db": ["a", "b", "c"]}}
     design = sengu.design(SHORT | group).spec
-    trial = run_trial(TrialOrder(design, parse_script(design, (DEAD,)), from_seconds(120)))
+    trial = run_trial(TrialConfig(design, parse_script(design, (DEAD,)), from_seconds(120)))
     assert 20 < down_s(trial) < 35
 
 

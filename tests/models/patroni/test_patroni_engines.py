@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.sim.clock import from_seconds
 
@@ -30,7 +30,7 @@ def test_engines_agree(script: str, option: str) -> None:
     _, design = load_design("patroni-3-hosts", [f"patroni.pg.{option}"])
     faults = parse_script(design, tuple(script.split("; ")))
     fast, naive = (
-        run_trial(TrialOrder(design, faults, from_seconds(150.0), engine=engine))
+        run_trial(TrialConfig(design, faults, from_seconds(150.0), engine=engine))
         for engine in ("audit", "naive")
     )
     assert fast.world.trace.records == naive.world.trace.records

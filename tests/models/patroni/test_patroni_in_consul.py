@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.stores.dcs import find
@@ -25,7 +25,7 @@ def _in_consul() -> DesignSpec:
 
 def _events(fault: str, engine: Engine) -> list[Record]:
     design = _in_consul()
-    order = TrialOrder(design, parse_script(design, (fault,)), from_seconds(150.0), 1, 0, engine)
+    order = TrialConfig(design, parse_script(design, (fault,)), from_seconds(150.0), 1, 0, engine)
     return run_trial(order).world.trace.records
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import sengu
 from sengu.experiments.commands.inject.remarks import remarks_on
-from sengu.experiments.fmea.consequences import tried
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.fmea.consequences import simulate_consequences
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S
 from tests.support.patroni_trials import Seen
 from tests.support.people_worlds import PeopleWorld
@@ -45,7 +45,7 @@ def test_two_servers_do_not_survive_a_second_failure_without_a_rewind() -> None:
     assert seen.writes_to == ["b"]
     assert not seen.cluster.protected
     # `sengu faults` says "(unprotected)" then.
-    assert tried(seen.trial.order, passes=False).protection == "by a person"
+    assert simulate_consequences(seen.trial.config, passes=False).protection == "by a person"
 
 
 def test_somebody_is_told_of_a_standby_that_is_left_behind() -> None:
@@ -69,7 +69,7 @@ def test_who_has_no_patroni_is_not_sent_to_it() -> None:
     """If this fails, somebody is told to run a program that the design does not have."""
     design = sengu.parse_design(BY_HAND).spec
     script = parse_script(design, ["kill web1@c at 60s"])
-    trial = run_trial(TrialOrder(design, script, 600 * NS_PER_S))
+    trial = run_trial(TrialConfig(design, script, 600 * NS_PER_S))
     old, new = trial.world.stores["pg"].servers.values()
     new.promote()
     trial.world.kernel.run_until(trial.end_ns + 60 * NS_PER_S)

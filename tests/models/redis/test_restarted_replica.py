@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import from_seconds
 
 FAULTS = "kill redis@b at 60s", "kill redis@a at 61s", "restart redis@b at 62s after 1s"
@@ -29,6 +29,6 @@ def test_redis_since_6_2_2_promotes_a_replica_that_never_saw_its_master(version,
             "applications": {"web": {"instances": ["c"], "stores": ["shop"]}},
         }
     ).spec
-    order = TrialOrder(design, parse_script(design, FAULTS), from_seconds(600))
+    order = TrialConfig(design, parse_script(design, FAULTS), from_seconds(600))
     down_s = run_trial(order).recorder.seconds("down")
     assert (down_s < 60) == promoted

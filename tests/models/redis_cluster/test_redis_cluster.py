@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.simulation.trials.event_log import EventLog
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.profile import PeopleSpec
 from sengu.models.redis.server import RedisServer
 from sengu.models.redis_cluster.shards import ShardManager
@@ -54,7 +54,7 @@ def tried(
         }
     ).spec
     script = parse_script(design, tuple(fault.split("; ")))
-    order = TrialOrder(design, script, from_seconds(lasts_s), replication=number, people=people)
+    order = TrialConfig(design, script, from_seconds(lasts_s), replication=number, people=people)
     return run_trial(order)
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.models.script import endless
 from sengu.models.script.code import Code, CodeError, giving, remarks, unused
 from sengu.models.script.rounds import MOST_COMPARED
@@ -30,7 +30,7 @@ def run(code: str, *faults: str, engine: str = "fast", until_s: int = 100) -> li
     """What is traced of a script and others; times count from the start of the run."""
     with giving([Code.given(code, "own.py")]):
         design = sengu.parse_design(SHOP).spec
-    order = TrialOrder(design, parse_script(design, faults), until_s * NS_PER_S, engine=engine)
+    order = TrialConfig(design, parse_script(design, faults), until_s * NS_PER_S, engine=engine)
     return run_trial(order).world.trace.records
 
 
@@ -260,7 +260,7 @@ def own(host):
 """
     with giving([Code.given(code, "own.py")]):
         design = sengu.parse_design(SHOP).spec
-    world = run_trial(TrialOrder(design, (), 60 * NS_PER_S)).world
+    world = run_trial(TrialConfig(design, (), 60 * NS_PER_S)).world
     compared = world.scripts["own@b"].rounds.compared
     assert MOST_COMPARED < compared < 1.1 * MOST_COMPARED
 

@@ -6,8 +6,8 @@ import pytest
 
 import sengu
 from sengu.experiments.fmea.failure_modes import possible_faults
-from sengu.experiments.simulation.trials.rig import Rig
-from sengu.experiments.simulation.trials.trial import TrialOrder, run_trial
+from sengu.experiments.simulation.trials.runner import TrialRunner
+from sengu.experiments.simulation.trials.trial import TrialConfig, run_trial
 from sengu.experiments.simulation.world.building import build_world
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.script.code import Code, giving
@@ -141,8 +141,8 @@ def test_a_calm_day_costs_nothing() -> None:
 
 def test_trials_in_one_world_are_like_trials_in_new_ones(design: DesignSpec) -> None:
     """`sengu faults` would tell other consequences than `sengu inject`."""
-    rig = Rig(TrialOrder(design, (), 0))
+    rig = TrialRunner(TrialConfig(design, (), 0))
     for fault in possible_faults(design, 60 * NS_PER_S)[::9]:
-        order = TrialOrder(design, fault.script, 150 * NS_PER_S)
+        order = TrialConfig(design, fault.script, 150 * NS_PER_S)
         records = rig.run(order.faults, order.until_ns).world.trace.records
         assert records == run_trial(order).world.trace.records

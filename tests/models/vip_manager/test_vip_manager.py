@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sengu
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.models.vip_manager.spec import VipManagerSpec
 from sengu.sim.clock import from_seconds, to_seconds
 from tests.support.shipped_specs import design_of
@@ -21,7 +21,7 @@ def tried(
     """Run a trial of the shipped design: a leads, and has the address."""
     design = design_of("patroni-vip-manager", sets)
     script = parse_script(design, faults)
-    return run_trial(TrialOrder(design, script, from_seconds(until_s), 0, replication))
+    return run_trial(TrialConfig(design, script, from_seconds(until_s), 0, replication))
 
 
 def holders(trial: Trial) -> list[str]:

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.trials.harm import harm_of
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import from_seconds
@@ -37,10 +37,10 @@ class Chain(NamedTuple):
         """The design."""
         return _design(self.design)
 
-    def order(self, replication: int = 0, engine: Engine = "fast") -> TrialOrder:
+    def order(self, replication: int = 0, engine: Engine = "fast") -> TrialConfig:
         """Return the order for one simulated trial; raises ValueError for a wrong fault."""
         script = parse_script(self.spec, self.faults)
-        return TrialOrder(self.spec, script, from_seconds(self.until_s), 0, replication, engine)
+        return TrialConfig(self.spec, script, from_seconds(self.until_s), 0, replication, engine)
 
 
 class Outcome(NamedTuple):

@@ -15,7 +15,7 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.trials.event_log import EventLog, Milestones
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.etcd.cluster import EtcdCluster
@@ -137,7 +137,7 @@ def _simulate(design: DesignSpec, fault: str, row: Row, replication: int, seed: 
     etcd_leader = _etcd_leader(fault, row, replication)
     faults = parse_script(design, _script(fault, row, etcd_leader))
     until_ns = from_seconds(FAULT_S + _OBSERVED_S)
-    order = TrialOrder(design, faults, until_ns, seed, replication)
+    order = TrialConfig(design, faults, until_ns, seed, replication)
     trial = run_trial(order, lambda trial: _prepare(trial, fault, row, etcd_leader))
     return _milestones(trial, fault, faults)
 

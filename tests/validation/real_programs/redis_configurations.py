@@ -13,7 +13,7 @@ from typing import Final
 from sengu.experiments.commands.inject.instruments import AS_USUAL, Setup
 from sengu.experiments.commands.inject.milestones import milestones
 from sengu.experiments.simulation.trials.event_log import Milestones
-from sengu.experiments.simulation.trials.trial import Attach, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Attach, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.sim.clock import from_seconds
 from tests.support.shipped_specs import AS_MEASURED
@@ -285,7 +285,7 @@ def simulated(
         harness.append(restarter(measured))
     return [
         milestones(
-            run_trial(TrialOrder(design, faults, until_ns, seed, replication), *harness),
+            run_trial(TrialConfig(design, faults, until_ns, seed, replication), *harness),
             configuration.setup,
         )
         for replication in replications

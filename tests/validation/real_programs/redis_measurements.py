@@ -123,4 +123,4 @@ def info_after_settling(measured: Measured) -> Attach:
 
 
 def _row_of(trial: Trial, measured: Measured) -> Mapping[str, str]:
-    return measured[trial.order.replication * _STRIDE % len(measured)]
+    return measured[trial.config.replication * _STRIDE % len(measured)]

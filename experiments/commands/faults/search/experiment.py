@@ -11,8 +11,8 @@ from sengu.experiments.commands.faults.search.goals import Goal
 from sengu.experiments.commands.faults.search.states import Phase, StateRecorder
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.fault_script import parse_fault
-from sengu.experiments.simulation.trials.rig import Rig
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script
+from sengu.experiments.simulation.trials.runner import TrialRunner
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.errors import SpecError
@@ -61,10 +61,10 @@ class Experiment(NamedTuple):
         """Return when the trial of a chain ends."""
         return chain.end_ns + self.goal.after_ns
 
-    def order(self, chain: Chain) -> TrialOrder:
+    def order(self, chain: Chain) -> TrialConfig:
         """Return the order for a trial of a chain in a world of its own, as `sengu inject` runs."""
         faults = parse_script(self.design, chain.texts)
-        return TrialOrder(self.design, faults, self.until_ns(chain), chain.seed)
+        return TrialConfig(self.design, faults, self.until_ns(chain), chain.seed)
 
     def run(self, chain: Chain) -> Run:
         """Simulate a chain; raises ValueError if the design lacks one of its targets."""
@@ -130,16 +130,19 @@ class _RigCache:
 
     def __init__(self) -> None:
         self._design: DesignSpec | None = None
-        self._rigs: dict[int, tuple[Rig, StateRecorder]] = {}
+        self._rigs: dict[int, tuple[TrialRunner, StateRecorder]] = {}
 
-    def get(self, design: DesignSpec, seed: int) -> tuple[Rig, StateRecorder]:
+    def get(self, design: DesignSpec, seed: int) -> tuple[TrialRunner, StateRecorder]:
         """Return the world of a seed, built on first use."""
         if design is not self._design and design != self._design:
             self.clear()
         self._design = design
         if seed not in self._rigs:
             recorder = StateRecorder()
-            self._rigs[seed] = Rig(TrialOrder(design, (), 0, seed), recorder.attach), recorder
+            self._rigs[seed] = (
+                TrialRunner(TrialConfig(design, (), 0, seed), recorder.attach),
+                recorder,
+            )
         return self._rigs[seed]
 
     def clear(self) -> None:

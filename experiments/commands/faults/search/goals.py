@@ -79,7 +79,7 @@ def writes_lost(trial: Trial) -> float:
 def unrepaired_outage_s(trial: Trial) -> float:
     """How long users were down after the last repair; 0 unless mostly so, and still now."""
     repaired_ns = trial.start_ns + max(
-        (fault.at_ns + (fault.lasts_ns or 0) for fault in trial.order.faults), default=0
+        (fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults), default=0
     )
     down_ns = sum(
         end_ns - max(start_ns, repaired_ns)

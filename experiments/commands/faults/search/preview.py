@@ -13,7 +13,7 @@ from sengu.experiments.commands.faults.search.explore import Search
 from sengu.experiments.commands.faults.search.goals import ANY_HARM, GOALS
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import Event, story_of
-from sengu.experiments.fmea.consequences import tried
+from sengu.experiments.fmea.consequences import simulate_consequences
 from sengu.experiments.fmea.findings import Finding, finding_of
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.sim.clock import format_duration
@@ -82,7 +82,7 @@ def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview
 def _finding(chain: Chain, experiment: Experiment) -> Finding | None:
     """Simulate a chain once more, for its consequences and their cause."""
     design, order = experiment.design, experiment.order(chain)
-    trials = (tried(order, passes=True),)
+    trials = (simulate_consequences(order, passes=True),)
     until, several = format_duration(order.until_ns), len(design.stores) > 1
     return finding_of(
         FaultOutcome(chain.name, chain.texts, until, chain.seed, trials, several), design

@@ -12,7 +12,7 @@ import sengu
 from sengu.experiments.simulation.logs.folder import LogLayout, write_logs
 from sengu.experiments.simulation.logs.formats import FORMS, Form, Zone
 from sengu.experiments.simulation.logs.listener import Listener
-from sengu.experiments.simulation.trials.trial import TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S
 
 SERVERS = ["db1", "db2", "db3"]
@@ -33,7 +33,7 @@ def explain_fault(
     """Return the report on a simulated fault, and the true length of its outage."""
     common = {"hosts": HOSTS, "haproxy": ["lb1"], "applications": {"shop": "web1"}}
     spec, listener = sengu.design(common | SYSTEMS[system]).spec, Listener()
-    order = TrialOrder(spec, parse_script(spec, (fault,)), 400 * NS_PER_S)
+    order = TrialConfig(spec, parse_script(spec, (fault,)), 400 * NS_PER_S)
     trial = run_trial(order, listener.attach)
     zones = dict.fromkeys(HOSTS, Zone(1.0, " CET"))
     layout = LogLayout(datetime(2026, 3, 1, 2, tzinfo=UTC), form=form, before_s=600.0, zones=zones)

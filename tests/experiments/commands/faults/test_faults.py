@@ -17,7 +17,7 @@ from sengu.experiments.fmea.failure_modes import (
     possible_faults,
     possible_pairs,
 )
-from sengu.experiments.fmea.survey import FaultOutcome, findings
+from sengu.experiments.fmea.survey import FaultOutcome, survey_faults
 from sengu.experiments.simulation.trials.trial import names_of
 from sengu.experiments.spec.catalogue import load_design
 
@@ -59,7 +59,7 @@ def test_the_failures_of_the_talk_are_found() -> None:
     design = load_design("deck-full")[1]
     asked = ("cut east-west", "kill redis@a01", "kill b1@b01", "kill b2@b02", "down admin01")
     possible = [one for one in possible_faults(design, REPAIRED_NS) if one.name in asked]
-    found = {one.fault: one for one in findings(design, possible, trials=4, seed=0, workers=1)}
+    found = {one.fault: one for one in survey_faults(design, possible, trials=4, seed=0, workers=1)}
     cut, redis, first, second, monitor = (found[name] for name in asked)
     # The Sentinels of one side promote a second master.
     assert cut.split_brain_s > 1800

@@ -13,7 +13,7 @@ from sengu.experiments.simulation.trials.event_log import Milestones
 from sengu.experiments.simulation.trials.trial import (
     REST_NS,
     Trial,
-    TrialOrder,
+    TrialConfig,
     parse_script,
     run_trial,
 )
@@ -32,7 +32,7 @@ def trial(
     spec = design_of(design, AS_MEASURED if design.startswith("sentinel-") else ())
     script = parse_script(spec, faults)
     until_ns = until_s * NS_PER_S
-    return run_trial(TrialOrder(spec, script, until_ns, replication=replication, engine=engine))
+    return run_trial(TrialConfig(spec, script, until_ns, replication=replication, engine=engine))
 
 
 def row(*faults: str, **options: object) -> Milestones:

@@ -11,7 +11,7 @@ from sengu.experiments.commands.faults.search.experiment import Experiment
 from sengu.experiments.commands.faults.search.explore import Search
 from sengu.experiments.commands.faults.search.goals import GOALS, Goal
 from sengu.experiments.commands.faults.search.space import VARIANTS, FaultSpace
-from sengu.experiments.simulation.trials.trial import Trial, TrialOrder, parse_script, run_trial
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S
 
 STRICT = ("patroni.pg.synchronous-mode=yes", "patroni.pg.synchronous-mode-strict=yes")
@@ -59,7 +59,7 @@ def test_a_deposed_leader_cannot_hand_over() -> None:
     """A member that is stopped before it learns of a new leader would make a second one."""
     design = sengu.Design.of("patroni-3-hosts").spec
     faults = ("hang a at 60s for 34s", "cut a-b at 94s for 0.4s", "down etcd@a at 94.4s for 66s")
-    trial = run_trial(TrialOrder(design, parse_script(design, faults), 200 * NS_PER_S))
+    trial = run_trial(TrialConfig(design, parse_script(design, faults), 200 * NS_PER_S))
     assert second_leaders(trial) == 0
 
 
@@ -73,7 +73,7 @@ def test_a_deposed_leader_cannot_hand_over() -> None:
 def test_a_deposed_primary_acknowledges_nothing(faults: tuple[str, ...], seed: int) -> None:
     """A backend crash would revive it during its shutdown, or it would overwrite the sync key."""
     design = sengu.Design.of("patroni-3-hosts", STRICT[:1]).spec
-    trial = run_trial(TrialOrder(design, parse_script(design, faults), 200 * NS_PER_S, seed))
+    trial = run_trial(TrialConfig(design, parse_script(design, faults), 200 * NS_PER_S, seed))
     assert GOALS["lost-writes"].measure(trial) < 1
     assert sum(server.is_master for server in trial.world.stores["pg"].servers.values()) == 1
 

@@ -245,7 +245,7 @@ def test_a_crash_of_a_model_is_not_a_harmless_chain(
     """One bug of a model would end the search, or CI would pass on chains that never ran."""
 
     def crashes(trial: Trial) -> float:
-        assert trial.order.faults[0].kind != "isolate", "a bug"
+        assert trial.config.faults[0].kind != "isolate", "a bug"
         return 0.0
 
     monkeypatch.setitem(goals.GOALS, "outage", GOALS["outage"]._replace(measure=crashes))
@@ -260,7 +260,7 @@ def test_a_crash_while_shrinking_is_reported(shop: sengu.Design) -> None:
     """The shorter chain would count as harmless, although nobody knows what it does."""
 
     def crashes_alone(trial: Trial) -> float:
-        assert len(trial.order.faults) == 2, "a bug"
+        assert len(trial.config.faults) == 2, "a bug"
         return 100.0
 
     experiment = Experiment(shop.spec, GOALS["split-brain"]._replace(measure=crashes_alone))

@@ -11,20 +11,20 @@ from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.trials.trial import (
     Attach,
     Trial,
-    TrialOrder,
-    strike,
+    TrialConfig,
+    inject_faults,
     trial_at_rest,
 )
 
 
-class Rig:
+class TrialRunner:
     """A design at rest that is struck by one script after the other.
 
     Each trial is what `run_trial` would make of the same order. What it holds is valid until the
     next one begins, as both happen in the same world. ``names``: what faults may strike there.
     """
 
-    def __init__(self, order: TrialOrder, *attach: Attach) -> None:
+    def __init__(self, order: TrialConfig, *attach: Attach) -> None:
         self._order = order
         self._beginning = Beginning(partial(_settled, order, *attach))
         self.names = self._beginning.again().world.targets.names
@@ -37,10 +37,12 @@ class Rig:
         """Run the next trial; raises ValueError for a fault whose target does not exist."""
         trial = self.at_rest()
         collect_after_trial()
-        return strike(replace(trial, order=replace(self._order, faults=faults, until_ns=until_ns)))
+        return inject_faults(
+            replace(trial, config=replace(self._order, faults=faults, until_ns=until_ns))
+        )
 
 
-def _settled(order: TrialOrder, *attach: Attach) -> Trial:
+def _settled(order: TrialConfig, *attach: Attach) -> Trial:
     trial = trial_at_rest(order, *attach)
     trial.world.kernel.settle()
     return trial
