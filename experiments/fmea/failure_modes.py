@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 from sengu.experiments.simulation.trials.fault_script import FaultCommand, parse_fault
 from sengu.experiments.simulation.trials.trial import names_of, runs_on_ns
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.assembly.faults.kinds import FAULT_KINDS, OF_PODS
+from sengu.models.assembly.faults.kinds import FAULT_KINDS, POD_KINDS
 from sengu.models.assembly.faults.targets import Sort, TargetNames
 from sengu.sim.clock import NS_PER_S, format_duration
 
@@ -170,7 +170,7 @@ def _tried(design: DesignSpec, names: TargetNames) -> Iterator[tuple[str, str, s
     for sort, kind, words in TRIED:
         for target in targets[sort]:
             yield kind, target, words
-    for kind in OF_PODS:
+    for kind in POD_KINDS:
         yield from ((kind, pod, POD_AWAY) for pod in names.pods)
     # What only some programs can have, such as a database that accepts no logins.
     for kind, fault in FAULT_KINDS.items():

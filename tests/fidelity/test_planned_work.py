@@ -21,7 +21,7 @@ from sengu.experiments.commands.plan.rollout import (
     simulate_rollout,
 )
 from sengu.experiments.simulation.trials.trial import TrialConfig, trial_at_rest
-from sengu.experiments.simulation.world.planned_rounds import CARELESS, Manner, Work
+from sengu.experiments.simulation.world.planned_rounds import CARELESS, RolloutPolicy, Work
 from sengu.experiments.simulation.world.planned_swaps import Switchovers
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.catalogue import load_design
@@ -43,8 +43,8 @@ CLUSTERS: Final[dict[str, tuple[str, ...]]] = {
     "redis-30s": ("sentinel.shop.down-after-milliseconds=30s",),
     "redis-5s": ("sentinel.shop.down-after-milliseconds=5s",),
 }
-ONE_BY_ONE: Final = Manner(masters_first=False, hands_over="no", waits="in-step")
-AT_ONCE: Final = Manner(masters_first=False, hands_over="no", waits="answers")
+ONE_BY_ONE: Final = RolloutPolicy(masters_first=False, hands_over="no", waits="in-step")
+AT_ONCE: Final = RolloutPolicy(masters_first=False, hands_over="no", waits="answers")
 
 
 Act = Callable[[World], object]
@@ -67,7 +67,7 @@ class Done(NamedTuple):
     kind: str
     program: str
     lasts: Law
-    manner: Manner
+    manner: RolloutPolicy
 
     def work(self, cluster: str) -> Work:
         program = self.program.format(store=cluster.partition("-")[0])
@@ -81,7 +81,7 @@ class Done(NamedTuple):
 SILENT, RESTART = Uniform(8.0, 18.0), Fixed(0.2)
 WORKS: Final[dict[str, Done | Act]] = {
     "reboot-careless": Done("reboot", "", SILENT, CARELESS),
-    "reboot-careful": Done("reboot", "", SILENT, Manner(False, "plain", "in-step")),
+    "reboot-careful": Done("reboot", "", SILENT, RolloutPolicy(False, "plain", "in-step")),
     "upgrade": Done("down", "{store}", Fixed(5.0), ONE_BY_ONE),
     "setting": Done("down", "{store}", RESTART, ONE_BY_ONE),
     "etcd-restart": Done("down", "etcd", RESTART, AT_ONCE),
@@ -164,7 +164,7 @@ def test_a_sentinel_failover_loses_writes_and_a_fenced_one_none(cluster: str) ->
     # Three clients write, each as often as the one that was counted.
     assert median(one.lost for one in courses) / 3 == pytest.approx(real, rel=0.15)
     done = WORKS["reboot-careful"]
-    manner = Manner(masters_first=False, hands_over="safely", waits="served")
+    manner = RolloutPolicy(masters_first=False, hands_over="safely", waits="served")
     fenced = simulate_rollout(design_of(cluster), done.work(cluster), manner)
     assert fenced.lost == 0
     assert down_s(fenced, "proxy") < 5.0

@@ -19,11 +19,11 @@ from sengu.experiments.simulation.trials.trial import (
     trial_at_rest,
 )
 from sengu.experiments.simulation.world.planned_rounds import (
-    Manner,
+    RolloutPolicy,
     Round,
     Step,
     Work,
-    consuls_leader,
+    consul_leader_host,
 )
 from sengu.experiments.simulation.world.world import World
 from sengu.models.application.application import Application
@@ -82,7 +82,7 @@ class RolloutResult(NamedTuple):
 
 
 def simulate_rollout(
-    design: DesignSpec, work: Work, manner: Manner, *, seed: int = 0, replication: int = 0
+    design: DesignSpec, work: Work, manner: RolloutPolicy, *, seed: int = 0, replication: int = 0
 ) -> RolloutResult:
     """Simulate the rollout once and return its outcome."""
     orders = (
@@ -91,7 +91,7 @@ def simulate_rollout(
     trial = next(
         drawn
         for drawn in map(trial_at_rest, orders)
-        if work.leader in ("", consuls_leader(drawn.world))
+        if work.leader in ("", consul_leader_host(drawn.world))
     )
     world, begin_ns = trial.world, trial.start_ns + _BEGINS_NS
     writes, reads = (

@@ -7,14 +7,14 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.commands.plan.rollout import Gap, RolloutResult, simulate_rollout
 from sengu.experiments.simulation.recording.garbage import collect_after_trial
-from sengu.experiments.simulation.world.planned_rounds import CAREFUL, CARELESS, Manner, Work
+from sengu.experiments.simulation.world.planned_rounds import CAREFUL, CARELESS, RolloutPolicy, Work
 from sengu.models.assembly.design.design import DesignSpec
 
-_IN_PLACE: Final = Manner(masters_first=False, hands_over="no", waits="served")
+_IN_PLACE: Final = RolloutPolicy(masters_first=False, hands_over="no", waits="served")
 WITH_CARE: Final = (
     CAREFUL,
     _IN_PLACE,
-    Manner(masters_first=False, hands_over="plain", waits="served"),
+    RolloutPolicy(masters_first=False, hands_over="plain", waits="served"),
 )
 """Tried in this order. Of two that cost the same the first is better: a hand-over can be given up,
 and a failover cannot."""
@@ -26,7 +26,7 @@ _WORTH_S: Final = 0.5
 class RolloutStrategy(NamedTuple):
     """A rollout strategy with its simulated trials, sorted by cost."""
 
-    manner: Manner
+    manner: RolloutPolicy
     courses: tuple[RolloutResult, ...]
 
     @property
@@ -66,7 +66,7 @@ def longest_wait_s(gaps: Iterable[Gap], start_s: float = 0.0, end_s: float = flo
 def simulate_strategy(
     design: DesignSpec,
     work: Work,
-    manner: Manner,
+    manner: RolloutPolicy,
     *,
     trials: int,
     seed: int,
@@ -91,7 +91,7 @@ def search_strategies(
 ) -> tuple[RolloutStrategy, RolloutStrategy]:
     """Return the naive rollout and the best one found."""
 
-    def one_way(manner: Manner, part: Work = work) -> RolloutStrategy:
+    def one_way(manner: RolloutPolicy, part: Work = work) -> RolloutStrategy:
         return simulate_strategy(design, part, manner, trials=trials, seed=seed)
 
     careless, *ways = [

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from typing import Final
 
 from sengu.models.assembly.faults.kinds import FAULT_KINDS, effect_of, resolve_target
+from sengu.models.assembly.faults.operations import boot_time_ns
 from sengu.models.assembly.faults.options import FaultOptions
-from sengu.models.assembly.faults.orders import boot_time_ns
 from sengu.models.assembly.faults.targets import Sort, TargetNames, Targets
 from sengu.models.base.spec.quantities import did_you_mean
 from sengu.sim.clock import YEAR_NS, format_duration, parse_duration

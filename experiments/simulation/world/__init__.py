@@ -1,1 +1,1 @@
-"""A design under a profile becomes running systems, names, applications and operators."""
+"""Assembly of a world: the running systems, applications and operators of a design and profile."""

@@ -1,4 +1,4 @@
-"""The applications of a world: their instances, connected and metered."""
+"""Create, connect and meter the application instances of a world."""
 
 from __future__ import annotations
 
@@ -20,8 +20,8 @@ Applications = Mapping[str, tuple[Application, ...]]
 
 
 def build_instances(ground: Infrastructure) -> dict[str, tuple[Application, ...]]:
-    """Return the running instances by application; they depend on nothing as yet."""
-    made: dict[str, tuple[Application, ...]] = {}
+    """Start the instances of each application, without any connections yet."""
+    applications: dict[str, tuple[Application, ...]] = {}
     for name in sorted(ground.design.applications):
         spec = ground.design.applications[name]
         instances = []
@@ -31,8 +31,8 @@ def build_instances(ground: Infrastructure) -> dict[str, tuple[Application, ...]
             to_users = ground.network.route(process.host.name, PUBLIC) if public else None
             instances.append(Application(ground.kernel, name, process, spec, to_users))
             process.start()
-        made[name] = tuple(instances)
-    return made
+        applications[name] = tuple(instances)
+    return applications
 
 
 def connect(
@@ -41,24 +41,29 @@ def connect(
     stores: Mapping[str, Store],
     directory: Directory,
 ) -> None:
-    """Give every instance its connections and calls, as in the steady state."""
+    """Give every instance its steady-state connections and calls."""
     for name in sorted(applications):
         for instance in applications[name]:
-            _connect(ground, instance, stores, directory)
-            _call(ground, instance, directory)
-    calls = [call for group in applications.values() for one in group for call in one.calls]
+            _connect_stores(ground, instance, stores, directory)
+            _connect_calls(ground, instance, directory)
+    calls = [call for group in applications.values() for caller in group for call in caller.calls]
     for name, group in applications.items():
         for instance in group:
             instance.callers = tuple(call for call in calls if call.callee == name)
-    everyone = tuple(instance for group in applications.values() for instance in group)
-    # A server of a cluster may move from shard to shard.
-    kin = {
+    instances = tuple(instance for group in applications.values() for instance in group)
+    # A Redis Cluster node may move to another shard.
+    siblings = {
         part: parts
         for parts in map(ground.design.parts_of, ground.design.used_stores)
         for part in parts
     }
     for store in stores.values():
-        pools = [pool for one in everyone for pool in one.pools if pool.store in kin[store.name]]
+        pools = [
+            pool
+            for instance in instances
+            for pool in instance.pools
+            if pool.store in siblings[store.name]
+        ]
         store.meter_writes(partial(_offered_per_s, pools))
 
 
@@ -66,14 +71,14 @@ def _offered_per_s(pools: list[Pool], server: Server) -> float:
     return sum(pool.offered_per_s(server) for pool in pools)
 
 
-def _connect(
+def _connect_stores(
     ground: Infrastructure,
     instance: Application,
     stores: Mapping[str, Store],
     directory: Directory,
 ) -> None:
     instance.by_store = tuple(
-        _use(
+        _connect_store(
             ground,
             instance,
             [stores[part] for part in ground.design.parts_of(name)],
@@ -84,63 +89,65 @@ def _connect(
     )
 
 
-def _use(
+def _connect_store(
     ground: Infrastructure,
     instance: Application,
     stores: Sequence[Store],
     use: StoreUseSpec,
     directory: Directory,
 ) -> tuple[Pool, ...]:
-    """Connect an instance to a data store.
+    """Connect an instance to a data store, and return its pools.
 
-    Where all shards of a cluster share the requests, or several servers that a proxy finds up, it
-    has a pool for each of them.
+    There is one pool per shard of a cluster, or per healthy server if a proxy balances over
+    several.
     """
     is_cluster = use.resolver == "cluster"
     spec = use.of_shards(len(stores)) if is_cluster else use
     pools = []
     for store in stores:
-        ways = directory.ways_to(store, spec, instance.process)
-        own = spec.part_of(len(ways))
-        resolve = directory.resolver(store, own, instance.process)
-        for number, way in enumerate(ways):
-            process, network, place = instance.process, ground.network, (number, len(ways))
-            pool = Pool(ground.kernel, process, store.name, own, network, resolve, place)
+        connections = directory.initial_connections(store, spec, instance.process)
+        pool_spec = spec.part_of(len(connections))
+        resolve = directory.resolver(store, pool_spec, instance.process)
+        for number, connection in enumerate(connections):
+            process, network, place = instance.process, ground.network, (number, len(connections))
+            pool = Pool(ground.kernel, process, store.name, pool_spec, network, resolve, place)
             pool.held_ns = store.held_ns
-            pool.settle(*way)
-            if own.reads is not None and not number:
-                pool.reads = _read(ground, instance, store, spec, directory)
+            pool.settle(*connection)
+            if pool_spec.reads is not None and not number:
+                pool.reads = _connect_reads(ground, instance, store, spec, directory)
             pools.append(pool)
     fetches = CLIENTS[use.client].fetches_slots if use.client else "never"
     if is_cluster and fetches != "never":
-        nodes = tuple(one for store in stores for one in store.servers.values())
+        nodes = tuple(node for store in stores for node in store.servers.values())
         in_random_order = fetches == "in random order"
         SlotMap(pools[0].path, tuple(pools), nodes, in_random_order=in_random_order)
     return tuple(pools)
 
 
-def _read(
+def _connect_reads(
     ground: Infrastructure,
     instance: Application,
     store: Store,
     spec: StoreUseSpec,
     directory: Directory,
 ) -> ReadPool:
-    """Return the pool by which an instance reads, connected to some replica."""
+    """Return the read pool of an instance, connected to a random replica."""
     assert spec.reads is not None
-    changed = {"write_rate": spec.reads.rate, "buffer": None, "leaves_on_read_only": False}
-    own = spec.model_copy(update=changed)
+    overrides = {"write_rate": spec.reads.rate, "buffer": None, "leaves_on_read_only": False}
+    pool_spec = spec.model_copy(update=overrides)
     process = instance.process
     resolve = directory.replicas(store, spec, process)
-    pool = ReadPool(ground.kernel, process, f"{store.name}/reads", own, ground.network, resolve)
-    found = resolve()
-    place = ground.kernel.stream(pool.path, "first").between(0, len(found.servers))
-    relay = found.relays[place] if found.relays else None
-    pool.settle(found.servers[place], relay, found.address)
+    pool = ReadPool(
+        ground.kernel, process, f"{store.name}/reads", pool_spec, ground.network, resolve
+    )
+    resolution = resolve()
+    index = ground.kernel.stream(pool.path, "first").between(0, len(resolution.servers))
+    relay = resolution.relays[index] if resolution.relays else None
+    pool.settle(resolution.servers[index], relay, resolution.address)
     return pool
 
 
-def _call(ground: Infrastructure, instance: Application, directory: Directory) -> None:
+def _connect_calls(ground: Infrastructure, instance: Application, directory: Directory) -> None:
     calls = []
     for callee in sorted(instance.spec.calls):
         spec = instance.spec.calls[callee]

@@ -1,4 +1,4 @@
-"""Builds a world: a design under a profile, ready to run."""
+"""Build a world from a design and a profile."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from sengu.experiments.simulation.world.callees import Callees
 from sengu.experiments.simulation.world.faults import draw_faults, repeat_faults
 from sengu.experiments.simulation.world.kinds import CLUSTERS, FRONTS, MANAGERS, STORES, StoreKind
 from sengu.experiments.simulation.world.lookups import Directory, published_names
+from sengu.experiments.simulation.world.operators import start_operators, switch_over
 from sengu.experiments.simulation.world.patch_days import plan_patch_days
-from sengu.experiments.simulation.world.people import employ, switch_over
 from sengu.experiments.simulation.world.planned_swaps import PlannedSwaps
 from sengu.experiments.simulation.world.pod_operations import (
     RollingUpdate,
@@ -58,13 +58,13 @@ def build_world(
     faults: Sequence[RecordedFault] | None = None,
     driven: bool = False,
 ) -> World:
-    """Build the world in its steady state; raises ValueError for a target that does not exist.
+    """Build the world in its steady state.
 
-    With ``faults``, out of the record of a run, these strike and none is drawn; ``driven``: none
-    strikes before its source is told to. The order of building is fixed and by name, so the order
-    of a file's entries changes nothing.
+    If ``faults`` is given, these recorded faults are replayed and none are drawn. If ``driven``,
+    fault sources fire only on request. Everything is built in a fixed order, by name, so the order
+    of entries in a file has no effect. Raises ValueError for an unknown target.
     """
-    managed = _managed(design)
+    managed = _stores_started_by_manager(design)
     ground = Infrastructure.prepared(kernel, design, traced=traced, started_by_manager=managed)
     kinds = {name: kind for kind in STORES for name in design.stores_in(kind.block)}
     stores = {name: kind.build(ground, name) for name, kind in kinds.items()}
@@ -74,14 +74,14 @@ def build_world(
         for name, build in CLUSTERS.items()
         if getattr(design, name)
     }
-    managers = _managers(ground, stores, clusters)
-    directory = _directory(ground, BuildContext(stores, managers, clusters, applications, {}))
+    managers = _start_managers(ground, stores, clusters)
+    directory = _build_directory(ground, BuildContext(stores, managers, clusters, applications, {}))
     connect(ground, applications, stores, directory)
     published = published_names(kernel, design, stores, applications, directory)
     board = FaultBoard(kernel, ground.trace)
     swaps: dict[str, PlannedSwaps] = {}
-    targets = _targets(ground, swaps, built := list[World]())
-    crew, on_call = _people(kernel, profile, ground.trace)
+    targets = _build_targets(ground, swaps, built := list[World]())
+    crew, on_call = _build_crews(kernel, profile, ground.trace)
     sources: tuple[FaultSource, ...] = ()
     if faults is not None:
         repeat_faults(faults, design, profile, targets, board, crew)
@@ -106,73 +106,75 @@ def build_world(
         swaps=swaps,
     )
     built.append(world)
-    _act_by_runbooks(world, ground, kinds, on_call)
+    _start_runbook_users(world, ground, kinds, on_call)
     plan_patch_days(world, design, profile, faults)
-    return _at_rest(world)
+    return _settle(world)
 
 
-def _managed(design: DesignSpec) -> frozenset[str]:
-    """Return the data stores whose servers their manager starts, and nobody else."""
+def _stores_started_by_manager(design: DesignSpec) -> frozenset[str]:
+    """Return the data stores whose servers are started only by their manager."""
     blocks = (getattr(design, kind.block) for kind in MANAGERS if kind.starts_servers)
     return frozenset(name for block in blocks for name in block)
 
 
-def _managers(
+def _start_managers(
     ground: Infrastructure, stores: Mapping[str, Store], clusters: Clusters
 ) -> dict[str, Manager]:
-    """Start who replaces the masters, and return them by store."""
+    """Start the failover managers, and return them by store."""
     design = ground.design
     started = {
         manager.store.name: manager
         for kind in MANAGERS
         if getattr(design, kind.block)
-        for manager in kind.start(ground, _of_kind(design, kind.of, stores), clusters)
+        for manager in kind.start(ground, _stores_of_block(design, kind.of, stores), clusters)
     }
     return {name: started.get(name) or ManagerOf(ground, store) for name, store in stores.items()}
 
 
-def _of_kind(design: DesignSpec, block: str, stores: Mapping[str, Store]) -> Mapping[str, Store]:
-    """Return the stores of a block; all if it is empty."""
+def _stores_of_block(
+    design: DesignSpec, block: str, stores: Mapping[str, Store]
+) -> Mapping[str, Store]:
+    """Return the stores of a design block, or all stores if ``block`` is empty."""
     return {name: stores[name] for name in design.stores_in(block)} if block else stores
 
 
-def _act_by_runbooks(
+def _start_runbook_users(
     world: World, ground: Infrastructure, kinds: Mapping[str, StoreKind], on_call: Crew | None
 ) -> None:
-    """Start operators, providers and scripts, who may all do the same things to a store."""
+    """Start operators, providers and scripts, which all act on a store through its runbook."""
     runbooks = world.runbooks
     for name, kind in kinds.items():
         runbooks[name] = kind.runbook(world.stores[name], world.managers[name], world.clusters)
-    employ(world, ground, runbooks, on_call)
+    start_operators(world, ground, runbooks, on_call)
     for name, manager in world.managers.items():
         manager.begin(runbooks[name])
     start_scripts(world, ground, runbooks)
 
 
-def _directory(ground: Infrastructure, behind: BuildContext) -> Directory:
-    """Start what applications find their stores by, and return how they do."""
-    names = _names(ground, behind.clusters.get("consul"))
-    stores = sorted(behind.stores.items())
+def _build_directory(ground: Infrastructure, context: BuildContext) -> Directory:
+    """Start the name service, proxies and virtual IPs, and return the directory of them."""
+    names = _build_names(ground, context.clusters.get("consul"))
+    stores = sorted(context.stores.items())
     written = {name: WrittenAddress(ground.kernel, store) for name, store in stores}
     for block, start in FRONTS.items():
         if getattr(ground.design, block):
-            behind.fronts[block] = start(ground, behind)
-    return Directory(ground, behind, names, written)
+            context.fronts[block] = start(ground, context)
+    return Directory(ground, context, names, written)
 
 
-def _at_rest(world: World) -> World:
-    """Let all that was built take note of each other; of that nothing stays in the trace."""
+def _settle(world: World) -> World:
+    """Propagate the initial state, and clear the trace records that this produces."""
     world.kernel.settle()
     world.network.prune_unused_paths(known_to_all=[PUBLIC])
     world.trace.records.clear()
     return world
 
 
-def _targets(
+def _build_targets(
     ground: Infrastructure, swaps: Mapping[str, PlannedSwaps], built: Sequence[World]
 ) -> Targets:
-    """Return what faults may strike; swaps and world are there when the first one strikes."""
-    make_processes(ground)
+    """Return the fault targets. ``swaps`` and ``built`` are filled before the first fault."""
+    _create_script_processes(ground)
 
     def begin(store: str) -> None:
         swaps[store].begin()
@@ -212,7 +214,7 @@ def _targets(
     )
 
 
-def _names(ground: Infrastructure, consul: ConsulCluster | None) -> Names | None:
+def _build_names(ground: Infrastructure, consul: ConsulCluster | None) -> Names | None:
     spec = ground.design.names
     if spec is None or consul is None:
         return None
@@ -233,8 +235,10 @@ def _names(ground: Infrastructure, consul: ConsulCluster | None) -> Names | None
     )
 
 
-def _people(kernel: Kernel, profile: ProfileSpec, trace: Trace) -> tuple[Crew | None, Crew | None]:
-    """Return those who repair machines, and those on call who put programs right."""
+def _build_crews(
+    kernel: Kernel, profile: ProfileSpec, trace: Trace
+) -> tuple[Crew | None, Crew | None]:
+    """Return the crew that repairs machines, and the on-call crew that looks after programs."""
     people = profile.people
     if people is None:
         return None, None
@@ -242,15 +246,15 @@ def _people(kernel: Kernel, profile: ProfileSpec, trace: Trace) -> tuple[Crew | 
     def crew(path: str, fix: Law, fix_of: Mapping[str, Law]) -> Crew:
         return Crew(kernel, path, people.crew, people.acknowledge, fix, trace, fix_of)
 
-    fix_of = {cause: one.fix for cause, one in profile.faults.items() if one.fix is not None}
+    fix_of = {cause: fault.fix for cause, fault in profile.faults.items() if fault.fix is not None}
     decisions = dict.fromkeys(ABOUT_THE_MASTER, people.manual_failover)
     return crew("crew", people.fix, fix_of), crew("on-call", people.restart, decisions)
 
 
-def make_processes(ground: Infrastructure) -> None:
-    """Make the processes of all scripts, which do not run yet.
+def _create_script_processes(ground: Infrastructure) -> None:
+    """Create the processes of all scripts without starting them.
 
-    Raises SpecError for a script whose code is not there.
+    Raises SpecError if the code of a script is missing.
     """
     for name, spec in sorted(ground.design.scripts.items()):
         if not spec.has_code:
@@ -260,7 +264,7 @@ def make_processes(ground: Infrastructure) -> None:
 
 
 def start_scripts(world: World, ground: Infrastructure, runbooks: Mapping[str, Runbook]) -> None:
-    """Start the scripts on their hosts, which may come to talk to all others."""
+    """Start the scripts. A script may contact any host, so all routes are created."""
     if not ground.design.scripts:
         return
     question = Callees(world, runbooks).question
@@ -270,5 +274,5 @@ def start_scripts(world: World, ground: Infrastructure, runbooks: Mapping[str, R
             script = Script(process, function_of(name), spec, ground.network, question)
             world.scripts[process.path] = script
             process.start()
-    for one, other in combinations(ground.design.hosts, 2):
-        ground.network.route(one, other)
+    for first, second in combinations(ground.design.hosts, 2):
+        ground.network.route(first, second)

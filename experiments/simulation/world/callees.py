@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from sengu.experiments.simulation.world.host_commands import HOSTS, HostCalled
+from sengu.experiments.simulation.world.host_commands import HOSTS, HostContext
 from sengu.experiments.simulation.world.kinds import STORES
 from sengu.models.application.commands import APPLICATION_COMMANDS
 from sengu.models.base.hosts.ground import PUBLIC
@@ -22,16 +22,16 @@ from sengu.models.script.question import Question, standing
 if TYPE_CHECKING:
     from sengu.experiments.simulation.world.world import World
 
-HERE: Final = "localhost"
+LOCALHOST: Final = "localhost"
 CONNECT: Final = Command("connect", lambda at: True, "`True`; it accepts TCP connections")
-"""Understood by every program, also by one that stands still."""
+"""A command that every program accepts, even a hung one."""
 
 
 class Callee(NamedTuple):
-    """A target of a script's calls: a program, or a host (without a ``process``).
+    """The target of a script's call: a program, or a host if ``process`` is None.
 
-    ``table``: what it understands; ``subject``: what the answers are of. ``listens``: whether its
-    port is open. ``let_in`` raises OSError if it answers no command.
+    ``table`` lists its commands, which are applied to ``subject``. ``listens`` returns whether its
+    port is open. ``check_login`` raises OSError if it rejects logins.
     """
 
     host: Host
@@ -39,7 +39,7 @@ class Callee(NamedTuple):
     table: tuple[Command, ...]
     subject: Any
     listens: Callable[[], object]
-    let_in: Callable[[], object] = lambda: None
+    check_login: Callable[[], object] = lambda: None
 
     @classmethod
     def program(
@@ -49,65 +49,70 @@ class Callee(NamedTuple):
         subject: Any,
         listens: Callable[[], object] | None = None,
     ) -> Callee:
-        """Return a program that listens while it is alive, unless said otherwise."""
+        """Return the callee for a program. By default it listens while it is alive."""
         return cls(process.host, process, table, subject, listens or (lambda: process.alive))
 
-    def answer(self, command: Command, given: tuple[str, ...]) -> object:
-        """Do what a command says; raises OSError if that cannot be."""
+    def answer(self, command: Command, arguments: tuple[str, ...]) -> object:
+        """Execute a command. Raises OSError if the callee refuses it."""
         if not self.listens():
             raise ConnectionRefusedError
         if command is CONNECT:
             return True
-        self.let_in()
-        return command.answer(self.subject, *given)
+        self.check_login()
+        return command.answer(self.subject, *arguments)
 
 
 class Callees:
-    """All that scripts can ask, by name: ``redis@b``, or a host."""
+    """The registry of everything that scripts can call, by name: ``redis@b``, or a host."""
 
     def __init__(self, world: World, runbooks: Mapping[str, Runbook]) -> None:
         self._network = world.network
-        # Later ones have more to say than earlier ones of the same name.
-        every = (_hosts(world), _programs(world), _servers(world, runbooks))
-        self._known = {name: callee for some in every for name, callee in some}
+        # Later entries have more commands, and replace earlier ones of the same name.
+        groups = (_hosts(world), _programs(world), _servers(world, runbooks))
+        self._by_name = {name: callee for group in groups for name, callee in group}
 
-    def question(self, here: str, whom: str, what: str, via: str = "") -> Question:
-        """Return the question of a script on host ``here``; raises ValueError if it means nobody.
+    def question(self, host: str, target: str, command_line: str, via: str = "") -> Question:
+        """Return the request that a script on ``host`` sends to ``target``.
 
-        ``via``: the host on which the question is asked, if not there.
+        With ``via``, the request is sent from that host instead. Raises ValueError for an unknown
+        target.
         """
-        if via and via != here:
-            asked = self._from(via, whom, what)
-            return Question(f"{via} about {whom}", what, self._find(via).host, None, *asked)
-        callee = self._find(here if whom == HERE else whom)
-        command, given = called(what, (*callee.table, CONNECT), whom)
+        if via and via != host:
+            relayed = self._relay(via, target, command_line)
+            return Question(
+                f"{via} about {target}", command_line, self._find(via).host, None, *relayed
+            )
+        callee = self._find(host if target == LOCALHOST else target)
+        command, arguments = called(command_line, (*callee.table, CONNECT), target)
         process = None if command is CONNECT else callee.process
-        answer = partial(callee.answer, command, given)
+        answer = partial(callee.answer, command, arguments)
         work_ns = command.takes_ns(callee.subject)
-        return Question(whom, what, callee.host, process, answer, command.acts, work_ns)
+        return Question(target, command_line, callee.host, process, answer, command.acts, work_ns)
 
-    def _find(self, whom: str) -> Callee:
-        callee = self._known.get(whom)
+    def _find(self, target: str) -> Callee:
+        callee = self._by_name.get(target)
         if callee is None:
-            known = ", ".join(sorted(self._known))
-            raise ValueError(f"nobody is called '{whom}'; there are {known}")
+            known = ", ".join(sorted(self._by_name))
+            raise ValueError(f"unknown host or process '{target}'; there are {known}")
         return callee
 
-    def _from(self, host: str, whom: str, what: str) -> tuple[Callable[[], object], bool]:
-        """Return how another host asks, and whether that changes anything."""
-        question = self.question(host, whom, what)
+    def _relay(
+        self, host: str, target: str, command_line: str
+    ) -> tuple[Callable[[], object], bool]:
+        """Return a function that sends the request from ``host``, and whether it changes state."""
+        question = self.question(host, target, command_line)
 
-        def ask() -> object:
-            found = standing(self._network, host, question)
-            if found.how in ("silent", "hung"):
+        def send() -> object:
+            outcome = standing(self._network, host, question)
+            if outcome.how in ("silent", "hung"):
                 raise TimeoutError
-            if found.how == "refused":
+            if outcome.how == "refused":
                 raise ConnectionRefusedError
-            if found.how == "failed":
-                raise OSError(found.value)
-            return found.value
+            if outcome.how == "failed":
+                raise OSError(outcome.value)
+            return outcome.value
 
-        return ask, question.acts
+        return send, question.acts
 
 
 def _hosts(world: World) -> Iterator[tuple[str, Callee]]:
@@ -119,18 +124,18 @@ def _hosts(world: World) -> Iterator[tuple[str, Callee]]:
         if consul is not None:
             dig = consul.name_servers.get(name) or partial(consul.dns.answer, from_host=name)
         addresses = _addresses_on(name, world.fronts.get("address"))
-        called_ = HostCalled(host, world.processes, world.stores, written, dig, addresses)
-        yield name, Callee(host, None, HOSTS, called_, lambda: True)
+        subject = HostContext(host, world.processes, world.stores, written, dig, addresses)
+        yield name, Callee(host, None, HOSTS, subject, lambda: True)
 
 
 def _addresses_on(host: str, front: Front | None) -> dict[str, MovedAddress]:
     """Return the addresses that scripts may give to a host."""
-    moved = front if isinstance(front, Addresses) else {}
+    addresses = front if isinstance(front, Addresses) else {}
     return {
-        name: one
-        for name, address in moved.items()
-        for one in address.holders
-        if isinstance(one, MovedAddress) and one.host == host
+        name: holder
+        for name, address in addresses.items()
+        for holder in address.holders
+        if isinstance(holder, MovedAddress) and holder.host == host
     }
 
 
@@ -146,27 +151,30 @@ def _servers(world: World, runbooks: Mapping[str, Runbook]) -> Iterator[tuple[st
                         kind.commands,
                         ServerCalled(server, runbooks[name]),
                         partial(getattr, server, "listening"),
-                        partial(_let_in, server),
+                        partial(_check_login, server),
                     ),
                 )
 
 
-def _let_in(server: Server) -> None:
-    """Raise what a client gets that cannot log in."""
+def _check_login(server: Server) -> None:
+    """Raise the error that a client gets if the server rejects logins."""
     if server.refuses_logins:
         raise OSError("too many connections")
 
 
 def _programs(world: World) -> Iterator[tuple[str, Callee]]:
-    """Programs that have something to say, and all others, which can be connected to."""
+    """Yield every process, first with ``connect`` alone and then with its commands, if any."""
     for path, process in world.processes.items():
         yield path, Callee.program(process, (), None)
-    for one in world.instances:
-        yield one.process.path, Callee.program(one.process, APPLICATION_COMMANDS, one)
+    for program in world.instances:
+        yield program.process.path, Callee.program(program.process, APPLICATION_COMMANDS, program)
     for manager in world.managers.values():
-        for one in manager.programs:
-            listens = partial(manager.listens, one)
-            yield one.process.path, Callee.program(one.process, manager.commands, one, listens)
+        for program in manager.programs:
+            listens = partial(manager.listens, program)
+            yield (
+                program.process.path,
+                Callee.program(program.process, manager.commands, program, listens),
+            )
     for cluster in world.clusters.values():
-        for one in cluster.programs:
-            yield one.process.path, Callee.program(one.process, cluster.commands, one)
+        for program in cluster.programs:
+            yield program.process.path, Callee.program(program.process, cluster.commands, program)

@@ -1,4 +1,4 @@
-"""Puts the faults of a profile onto the targets of a design."""
+"""Attach the faults of a profile to their targets in a design."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from sengu.experiments.spec.profile import FaultSpec, PlannedSpec, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.assembly.faults.kinds import FAULT_KINDS, effect_of, host_struck
+from sengu.models.assembly.faults.kinds import FAULT_KINDS, effect_of, target_host
 from sengu.models.assembly.faults.targets import Targets
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.hosts.process import Process
@@ -22,7 +22,7 @@ from sengu.sim.repair import Crew
 
 
 class _Group(NamedTuple):
-    """Targets that one fault of a profile strikes at once, each with what it does to them."""
+    """Targets that one fault of a profile affects simultaneously, each with its effect."""
 
     cause: str
     spec: FaultSpec
@@ -31,8 +31,8 @@ class _Group(NamedTuple):
     crew: Crew | None
 
     def at_boot(self, targets: Targets, occasion: Callable[[], object]) -> None:
-        """Have ``occasion`` called at each boot of the host that is struck."""
-        host_struck(self.spec.fault, self.effects[0][0], targets).at_boot(occasion)
+        """Call ``occasion`` at each boot of the target host."""
+        target_host(self.spec.fault, self.effects[0][0], targets).at_boot(occasion)
 
 
 def draw_faults(
@@ -44,10 +44,10 @@ def draw_faults(
     *,
     driven: bool = False,
 ) -> tuple[FaultSource, ...]:
-    """Have the faults of a profile strike as their distributions say.
+    """Create the sources that draw the faults of a profile from its distributions.
 
-    Returns the sources with a distribution of up times, by cause and target; ``driven``: they wait
-    to be told. Raises ValueError for a target that the design lacks.
+    Returns those with a distribution of times between failures, sorted by cause and target. If
+    ``driven``, they fire only on request. Raises ValueError for a target that is not in the design.
     """
     sources = []
     for group in _groups(design, profile, targets, crew):
@@ -61,10 +61,10 @@ def draw_faults(
                 spec.fault,
                 group.effects,
                 spec.every,
-                _lasts(spec, design, group.effects[0][0]),
+                _duration(spec, design, group.effects[0][0]),
                 group.crew,
                 driven=driven,
-                felt_ns=_felt_ns(spec, design),
+                felt_ns=_min_effective_ns(spec, design),
             )
             sources.append(source)
         elif spec.at_boot is not None:
@@ -76,21 +76,21 @@ def draw_faults(
                 spec.fault,
                 group.effects[0],
                 spec.at_boot,
-                _lasts(spec, design, group.effects[0][0]),
+                _duration(spec, design, group.effects[0][0]),
                 group.crew,
             )
             group.at_boot(targets, at_boots.occasion)
     return tuple(sources)
 
 
-def _lasts(spec: FaultSpec, design: DesignSpec, target: str) -> Law | None:
-    """Return how long a fault lasts: a reboot, unless it says so, as long as its host boots."""
+def _duration(spec: FaultSpec, design: DesignSpec, target: str) -> Law | None:
+    """Return the distribution of a fault's duration. For a reboot it defaults to the boot time."""
     boots = FAULT_KINDS[spec.fault].duration == "a boot" and spec.repaired_by is None
     return design.hosts[target].boot if boots and spec.lasts is None else spec.lasts
 
 
-def _felt_ns(spec: FaultSpec, design: DesignSpec) -> int:
-    """Return how long a fault lasts at least that anybody feels, ns."""
+def _min_effective_ns(spec: FaultSpec, design: DesignSpec) -> int:
+    """Return the shortest duration at which a fault can have any effect, ns."""
     if spec.felt_from is None or design.scripts:
         return 0
     return min(spec.felt_from, shortest_time_out_ns(design) or spec.felt_from)
@@ -104,32 +104,34 @@ def repeat_faults(
     board: FaultBoard,
     crew: Crew | None,
 ) -> None:
-    """Have the faults of an earlier run strike again, and no others.
+    """Replay the faults of an earlier run instead of drawing new ones.
 
-    Raises ValueError for one that the profile could not have brought.
+    Raises ValueError if the profile could not have produced one of them.
     """
-    # Planned work still comes by the calendar.
-    recorded = [one for one in recorded if one.cause not in profile.planned]
-    known = 0
+    # Planned work still follows its schedule.
+    recorded = [fault for fault in recorded if fault.cause not in profile.planned]
+    matched = 0
     for group in _groups(design, profile, targets, crew):
         members = dict(group.effects)
-        faults = [one for one in recorded if one.cause == group.cause and one.target in members]
-        known += len(faults)
-        again = RecordedSource(
+        faults = [
+            fault for fault in recorded if fault.cause == group.cause and fault.target in members
+        ]
+        matched += len(faults)
+        source = RecordedSource(
             board.kernel,
             board,
             group.path,
             group.effects,
             faults,
             group.crew,
-            _felt_ns(group.spec, design),
+            _min_effective_ns(group.spec, design),
         )
         if group.spec.at_boot is None:
-            again.strike_on_time()
+            source.strike_on_time()
         else:
-            group.at_boot(targets, again.occasion)
-    if known != len(recorded):
-        raise ValueError(f"{len(recorded) - known} recorded faults are of none of the profile's")
+            group.at_boot(targets, source.occasion)
+    if matched != len(recorded):
+        raise ValueError(f"{len(recorded) - matched} recorded faults match no fault of the profile")
 
 
 def _groups(
@@ -137,9 +139,9 @@ def _groups(
 ) -> Iterator[_Group]:
     for cause in sorted(profile.faults):
         spec = profile.faults[cause]
-        struck = targets_of(spec, design)
-        together = {cause: struck} if spec.together and struck else {one: (one,) for one in struck}
-        for name, members in together.items():
+        names = targets_of(spec, design)
+        groups = {cause: names} if spec.together and names else {name: (name,) for name in names}
+        for name, members in groups.items():
             effects = [
                 (target, effect_of(cause, spec.fault, target, targets, spec.options))
                 for target in members
@@ -149,7 +151,7 @@ def _groups(
 
 
 def targets_of(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[str, ...]:
-    """Return the names of what is struck or worked on in a design, sorted (possibly nothing)."""
+    """Return the sorted targets of a fault or of planned work in a design; there may be none."""
     if not isinstance(spec.on, str):
         return tuple(sorted(spec.on))
     of_stores = isinstance(spec, FaultSpec) and "store" in FAULT_KINDS[spec.fault].rows
@@ -162,41 +164,47 @@ def targets_of(spec: FaultSpec | PlannedSpec, design: DesignSpec) -> tuple[str, 
     if spec.on == "sites":
         return design.sites
     if spec.on == "site-paths":
-        return tuple(f"{one}-{other}" for one, other in combinations(design.sites, 2))
+        return tuple(f"{first}-{second}" for first, second in combinations(design.sites, 2))
     if spec.on == "stores":
-        stores = (one for one in SYSTEMS if one.stores_data)
-        return tuple(process for one in stores for process in design.processes_of(one))
-    if chosen := [one for one in SYSTEMS if one.selector == spec.on]:
+        stores = (system for system in SYSTEMS if system.stores_data)
+        return tuple(process for system in stores for process in design.processes_of(system))
+    if chosen := [system for system in SYSTEMS if system.selector == spec.on]:
         return design.processes_of(*chosen)
     for system in SYSTEMS:
         if spec.on == system.host_selector:
-            return tuple(sorted({one.host for one in design.programs() if one.system is system}))
-    raise ValueError(f"a profile has no targets called '{spec.on}'")
+            return tuple(
+                sorted({program.host for program in design.programs() if program.system is system})
+            )
+    raise ValueError(f"unknown group of targets '{spec.on}'")
 
 
 def first_store(design: DesignSpec) -> str:
-    """Return the host of a data store's first server, or any host."""
-    stores = (one for one in SYSTEMS if one.stores_data)
-    servers = (process for one in stores for process in design.processes_of(one))
+    """Return the host of the first server of a data store, or any host if there is no store."""
+    stores = (system for system in SYSTEMS if system.stores_data)
+    servers = (process for system in stores for process in design.processes_of(system))
     return next((name.partition("@")[2] for name in servers), min(design.hosts))
 
 
 def never_killed(design: DesignSpec, profile: ProfileSpec) -> list[System]:
-    """Return the kinds of data stores that no fault kills, though the profile kills programs."""
+    """Return the kinds of data stores that the profile never kills, if it kills any program."""
     kills = [spec for spec in profile.faults.values() if spec.fault == "kill"]
     killed = {name for spec in kills for name in targets_of(spec, design)}
-    stores = (one for one in SYSTEMS if one.stores_data) if kills else ()
-    return [one for one in stores if (of := design.processes_of(one)) and killed.isdisjoint(of)]
+    stores = (system for system in SYSTEMS if system.stores_data) if kills else ()
+    return [
+        system
+        for system in stores
+        if (servers := design.processes_of(system)) and killed.isdisjoint(servers)
+    ]
 
 
 def killed_for_good(
     design: DesignSpec, profile: ProfileSpec, processes: Mapping[str, Process]
 ) -> dict[str, list[str]]:
-    """Return, by cause, the processes that a kill leaves dead: they have no supervisor."""
-    found = {}
+    """Return, by cause, the processes that stay dead after a kill for lack of a supervisor."""
+    by_cause = {}
     for cause, spec in sorted(profile.faults.items()):
-        struck = targets_of(spec, design) if spec.fault == "kill" else ()
-        lost = [name for name in struck if processes[name].stays_dead]
-        if lost:
-            found[cause] = lost
-    return found
+        names = targets_of(spec, design) if spec.fault == "kill" else ()
+        unsupervised = [name for name in names if processes[name].stays_dead]
+        if unsupervised:
+            by_cause[cause] = unsupervised
+    return by_cause

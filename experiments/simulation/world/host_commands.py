@@ -14,11 +14,11 @@ from sengu.models.consul.dns import DnsAnswer
 from sengu.models.script.address import MovedAddress
 
 
-class HostCalled(NamedTuple):
-    """A host that is asked. ``dig``: what its name server answers, None without one.
+class HostContext(NamedTuple):
+    """The host on which a command runs.
 
-    ``written``: the fixed addresses by which its clients know the masters of stores. ``addresses``:
-    those that it may have itself.
+    ``dig`` queries its name server, or is None if it has none. ``written`` has the fixed master
+    addresses that its clients use, and ``addresses`` the virtual IPs that it may hold.
     """
 
     host: Host
@@ -29,46 +29,48 @@ class HostCalled(NamedTuple):
     addresses: Mapping[str, MovedAddress]
 
     def address(self, name: str) -> MovedAddress:
-        """Return an address here; raises ValueError if the design lets this host have none."""
+        """Return a virtual IP of this host. Raises ValueError if the design does not allow it."""
         if name not in self.addresses:
             known = ", ".join(self.addresses) or "none"
-            raise ValueError(f"{self.host.name} may not have '{name}'; of address it has {known}")
+            raise ValueError(
+                f"{self.host.name} cannot hold the address '{name}'; it can hold: {known}"
+            )
         return self.addresses[name]
 
     def unit(self, name: str) -> Process:
-        """Return the program of that name; raises ValueError if this host has none."""
+        """Return the process of a systemd unit. Raises ValueError if this host has no such unit."""
         program = name.removesuffix(".service")
-        found = self.processes.get(f"{program}@{self.host.name}")
-        if found is None:
-            here = [one.path for one in self.processes.values() if one.host is self.host]
-            known = ", ".join(sorted(path.partition("@")[0] for path in here))
+        process = self.processes.get(f"{program}@{self.host.name}")
+        if process is None:
+            paths = [other.path for other in self.processes.values() if other.host is self.host]
+            known = ", ".join(sorted(path.partition("@")[0] for path in paths))
             raise ValueError(f"{self.host.name} has no unit '{program}'; it has {known}")
-        return found
+        return process
 
 
-def _is_active(at: HostCalled, unit: str) -> str:
-    return "active" if at.unit(unit).alive else "inactive"
+def _is_active(context: HostContext, unit: str) -> str:
+    return "active" if context.unit(unit).alive else "inactive"
 
 
-def _start(at: HostCalled, unit: str) -> None:
-    process = at.unit(unit)
+def _start(context: HostContext, unit: str) -> None:
+    process = context.unit(unit)
     process.enabled = True
     process.start()
 
 
-def _stop(at: HostCalled, unit: str) -> None:
-    at.unit(unit).terminate()
+def _stop(context: HostContext, unit: str) -> None:
+    context.unit(unit).terminate()
 
 
-def _restart(at: HostCalled, unit: str) -> None:
-    _stop(at, unit)
-    _start(at, unit)
+def _restart(context: HostContext, unit: str) -> None:
+    _stop(context, unit)
+    _start(context, unit)
 
 
-def _dig(at: HostCalled, name: str) -> tuple[str, ...]:
-    if at.dig is None:
+def _dig(context: HostContext, name: str) -> tuple[str, ...]:
+    if context.dig is None:
         raise ValueError("this design has no DNS: there is no consul")
-    answer = at.dig(name)
+    answer = context.dig(name)
     if answer.status == "timeout":
         raise TimeoutError
     if answer.status in ("servfail", "refused"):
@@ -76,46 +78,46 @@ def _dig(at: HostCalled, name: str) -> tuple[str, ...]:
     return answer.addresses
 
 
-def _write_hosts(at: HostCalled, name: str, host: str) -> None:
-    if name not in at.written:
-        known = ", ".join(at.written)
-        raise ValueError(f"no store is called '{name}'; the stores are {known}")
-    server = at.stores[name].server_on(host)
+def _write_hosts(context: HostContext, name: str, host: str) -> None:
+    if name not in context.written:
+        known = ", ".join(context.written)
+        raise ValueError(f"unknown store '{name}'; the stores are {known}")
+    server = context.stores[name].server_on(host)
     if server is None:
         raise ValueError(f"'{host}' has no server of {name}")
-    at.written[name].write(at.host.name, server)
+    context.written[name].write(context.host.name, server)
 
 
-def _record(at: HostCalled, name: str) -> None:
-    address = at.address(name)
+def _send_arp(context: HostContext, name: str) -> None:
+    address = context.address(name)
     if address.holds:
         address.announce(address)
 
 
 HOSTS: Final = (
-    Command("ping", lambda at: True, "`True`"),
+    Command("ping", lambda context: True, "`True`"),
     Command("systemctl is-active <unit>", _is_active, '`"active"` or `"inactive"`'),
     Command("systemctl start <unit>", _start, "`None`; it starts", acts=True),
-    Command("systemctl stop <unit>", _stop, "`None`; it ends in order", acts=True),
-    Command("systemctl restart <unit>", _restart, "`None`; it ends, and starts", acts=True),
+    Command("systemctl stop <unit>", _stop, "`None`; it stops cleanly", acts=True),
+    Command("systemctl restart <unit>", _restart, "`None`; it stops and starts", acts=True),
     Command(
         "ip address add <address>",
-        lambda at, name: at.address(name).set(True),
-        "`None`; the host has the address, and clients hear of it by `arping`",
+        lambda context, name: context.address(name).set(True),
+        "`None`; the host has the address; `arping` announces it to clients",
         acts=True,
     ),
     Command(
         "ip address del <address>",
-        lambda at, name: at.address(name).set(False),
+        lambda context, name: context.address(name).set(False),
         "`None`",
         acts=True,
     ),
-    Command("arping -A <address>", _record, "`None`; clients send to this host", acts=True),
+    Command("arping -A <address>", _send_arp, "`None`; clients send to this host", acts=True),
     Command("dig +short <name>", _dig, "the hosts of a name in Consul, as a tuple"),
     Command(
         "write-hosts <store> <host>",
         _write_hosts,
-        "`None`; clients here with `resolver: fixed` find the master of a store at that host",
+        "`None`; local clients with `resolver: fixed` use that host as the store's master",
         acts=True,
     ),
 )

@@ -1,6 +1,6 @@
 """Shell commands that reboot a host or upgrade a program.
 
-The commands are for Debian's packages and units. What they do to the world is done beside them, in
+The commands assume Debian's packages and units. Their simulated effects are in
 ``planned_rounds.py``.
 """
 
@@ -12,63 +12,70 @@ from typing import Final
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import System
 
-_IS_BACK: Final = "systemctl is-system-running --wait   # until it answers running or degraded"
-"""While the host is silent, ssh fails; while it ends, the answer is ``stopping`` (systemctl(1))."""
+_AWAIT_BOOT: Final = "systemctl is-system-running --wait   # until it answers running or degraded"
+"""ssh fails while the host is down; during shutdown the answer is ``stopping`` (systemctl(1))."""
 
 _PDB: Final = '{"spec":{"enablePDB":%s}}'
-"""CloudNativePG lets no single instance be evicted ("Kubernetes upgrade and maintenance")."""
+"""CloudNativePG blocks the eviction of a single instance ("Kubernetes upgrade and maintenance")."""
 
 
-def reboots(design: DesignSpec, host: str) -> tuple[str, ...]:
-    """Return how a host reboots, and how operators see that it is back.
+def reboot_commands(design: DesignSpec, host: str) -> tuple[str, ...]:
+    """Return the commands that reboot a host and wait until it is back.
 
-    The node of a pod is emptied first ("Safely Drain a Node" in the manual of Kubernetes).
+    The node of a pod is drained first ("Safely Drain a Node" in the Kubernetes documentation).
     """
     if not design.hosts[host].pod:
-        return f"ssh {host} systemctl reboot", f"ssh {host} {_IS_BACK}"
-    alone = [name for name in design.cloudnative_pg if design.postgresql[name].hosts == (host,)]
+        return f"ssh {host} systemctl reboot", f"ssh {host} {_AWAIT_BOOT}"
+    single_instances = [
+        name for name in design.cloudnative_pg if design.postgresql[name].hosts == (host,)
+    ]
     budget = "kubectl patch clusters.postgresql.cnpg.io %s --type merge -p '%s'"
-    lifts = [name for name in alone if design.hosts[host].hands_over]
+    budgeted = [name for name in single_instances if design.hosts[host].hands_over]
     boot = "$(kubectl get node $NODE -o jsonpath='{.status.nodeInfo.bootID}')"
     return (
-        *(f"{budget % (name, _PDB % 'false')}   # else the drain waits for ever" for name in lifts),
+        *(
+            f"{budget % (name, _PDB % 'false')}   # else the drain waits for ever"
+            for name in budgeted
+        ),
         f"NODE=$(kubectl get pod {host} -o jsonpath='{{.spec.nodeName}}')",
         "kubectl cordon $NODE",
         "kubectl drain $NODE --ignore-daemonsets --delete-emptydir-data",
         f"BOOT={boot}",
         "ssh $NODE systemctl reboot   # or what your provider has for it",
-        # A silent node is called ready for 50 s more.
+        # An unresponsive node is reported as Ready for another 50 s.
         f'until NOW={boot} && [ "$NOW" != "$BOOT" ]; do sleep 5; done',
         "kubectl wait --for=condition=Ready node/$NODE --timeout=15m",
         "kubectl uncordon $NODE",
         f"kubectl wait --for=condition=Ready pod/{host} --timeout=15m",
-        *(budget % (name, _PDB % "true") for name in lifts),
+        *(budget % (name, _PDB % "true") for name in budgeted),
     )
 
 
-def beside(design: DesignSpec, process: str) -> tuple[str, ...]:
-    """Return the processes that one upgrade restarts: all of its package on its host."""
+def restarted_together(design: DesignSpec, process: str) -> tuple[str, ...]:
+    """Return the processes that one upgrade restarts: all of that package on that host."""
     host = process.partition("@")[2]
-    mine = [one for one in design.programs() if one.host == host]
-    system = next(one.system for one in mine if f"{one.process}@{host}" == process)
-    return tuple(f"{one.process}@{host}" for one in mine if one.system is system)
+    programs = [program for program in design.programs() if program.host == host]
+    system = next(program.system for program in programs if f"{program.process}@{host}" == process)
+    return tuple(f"{program.process}@{host}" for program in programs if program.system is system)
 
 
-def upgrades(design: DesignSpec, process: str) -> Iterator[str]:
-    """Yield how a program is upgraded: fetched first. Patroni stops and starts its PostgreSQL."""
+def upgrade_commands(design: DesignSpec, process: str) -> Iterator[str]:
+    """Yield the commands that download and upgrade a program. Patroni restarts its PostgreSQL."""
     name, _, host = process.partition("@")
-    here = {one.process: one.system for one in design.programs() if one.host == host}
-    system, packages = here[name], _packages(design, process)
-    runner = next((one.process for one in here.values() if one.runs == name), "")
+    systems = {
+        program.process: program.system for program in design.programs() if program.host == host
+    }
+    system, packages = systems[name], _packages(design, process)
+    runner = next((other.process for other in systems.values() if other.runs == name), "")
     unit = runner or _unit(system, name)
-    several = len(beside(design, process)) > 1
+    several = len(restarted_together(design, process)) > 1
     install = f"apt-get install --only-upgrade {' '.join(packages)}"
     if system.upgrade == "stop":
         yield f"ssh {host} 'apt-get update && {install} --download-only'"
-        alone = system.stops and not runner
+        stops_directly = system.stops and not runner
         yield (
             f'ssh {host} "systemctl stop {system.stops}"'
-            if alone
+            if stops_directly
             else (f"ssh {host} systemctl stop {unit}")
         )
         yield f"ssh {host} '{install}'"
@@ -78,23 +85,25 @@ def upgrades(design: DesignSpec, process: str) -> Iterator[str]:
     if system.upgrade == "restart":
         yield f"ssh {host} systemctl restart {unit}"
     elif several:
-        # The package restarts its own unit alone, and not those of a template.
+        # The package restarts only its own unit, not the instances of a template unit.
         yield f"ssh {host} \"systemctl restart '{unit}@*'\""
 
 
-def downgrades(design: DesignSpec, process: str) -> str:
-    """Return how the version that stood there before is installed again."""
-    # A pattern finds what there is to upgrade, but cannot have a version.
-    named = ("PACKAGE" if "*" in one else one for one in _packages(design, process))
-    packages = " ".join(f"{one}=VERSION" for one in named)
+def downgrade_command(design: DesignSpec, process: str) -> str:
+    """Return the command that reinstalls the previous version."""
+    # A package pattern works for an upgrade, but cannot take a version.
+    names = ("PACKAGE" if "*" in package else package for package in _packages(design, process))
+    packages = " ".join(f"{name}=VERSION" for name in names)
     return f"ssh {process.partition('@')[2]} apt-get install --allow-downgrades {packages}"
 
 
 def _packages(design: DesignSpec, process: str) -> list[str]:
     name, _, host = process.partition("@")
-    here = {one.process: one.system for one in design.programs() if one.host == host}
-    further = (one for one in here.values() if one.upgraded_with == name)
-    return [*dict.fromkeys(_package(one, name) for one in (here[name], *further))]
+    systems = {
+        program.process: program.system for program in design.programs() if program.host == host
+    }
+    dependents = (system for system in systems.values() if system.upgraded_with == name)
+    return [*dict.fromkeys(_package(system, name) for system in (systems[name], *dependents))]
 
 
 def _unit(system: System, name: str) -> str:

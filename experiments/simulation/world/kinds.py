@@ -1,6 +1,6 @@
-"""The kinds of systems that a world can have, by their block in a design, and how each is built.
+"""The builder of each kind of system, keyed by its block in a design.
 
-They are built in the order in which they stand here, whatever the order of a drawing.
+Systems are built in the order of these tables, whatever their order in the design file.
 """
 
 from __future__ import annotations
@@ -63,11 +63,11 @@ class StoreKind(NamedTuple):
 
 
 class ManagerKind(NamedTuple):
-    """A kind of failover manager; a store without one is left to operators.
+    """A kind of failover manager. Operators look after a store that has none.
 
-    ``start`` yields a manager for each store that it has; those of several stores may be one and
-    the same program behind. ``of``: the block of the stores that it may have, by name; empty for
-    all. ``starts_servers``: no supervisor and no boot starts a server of the store of its name.
+    ``start`` yields one manager per store; several may share one program. ``of`` names the block of
+    the stores that it can manage, or is empty for all. If ``starts_servers``, only this manager
+    starts the store's servers: no supervisor or boot does.
     """
 
     block: str
@@ -94,7 +94,7 @@ CLUSTERS: Final[Mapping[str, BuildCluster]] = {
     "etcd": build_etcd,
     "kubernetes": build_kubernetes,
 }
-"""By which programs agree on something. They are built when stores and applications run."""
+"""The consensus clusters. They are built after the stores and applications have started."""
 
 MANAGERS: Final = (
     ManagerKind("sentinel", start_sentinels, of="redis"),
@@ -118,4 +118,4 @@ FRONTS: Final[Mapping[str, Callable[[Infrastructure, BuildContext], Front]]] = {
     "vip_manager": start_vip_manager,
     "address": start_addresses,
 }
-"""What stands between applications and stores. Each finds those above it."""
+"""The proxies and virtual IPs between applications and stores. Each may use those above it."""

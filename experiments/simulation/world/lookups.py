@@ -1,6 +1,6 @@
-"""Service discovery of applications: finding the masters of their stores, and backends.
+"""Service discovery: how applications find the masters of their stores and their backends.
 
-A design names the way: Consul's DNS, the system's resolver, Sentinels, or a fixed address.
+The design chooses the resolver: Consul DNS, the system resolver, Sentinel, a proxy or an address.
 """
 
 from __future__ import annotations
@@ -33,11 +33,11 @@ if TYPE_CHECKING:
 
 
 NameState = Literal["right", "empty", "wrong", "double"]
-"""What a published name says of the master, as the applications are told."""
+"""The state of a master's published name, as applications see it."""
 
 
 class Answer(NamedTuple):
-    """The result of a lookup: hosts, the chance that each is first, and the wait if none."""
+    """The result of a lookup: hosts, the probability that each comes first, and the delay."""
 
     hosts: tuple[str, ...] = ()
     shares: tuple[float, ...] = ()
@@ -45,40 +45,42 @@ class Answer(NamedTuple):
 
 
 class Directory:
-    """The ways of a world to find things, by the resolver that a design names."""
+    """Factory of the lookup functions for each resolver that a design can name."""
 
     def __init__(
         self,
         ground: Infrastructure,
-        behind: BuildContext,
+        context: BuildContext,
         names: Names | None,
         written: Mapping[str, WrittenAddress],
     ) -> None:
         self.design = ground.design
         self.network = ground.network
-        self.consul: ConsulCluster | None = behind.clusters.get("consul")
+        self.consul: ConsulCluster | None = context.clusters.get("consul")
         self.names = names
-        self.managers = behind.managers
-        self.applications = behind.applications
-        self.fronts = behind.fronts
+        self.managers = context.managers
+        self.applications = context.applications
+        self.fronts = context.fronts
         self.written = written
 
     @property
     def proxies(self) -> Proxies:
-        """The HAProxies, of a design that has some."""
+        """The HAProxy instances. The design must have some."""
         proxies = self.fronts["haproxy"]
         assert isinstance(proxies, Proxies)
         return proxies
 
     @property
     def endpoints(self) -> Endpoints:
-        """The endpoints, of a design that has some."""
+        """The managed endpoints. The design must have some."""
         endpoints = self.fronts["endpoint"]
         assert isinstance(endpoints, Endpoints)
         return endpoints
 
-    def leading(self, store: Store, use: StoreUseSpec, process: Process) -> LeadingProxy | None:
-        """Return the MySQL Router or ProxySQL through which an instance connects, if it does."""
+    def _routing_proxy(
+        self, store: Store, use: StoreUseSpec, process: Process
+    ) -> LeadingProxy | None:
+        """Return the MySQL Router or ProxySQL through which an instance connects, if any."""
         block = {"router": "mysql_router", "proxysql": "proxysql"}.get(use.resolver)
         if block is None:
             return None
@@ -95,63 +97,63 @@ class Directory:
         assert service is not None and self.design.consul is not None
         return self.design.consul.dns_name_of(service)
 
-    def name_used(self, store: str, use: StoreUseSpec) -> str:
-        """Return the name by which an instance finds the master of a store."""
+    def master_name(self, store: str, use: StoreUseSpec) -> str:
+        """Return the name that an instance looks up to find the master of a store."""
         return store if use.resolver == "endpoint" else self.name_of(store, use.lookup)
 
     def look_up(
         self, resolver: str, name: str, process: Process, runtime: Runtime = "libc"
     ) -> Callable[[], Answer]:
-        """Return how a program looks ``name`` up, or goes by what it has looked up before."""
+        """Return a function that resolves ``name`` for a process, using its runtime's cache."""
         if resolver == "consul":
-            return self._by_consul(name, process.host.name)
-        known = self.endpoints if resolver == "endpoint" else self.names
-        assert known is not None
-        held = known.cached(process, name, runtime)
+            return self._consul_lookup(name, process.host.name)
+        name_service = self.endpoints if resolver == "endpoint" else self.names
+        assert name_service is not None
+        cached = name_service.cached(process, name, runtime)
 
         def by_library() -> Answer:
-            answer = held.answer
+            answer = cached.answer
             return Answer(answer.addresses, answer.shares, answer.wait_ns)
 
         return by_library
 
-    def _by_consul(self, name: str, host: str) -> Callable[[], Answer]:
+    def _consul_lookup(self, name: str, host: str) -> Callable[[], Answer]:
         assert self.consul is not None
         dns = self.consul.dns
 
-        def ask() -> Answer:
-            found = dns.answer(name, host).addresses
-            return Answer(found, (1 / len(found),) * len(found) if found else ())
+        def query() -> Answer:
+            hosts = dns.answer(name, host).addresses
+            return Answer(hosts, (1 / len(hosts),) * len(hosts) if hosts else ())
 
-        return ask
+        return query
 
     # Stores ----------------------------------------------------------------------------------
 
     def resolver(
         self, store: Store, use: StoreUseSpec, process: Process
     ) -> Callable[[], Resolution]:
-        """Return how an instance finds the master of a store."""
+        """Return the function by which an instance finds the master of a store."""
         if use.resolver in get_args(Mover):
-            return self._by_address(store, use, process, use.haproxy)
+            return self._virtual_ip_resolver(store, use, process, use.haproxy)
         if use.haproxy is not None:
             section = self.proxies.near(use.haproxy, process.host.name)
             return connects_through(section, store, End(process, self.network), use)
-        if proxy := self.leading(store, use, process):
+        if proxy := self._routing_proxy(store, use, process):
             return proxy.leads(End(process, self.network), use)
         if use.resolver == "fixed":
             written = self.written[store.name]
             return lambda: Resolution((written.read(process.host.name),))
         if use.keeps_slots:
-            return partial(self._as_at_the_start, store, process)
+            return partial(self._resolve_static_slots, store, process)
         if use.resolver in ("sentinel", "cluster"):
             return partial(self.managers[store.name].ask, process.host.name)
         if use.resolver == "hosts":
-            return partial(self._in_turn, store, use, End(process, self.network))
+            return partial(self._resolve_host_list, store, use, End(process, self.network))
         if use.resolver == "first-host":
-            return partial(_first_that_answers, store, use, End(process, self.network))
-        name = self.name_used(store.name, use)
+            return partial(_resolve_first_host, store, use, End(process, self.network))
+        name = self.master_name(store.name, use)
         look_up = self.look_up(use.resolver, name, process, use.runtime)
-        moving = self._moving(store, use)
+        virtual_ip = self._moving_endpoint(store, use)
 
         def by_name() -> Resolution:
             answer = look_up()
@@ -163,36 +165,41 @@ class Directory:
                     servers.append(server)
                     shares.append(share)
             wait_ns = answer.wait_ns
-            return Resolution(tuple(servers), shares=tuple(shares), wait_ns=wait_ns, address=moving)
+            return Resolution(
+                tuple(servers), shares=tuple(shares), wait_ns=wait_ns, address=virtual_ip
+            )
 
         return by_name
 
-    def _as_at_the_start(self, store: Store, process: Process) -> Resolution:
-        """The first master, until it is a replica and sends the client on (MOVED)."""
-        known, here = self.written[store.name].read(process.host.name), process.host.name
-        moved = not known.is_master and End(process, self.network).hears(known.process)
-        return self.managers[store.name].ask(here) if moved else Resolution((known,))
+    def _resolve_static_slots(self, store: Store, process: Process) -> Resolution:
+        """Resolve to the initial master until it is a replica and redirects the client (MOVED)."""
+        initial, host = self.written[store.name].read(process.host.name), process.host.name
+        moved = not initial.is_master and End(process, self.network).hears(initial.process)
+        return self.managers[store.name].ask(host) if moved else Resolution((initial,))
 
-    def _moving(self, store: Store, use: StoreUseSpec) -> Address | None:
-        """Return the endpoint of a store if its address moves, and connections go by it."""
+    def _moving_endpoint(self, store: Store, use: StoreUseSpec) -> Address | None:
+        """Return the endpoint of a store if clients connect through its moving address."""
         if use.resolver != "endpoint":
             return None
         endpoint = self.endpoints[store.name]
         return endpoint if endpoint.spec.leads_by == "address" else None
 
-    def _in_turn(self, store: Store, use: StoreUseSpec, client: End) -> Resolution:
-        """Return the masters; known clients ask the hosts in turn, that of the first master first.
+    def _resolve_host_list(self, store: Store, use: StoreUseSpec, client: End) -> Resolution:
+        """Resolve a multi-host connection string to the masters.
 
-        A master that holds its commits back for a slave says that it is one.
+        Known client libraries try the hosts in order, starting with the initial master. A master
+        that is blocking commits while it waits for a replica still reports itself as the master.
         """
-        masters, silent = _nearest(store, client) or _willing(store), 0
+        masters, silent = _reachable_masters(store, client) or _writable_servers(store), 0
         if use.client is not None:
-            servers = sorted(store.servers.values(), key=lambda one: one is not store.first_master)
+            servers = sorted(
+                store.servers.values(), key=lambda server: server is not store.first_master
+            )
             if len(masters) > 1:
-                reached = (one for one in servers if client.attempt(one, True, 1).succeeds)
-                masters = tuple(one for one in reached if one in masters)[:1] or masters
-            before = takewhile(lambda one: one not in masters, servers)
-            silent = sum(client.attempt(one, True, 1).takes_ns for one in before)
+                reached = (server for server in servers if client.attempt(server, True, 1).succeeds)
+                masters = tuple(server for server in reached if server in masters)[:1] or masters
+            skipped = takewhile(lambda server: server not in masters, servers)
+            silent = sum(client.attempt(server, True, 1).takes_ns for server in skipped)
             if silent and not use.passes_silent_hosts:
                 masters, silent = (), 1
         wait_ns = silent * use.connect_timeout
@@ -201,36 +208,38 @@ class Directory:
     def replicas(
         self, store: Store, use: StoreUseSpec, process: Process
     ) -> Callable[[], Resolution]:
-        """Return how an instance finds servers to read from."""
+        """Return the function by which an instance finds servers to read from."""
         listen = use.reads.haproxy if use.reads is not None else None
         if listen is not None:
-            if use.resolver in get_args(Mover) and self._listens_wherever(
+            if use.resolver in get_args(Mover) and self._listens_on_all_holders(
                 self.address(use), listen
             ):
-                return self._by_address(store, use, process, listen)
+                return self._virtual_ip_resolver(store, use, process, listen)
             section = self.proxies.near(listen, process.host.name)
             return connects_through(section, store, End(process, self.network), use)
 
         def find() -> Resolution:
-            open_ = tuple(one for one in store.servers.values() if one.listening)
-            return Resolution(tuple(one for one in open_ if not one.is_master) or open_)
+            listening = tuple(server for server in store.servers.values() if server.listening)
+            return Resolution(
+                tuple(server for server in listening if not server.is_master) or listening
+            )
 
         return find
 
-    def _listens_wherever(self, address: VirtualAddress, listen: str) -> bool:
+    def _listens_on_all_holders(self, address: VirtualAddress, listen: str) -> bool:
         hosts = {section.process.host for section in self.proxies.sections[listen]}
-        return hosts >= {one.process.host for one in address.holders}
+        return hosts >= {holder.process.host for holder in address.holders}
 
-    def _by_address(
+    def _virtual_ip_resolver(
         self, store: Store, use: StoreUseSpec, process: Process, listen: str | None
     ) -> Callable[[], Resolution]:
-        """Return how an instance connects to whoever has a moving address.
+        """Return the function by which an instance connects to the holder of a virtual IP.
 
-        ``listen``: the section of HAProxy that takes the connection there, if any does.
+        ``listen`` is the HAProxy section that accepts the connection on that host, if any.
         """
         entry = self.address(use).seen_from(process.host.name)
         client = End(process, self.network)
-        ways = {
+        resolvers = {
             section.process.host: connects_through(section, store, client, use)
             for section in (self.proxies.sections[listen] if listen else ())
         }
@@ -239,45 +248,46 @@ class Directory:
             host = entry.host
             if host is None:
                 return Resolution(wait_ns=use.connect_timeout, address=entry)
-            if ways:
-                return ways[host]()._replace(address=entry)
+            if resolvers:
+                return resolvers[host]()._replace(address=entry)
             server = store.server_on(host.name)
             return Resolution(() if server is None else (server,), address=entry)
 
         return by_address
 
     def address(self, use: StoreUseSpec | CallSpec) -> VirtualAddress:
-        """Return the moving address that a store or an application is reached by."""
+        """Return the virtual IP through which a store or an application is reached."""
         addresses = self.fronts[use.resolver.replace("-", "_")]
         assert isinstance(addresses, Addresses)
         return addresses[use.lookup or next(iter(addresses))]
 
-    def ways_to(
+    def initial_connections(
         self, store: Store, use: StoreUseSpec, process: Process
     ) -> list[tuple[Server, Relay | None, Address | None]]:
-        """Return to which servers an instance is connected at first, and how.
+        """Return the initial connections of an instance, each as server, proxy and virtual IP.
 
-        That is the first master; where several servers take writes, all that its proxy finds up.
+        They go to the initial master, or to all healthy servers of a proxy if several accept
+        writes.
         """
-        if proxy := self.leading(store, use, process):
-            return [(store.servers[one], proxy.lines[one], None) for one in proxy.leads_to]
-        relay, address = self._way_to(store, use, process)
+        if proxy := self._routing_proxy(store, use, process):
+            return [(store.servers[name], proxy.lines[name], None) for name in proxy.leads_to]
+        relay, address = self._initial_route(store, use, process)
         if use.haproxy is None or len(store.alike(store.first_master)) == 1:
             return [(store.first_master, relay, address)]
         lines = self.proxies.near(use.haproxy, process.host.name).used
         return [(store.servers[line.address], line, address) for line in lines]
 
-    def _way_to(
+    def _initial_route(
         self, store: Store, use: StoreUseSpec, process: Process
     ) -> tuple[Relay | None, Address | None]:
-        """Return the proxy and the moving address by which it is connected to the first master."""
-        here, address = process.host.name, self._moving(store, use)
+        """Return the proxy and the virtual IP of the connection to the initial master."""
+        host, address = process.host.name, self._moving_endpoint(store, use)
         if use.resolver in get_args(Mover):
-            moving = self.address(use)
-            here, address = moving.first.host, moving.seen_from(here)
+            virtual_ip = self.address(use)
+            host, address = virtual_ip.first.host, virtual_ip.seen_from(host)
         if use.haproxy is None:
             return None, address
-        lines = self.proxies.near(use.haproxy, here).lines
+        lines = self.proxies.near(use.haproxy, host).lines
         master = store.first_master.address
         return next(line for line in lines if line.address == master), address
 
@@ -286,49 +296,55 @@ class Directory:
     def backends(
         self, callee: str, call: CallSpec, process: Process
     ) -> Callable[[], tuple[Addressed, ...]]:
-        """Return how a program finds the instances of another application."""
+        """Return the function by which a process finds the instances of another application."""
         if call.resolver in get_args(Mover):
-            return self._behind_address(callee, call, process)
+            return self._virtual_ip_backends(callee, call, process)
         if call.haproxy is not None:
             return passed_on(
                 self.proxies.near(call.haproxy, process.host.name), self.applications[callee]
             )
         name = self.name_of(callee, call.lookup)
         answer = self.look_up(call.resolver, name, process, call.runtime)
-        by_host = {one.process.host.name: one for one in self.applications[callee]}
+        by_host = {instance.process.host.name: instance for instance in self.applications[callee]}
 
-        def found() -> tuple[Addressed, ...]:
+        def resolve() -> tuple[Addressed, ...]:
             hosts, shares, _ = answer()
             pairs = zip(hosts, shares, strict=True)
-            return tuple(Addressed(by_host[h], share) for h, share in pairs if h in by_host)
+            return tuple(
+                Addressed(by_host[host], share) for host, share in pairs if host in by_host
+            )
 
-        return found
+        return resolve
 
-    def _behind_address(
+    def _virtual_ip_backends(
         self, callee: str, call: CallSpec, process: Process
     ) -> Callable[[], tuple[Addressed, ...]]:
-        """Return how it finds them by whoever has a moving address: a HAProxy, or one of them."""
+        """Return the function that finds backends through a virtual IP, with or without HAProxy."""
         entry = self.address(call).seen_from(process.host.name)
         instances = self.applications[callee]
-        ways = {
+        resolvers = {
             section.process.host: passed_on(section, instances)
             for section in (self.proxies.sections[call.haproxy] if call.haproxy else ())
         }
 
-        def found() -> tuple[Addressed, ...]:
+        def resolve() -> tuple[Addressed, ...]:
             if (host := entry.host) is None:
                 return ()
-            if ways:
-                return ways[host]()
-            return tuple(Addressed(one, 1.0) for one in instances if one.process.host is host)
+            if resolvers:
+                return resolvers[host]()
+            return tuple(
+                Addressed(backend, 1.0) for backend in instances if backend.process.host is host
+            )
 
-        return found
+        return resolve
 
 
-def _first_that_answers(store: Store, use: StoreUseSpec, client: End) -> Resolution:
-    """Return the first server that lets a client in, that of the first master before the others."""
+def _resolve_first_host(store: Store, use: StoreUseSpec, client: End) -> Resolution:
+    """Resolve to the first server that accepts the client, starting with the initial master."""
     silent = 0
-    for server in sorted(store.servers.values(), key=lambda one: one is not store.first_master):
+    for server in sorted(
+        store.servers.values(), key=lambda candidate: candidate is not store.first_master
+    ):
         attempt = client.attempt(server, False, 1)
         if attempt.succeeds:
             return Resolution((server,), wait_ns=silent * use.connect_timeout, silent_first=silent)
@@ -336,26 +352,26 @@ def _first_that_answers(store: Store, use: StoreUseSpec, client: End) -> Resolut
     return Resolution(wait_ns=silent * use.connect_timeout)
 
 
-def _nearest(store: Store, client: End) -> tuple[Server, ...]:
-    """Return the masters; where several take the same writes, the first that a client reaches."""
-    found: list[Server] = []
+def _reachable_masters(store: Store, client: End) -> tuple[Server, ...]:
+    """Return the masters. Of several that replicate the same writes, take the first reachable."""
+    masters: list[Server] = []
     for master in store.accepting:
-        same = store.alike(master)
-        found.append(next((one for one in same if client.hears(one.process)), master))
-    return tuple(found)
+        peers = store.alike(master)
+        masters.append(next((peer for peer in peers if client.hears(peer.process)), master))
+    return tuple(masters)
 
 
-def _willing(store: Store) -> tuple[Server, ...]:
-    """Return the servers that would take a write, acknowledged or not."""
+def _writable_servers(store: Store) -> tuple[Server, ...]:
+    """Return the servers that would accept a write, even if they could not acknowledge it."""
     return tuple(
-        one
-        for one in store.servers.values()
-        if one.is_master and one.listening and one.process.running and not one.read_only
+        server
+        for server in store.servers.values()
+        if server.is_master and server.listening and server.process.running and not server.read_only
     )
 
 
 class PublishedName(Entity):
-    """The name of a store's master, seen from the first host of its users that runs."""
+    """The DNS name of a store's master, as seen by the first of its clients that is running."""
 
     name: Final[str]
     store: Final[Store]
@@ -375,9 +391,9 @@ class PublishedName(Entity):
 
     @computed
     def state(self) -> NameState:
-        """Empty, double, right (a master that accepts writes), or wrong."""
-        asks = (ask for user, ask in self.seen_by if user.process.running)
-        hosts = next(asks, self.seen_by[0][1])().hosts
+        """Whether the name has no address, several, that of a writable master, or another one."""
+        lookups = (lookup for client, lookup in self.seen_by if client.process.running)
+        hosts = next(lookups, self.seen_by[0][1])().hosts
         if not hosts:
             return "empty"
         if len(hosts) > 1:
@@ -393,18 +409,19 @@ def published_names(
     applications: Mapping[str, tuple[Application, ...]],
     directory: Directory,
 ) -> tuple[PublishedName, ...]:
-    """Return the names under which the applications of a design look its masters up, by name."""
-    users: dict[str, list[tuple[Application, Callable[[], Answer]]]] = {}
-    of: dict[str, Store] = {}
+    """Return the names under which applications look up their masters, sorted."""
+    clients: dict[str, list[tuple[Application, Callable[[], Answer]]]] = {}
+    store_of: dict[str, Store] = {}
     for name in sorted(applications):
         for instance in applications[name]:
             for store, use in sorted(instance.spec.stores.items()):
                 if use.resolver not in ("consul", "system", "endpoint"):
                     continue
-                sought = directory.name_used(store, use)
-                ask = directory.look_up(use.resolver, sought, instance.process)
-                users.setdefault(sought, []).append((instance, ask))
-                of[sought] = stores[store]
+                dns_name = directory.master_name(store, use)
+                lookup = directory.look_up(use.resolver, dns_name, instance.process)
+                clients.setdefault(dns_name, []).append((instance, lookup))
+                store_of[dns_name] = stores[store]
     return tuple(
-        PublishedName(kernel, name, of[name], tuple(users[name])) for name in sorted(users)
+        PublishedName(kernel, name, store_of[name], tuple(clients[name]))
+        for name in sorted(clients)
     )

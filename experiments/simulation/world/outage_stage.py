@@ -1,10 +1,10 @@
 """Classify the current stage of an outage, as a pure function of the world's state.
 
-What each stage means is in ``models/base/stores/stages.py`` and ``docs/reference/metrics.md``.
+The stages are defined in ``models/base/stores/stages.py`` and ``docs/reference/metrics.md``.
 
-An application that is down has instances that fail, an instance fails for what it depends on, and a
-store fails for the stage in which its failover is (:attr:`ManagerOf.awaits`). Of several reasons at
-once the one counts that is furthest from its end.
+An outage is traced from the failing application to its instances, from each instance to its
+dependencies, and from a store to the stage of its failover (:attr:`ManagerOf.awaits`). If there are
+several causes at once, the one furthest from recovery counts.
 """
 
 from __future__ import annotations
@@ -41,24 +41,24 @@ FURTHEST_FIRST: Final[tuple[Stage, ...]] = (
     "reconnect",
     "planned-swap",
 )
-"""Stages by how far they are from the end of an outage: operators, faults, programs, clients."""
+"""Stages from furthest to nearest to recovery: operators, faults, programs, clients."""
 
 
-# Sums of shares of a third miss 1 by the last bit.
+# Three shares of one third do not sum to exactly 1.
 _ALL: Final = 1.0 - 1e-9
 
 
 class FalseAlarm(NamedTuple):
-    """A failover of ``store`` while ``replaced`` still served, until its clients are served."""
+    """A failover of ``store`` while ``replaced`` was healthy. It lasts until clients recover."""
 
     store: str
     replaced: Server
 
 
 class Blocker(NamedTuple):
-    """A reason why requests fail: its stage, the instance that meets it, and what that needs.
+    """A cause of failing requests: its stage, the affected instance and the failed dependency.
 
-    ``needs``: a connection pool or another process; None if the instance itself fails.
+    ``needs`` is a connection pool or another process, or None if the instance itself has failed.
     """
 
     stage: Stage
@@ -67,7 +67,7 @@ class Blocker(NamedTuple):
 
 
 class OutageStage(Entity):
-    """The stage of a second in which service is down, and the false alarms that still cost."""
+    """The current stage of an outage, and the false failovers that still affect clients."""
 
     service: Final[ServiceState]
     runbooks: Final[Mapping[str, Runbook]]
@@ -80,15 +80,15 @@ class OutageStage(Entity):
         self.service = service
         self.runbooks = runbooks
         none: tuple[FalseAlarm, ...] = ()
-        Watch(kernel, "stage/false-alarms", self._past, self._forget, initial=none)
+        Watch(kernel, "stage/false-alarms", self._resolved_alarms, self._forget, initial=none)
 
     def now(self) -> Stage | None:
-        """Return the stage; None while service is not down."""
+        """Return the current stage, or None if the service is not down."""
         blocker = self.blocker()
         return None if blocker is None else blocker.stage
 
     def blocker(self) -> Blocker | None:
-        """Return the reason that is furthest from its end; None while service is not down."""
+        """Return the cause that is furthest from recovery, or None if the service is not down."""
         if self.service.second != "down":
             return None
         return min(self._blockers(), key=lambda blocker: FURTHEST_FIRST.index(blocker.stage))
@@ -96,24 +96,26 @@ class OutageStage(Entity):
     def _blockers(self) -> Iterator[Blocker]:
         seen: set[Application] = set()
         for name in self.service.failing:
-            yield from self._of_application(self.service.applications[name], seen)
+            yield from self._application_blockers(self.service.applications[name], seen)
 
     # Applications ----------------------------------------------------------------------------
 
-    def _of_application(
+    def _application_blockers(
         self, group: tuple[Application, ...], seen: set[Application]
     ) -> Iterator[Blocker]:
-        asked = [instance for instance in group if instance.is_asked]
-        for instance in asked:
+        in_rotation = [instance for instance in group if instance.is_asked]
+        for instance in in_rotation:
             if instance.success_share < 1.0:
-                yield from self._of_instance(instance, seen)
-        if not asked:
-            # An instance that is alive and gets no requests has been cut off from its users.
+                yield from self._instance_blockers(instance, seen)
+        if not in_rotation:
+            # An instance that is alive but gets no requests is partitioned from its users.
             for instance in group:
                 yield Blocker("path" if instance.process.alive else "backend", instance)
 
-    def _of_instance(self, instance: Application, seen: set[Application]) -> Iterator[Blocker]:
-        """Why requests to it fail; each instance is visited once, whoever calls it."""
+    def _instance_blockers(
+        self, instance: Application, seen: set[Application]
+    ) -> Iterator[Blocker]:
+        """Yield why requests to an instance fail. Each instance is visited only once."""
         if instance in seen:
             return
         seen.add(instance)
@@ -123,39 +125,41 @@ class OutageStage(Entity):
             return
         for pool in instance.pools:
             if not pool.serves:
-                yield Blocker(self._of_pool(pool), instance, pool)
+                yield Blocker(self._pool_stage(pool), instance, pool)
             elif pool.reads is not None and not pool.reads.serves:
                 yield Blocker("reconnect", instance, pool)
             elif pool.success_share < _ALL:
-                # Some new connections lead to a replica, or lost packets make the answers late.
-                is_misled = any(not server.accepts_writes for server in pool.resolution.servers)
-                spread = pool.spec.spreads_requests and is_misled
+                # Some new connections reach a replica, or packet loss delays the replies.
+                reaches_replica = any(
+                    not server.accepts_writes for server in pool.resolution.servers
+                )
+                spread = pool.spec.spreads_requests and reaches_replica
                 yield Blocker("publish" if spread else "path", instance, pool)
         for call in instance.calls:
-            yield from self._of_call(instance, call, seen)
+            yield from self._call_blockers(instance, call, seen)
 
-    def _of_call(
+    def _call_blockers(
         self, caller: Application, call: Call, seen: set[Application]
     ) -> Iterator[Blocker]:
-        asked = [target for target in call.shares if target.share > 0.0]
-        if sum(target.share for target in asked) < _ALL:
+        targets = [target for target in call.shares if target.share > 0.0]
+        if sum(target.share for target in targets) < _ALL:
             yield Blocker("publish", caller)
-        for backend, _, proxy in asked:
-            way = [hop for hop in (call.process, proxy, backend.process) if hop is not None]
+        for backend, _, proxy in targets:
+            hops = [hop for hop in (call.process, proxy, backend.process) if hop is not None]
             broken = [
-                Blocker(stage, caller, there)
-                for here, there in pairwise(way)
-                if (stage := self._between(here, there))
+                Blocker(stage, caller, receiver)
+                for sender, receiver in pairwise(hops)
+                if (stage := self._hop_stage(sender, receiver))
             ]
             if broken:
                 yield broken[0]
             elif isinstance(backend, Application):
-                yield from self._of_instance(backend, seen)
+                yield from self._instance_blockers(backend, seen)
 
-    def _between(self, here: Process, there: Process) -> Stage | None:
-        """Why a process that is asked does not answer, if it does not."""
-        route = self.service.network.route(here.host.name, there.host.name)
-        if not there.running:
+    def _hop_stage(self, sender: Process, receiver: Process) -> Stage | None:
+        """Return the stage that keeps ``receiver`` from answering, or None if it answers."""
+        route = self.service.network.route(sender.host.name, receiver.host.name)
+        if not receiver.running:
             return "backend"
         if route.tcp:
             return None
@@ -163,51 +167,51 @@ class OutageStage(Entity):
 
     # Stores ----------------------------------------------------------------------------------
 
-    def _of_pool(self, pool: Pool) -> Stage:
+    def _pool_stage(self, pool: Pool) -> Stage:
         store = self.service.stores[pool.store]
         if self.runbooks[store.name].planned:
             return "planned-swap"
-        falsely = any(alarm.store == store.name for alarm in self.false_alarms)
+        is_false_alarm = any(alarm.store == store.name for alarm in self.false_alarms)
         if not store.accepting:
-            return "false-alarm" if falsely else self.service.managers[store.name].awaits
-        # Not two: that would be a split brain, and not down.
+            return "false-alarm" if is_false_alarm else self.service.managers[store.name].awaits
+        # Exactly one: with two masters the class would be split-brain, not down.
         (master,) = store.accepting
-        masters, here = store.alike(master), pool.process.host.name
-        if not any(self._open(here, one) for one in masters):
+        masters, host = store.alike(master), pool.process.host.name
+        if not any(self._is_reachable(host, server) for server in masters):
             return "path"
         if pool.server is None and all(server.refuses_logins for server in masters):
             return "repair"
-        named, proxy = pool.resolution.servers, pool.resolution.proxy
-        is_published = bool(named) and {*named} <= {*masters}
+        resolved, proxy = pool.resolution.servers, pool.resolution.proxy
+        is_published = bool(resolved) and {*resolved} <= {*masters}
         if is_published and pool.attempts_at is not None and pool.attempts_at.read_only:
             return "stuck"
-        if falsely:
+        if is_false_alarm:
             return "false-alarm"
         if proxy is not None and not proxy.running:
             return "backend"
         return "reconnect" if pool.server in masters or is_published else "publish"
 
-    def _open(self, here: str, server: Server) -> bool:
-        return self.service.network.route(here, server.process.host.name).open
+    def _is_reachable(self, host: str, server: Server) -> bool:
+        return self.service.network.route(host, server.process.host.name).open
 
     # False alarms ----------------------------------------------------------------------------
 
     def master_replaced(self, store: Store, served: Server | None) -> None:
-        """Hear of a failover, and of the old master if it could serve: what nobody else knows."""
+        """Record a failover. ``served`` is the old master if it was still able to serve."""
         others = tuple(alarm for alarm in self.false_alarms if alarm.store != store.name)
         fresh = () if served is None else (FalseAlarm(store.name, served),)
         self.false_alarms = (*others, *fresh)
 
-    def _past(self) -> tuple[FalseAlarm, ...]:
-        return tuple(alarm for alarm in self.false_alarms if self._is_past(alarm))
+    def _resolved_alarms(self) -> tuple[FalseAlarm, ...]:
+        return tuple(alarm for alarm in self.false_alarms if self._is_resolved(alarm))
 
-    def _is_past(self, alarm: FalseAlarm) -> bool:
-        """Whether all clients are with one master, or the old one has died as a master."""
+    def _is_resolved(self, alarm: FalseAlarm) -> bool:
+        """Return whether all clients use one master again, or the old master has died as master."""
         if alarm.replaced.is_master and not alarm.replaced.process.alive:
             return True
         masters = self.service.stores[alarm.store].accepting
         pools = (pool for pool in self.service.pools[alarm.store] if pool.process.running)
         return len(masters) == 1 and all(pool.writes_to is masters[0] for pool in pools)
 
-    def _forget(self, past: tuple[FalseAlarm, ...]) -> None:
-        self.false_alarms = tuple(alarm for alarm in self.false_alarms if alarm not in past)
+    def _forget(self, resolved: tuple[FalseAlarm, ...]) -> None:
+        self.false_alarms = tuple(alarm for alarm in self.false_alarms if alarm not in resolved)

@@ -1,4 +1,4 @@
-"""The planned work of a profile: rounds that come by the calendar."""
+"""The planned work of a profile: maintenance rounds on a fixed schedule."""
 
 from __future__ import annotations
 
@@ -22,15 +22,16 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.world.world import World
     from sengu.models.assembly.design.design import DesignSpec
 
-UNPACKING: Final[Law] = Fixed(5.0)
-"""Chosen: between the stop of a program and its start with new files, as in the measured rounds
-(tests/fidelity/data/planned-real)."""
+UNPACK_TIME: Final[Law] = Fixed(5.0)
+"""Assumed: the time between stopping a program and starting its new version, as in the measured
+rounds (tests/fidelity/data/planned-real).
+"""
 
 
 def work_on(targets: tuple[str, ...], lasts: Law | None) -> Work:
-    """Return the work on hosts, which reboot, or on processes, which are upgraded."""
-    if any("@" in one for one in targets):
-        return Work("down", targets, lasts or UNPACKING)
+    """Return the work for these targets: a reboot for hosts, an upgrade for processes."""
+    if any("@" in target for target in targets):
+        return Work("down", targets, lasts or UNPACK_TIME)
     return Work("reboot", targets, lasts)
 
 
@@ -40,9 +41,9 @@ def plan_patch_days(
     profile: ProfileSpec,
     recorded: Sequence[RecordedFault] | None = None,
 ) -> None:
-    """Have the planned work of a profile done at its dates.
+    """Schedule the planned work of a profile.
 
-    With ``recorded``, out of the record of a run, only what was worked on then.
+    With ``recorded``, only the targets that were worked on in that run are included.
     """
     for cause, planned in sorted(profile.planned.items()):
         if targets := targets_of(planned, design):
@@ -50,15 +51,15 @@ def plan_patch_days(
 
 
 def is_chosen(fault: RecordedFault, profile: ProfileSpec) -> bool:
-    """Whether a fault comes by its own distribution or date.
+    """Return whether a fault has its own distribution or date.
 
-    A round and its switchovers are recorded, too, but follow from what is worked on.
+    A round and its switchovers are recorded too, but they follow from the work on its targets.
     """
     return fault.cause not in profile.planned or fault.kind in get_args(WorkKind)
 
 
 class PatchDays:
-    """The dates of one kind of work. A date is left out while the round before it goes on."""
+    """The schedule of one kind of work. A date is skipped if the previous round is unfinished."""
 
     def __init__(
         self,
@@ -81,15 +82,19 @@ class PatchDays:
         self._call_at(self.world.kernel.now + self.spec.every)
         work = self.work._replace(targets=self._targets())
         if work.targets and (self.round is None or self.round.over):
-            manner = CAREFUL if self.spec.care else CARELESS
-            self.round = Round(self.world, work, manner, self.cause)
+            policy = CAREFUL if self.spec.care else CARELESS
+            self.round = Round(self.world, work, policy, self.cause)
             self.round.begin()
 
     def _targets(self) -> tuple[str, ...]:
-        """Return what is worked on today."""
+        """Return the targets of the current date."""
         if self.recorded is None:
             return self.work.targets
         today = range(self.world.kernel.now, self.world.kernel.now + self.spec.every)
-        steps = (one for one in self.recorded if one.cause == self.cause and one.start_ns in today)
-        struck = {one.target for one in steps if one.kind == self.work.kind}
-        return tuple(one for one in self.work.targets if one in struck)
+        steps = (
+            fault
+            for fault in self.recorded
+            if fault.cause == self.cause and fault.start_ns in today
+        )
+        worked_on = {step.target for step in steps if step.kind == self.work.kind}
+        return tuple(target for target in self.work.targets if target in worked_on)

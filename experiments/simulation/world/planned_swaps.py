@@ -1,8 +1,8 @@
-"""Swaps of master and replica that operators want: once, or at planned dates.
+"""Operator-initiated swaps of master and replica, either once or on a schedule.
 
-Planned ones keep the way of failing over in use. The idea is that of the talk's author
-(kenjiskywalker's weblog, 11 August 2013): whoever swaps on a schedule can trust a real failover.
-Each swap costs a gap, may find that the replica would not have worked, and may itself go wrong.
+Scheduled swaps exercise the failover procedure, so that it can be trusted in a real failure. The
+idea comes from the talk's author (kenjiskywalker's weblog, 11 August 2013). Each swap interrupts
+writes, may reveal a broken replica, and may itself go wrong.
 """
 
 from __future__ import annotations
@@ -20,18 +20,21 @@ from sengu.sim.repair import Crew
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.watch import Watch
 
-_LOOKS_AGAIN_NS: Final = NS_PER_S
-_CATCHES_UP_NS: Final = 60 * NS_PER_S
-_LOOKS_BACK_NS: Final = 60 * NS_PER_S
-"""Chosen: how an operator with a script waits for a replica, and for the end of a switchover."""
+_POLL_NS: Final = NS_PER_S
+_CATCH_UP_LIMIT_NS: Final = 60 * NS_PER_S
+_VERIFY_AFTER_NS: Final = 60 * NS_PER_S
+"""Assumed: a scripted switchover's poll interval, its catch-up limit, and the time until the
+operator verifies the result.
+"""
 
 
 class Swaps(Entity):
-    """The swaps of one store; ``published``: whether its name leads to the master that serves.
+    """The swaps of one store.
 
-    ``takes``: how long writes are stopped while operators follow the runbook. ``left``: the master
-    that is to be replaced, if that matters. ``done``, ``skipped`` and ``wrong`` count swaps.
-    Without a ``crew`` nobody mends one that went wrong.
+    ``published`` returns whether the store's name resolves to the serving master. ``takes`` is the
+    time for which writes are stopped while operators follow the runbook. ``left`` is the outgoing
+    master, where that matters. ``done``, ``skipped`` and ``wrong`` count the swaps. Without a
+    ``crew``, nobody repairs a swap that went wrong.
     """
 
     takes: Final[Law]
@@ -70,13 +73,13 @@ class Swaps(Entity):
         self.operator = operator
         self.published = published
         self.rank = kernel.claim_rank(self.path)
-        Watch(kernel, f"{self.path}/name", self._name_is_right, self._finish, False)
+        Watch(kernel, f"{self.path}/name", self._is_new_master_published, self._finish, False)
 
-    def _after(self, wait_ns: int, call: Callable[[], object]) -> None:
-        self.kernel.call_at(self.kernel.now + wait_ns, self.rank, call)
+    def _schedule(self, wait_ns: int, callback: Callable[[], object]) -> None:
+        self.kernel.call_at(self.kernel.now + wait_ns, self.rank, callback)
 
     def begin(self) -> None:
-        """Stop writes, if all is well; in doubt the healthier way is to wait for the next date."""
+        """Stop writes if the store is healthy; otherwise skip this swap."""
         if not self.runbook.ready_to_swap():
             self.skipped += 1
             self.operator.record("swap-skipped")
@@ -87,34 +90,34 @@ class Swaps(Entity):
         self.runbook.planned = True
         self.runbook.stop_writes()
         stream = self.kernel.stream(self.path, "takes")
-        self._after(self.takes.sample_ns(stream), self._take_over)
+        self._schedule(self.takes.sample_ns(stream), self._take_over)
 
     def _take_over(self) -> None:
-        """Promote the replica, unless things have changed: in doubt, go back."""
+        """Promote the replica, or roll back if it is no longer ready."""
         candidate = self.runbook.candidate()
         ready = candidate is not None and self.runbook.caught_up(candidate)
         if self.runbook.store.accepting or candidate is None or not ready:
-            self._give_up()
+            self._abandon()
             return
-        slip = self.kernel.stream(self.path, "goes-wrong").uniform_at(self.number)
-        if slip < self.p_goes_wrong:
+        draw = self.kernel.stream(self.path, "goes-wrong").uniform_at(self.number)
+        if draw < self.p_goes_wrong:
             self.wrong += 1
             self.operator.record("swap-goes-wrong")
             if self.crew is not None:
-                self.crew.call(f"{self.path}/{self.number}", self._mend)
+                self.crew.call(f"{self.path}/{self.number}", self._repair)
             return
         self._promote(candidate)
 
-    def _give_up(self) -> None:
-        """Let writes go on where they were stopped; whoever accepts them already keeps them."""
+    def _abandon(self) -> None:
+        """Abandon the swap, and resume writes on the old master unless another one accepts them."""
         self.skipped += 1
         self.operator.record("swap-given-up")
         if not self.runbook.store.accepting:
             self.runbook.resume_writes()
         self.runbook.planned = False
 
-    def _mend(self) -> None:
-        """Whoever was called finds the missed step, and takes it."""
+    def _repair(self) -> None:
+        """Complete a swap that went wrong, once the on-call operator has found the missed step."""
         candidate = self.runbook.candidate()
         if candidate is not None and not self.runbook.store.accepting:
             self._promote(candidate)
@@ -129,33 +132,33 @@ class Swaps(Entity):
         self._hand_over(server)
 
     def _hand_over(self, server: Server) -> None:
-        """Make it the master, and look once more after as long as a takeover takes."""
+        """Promote a server, and verify the result after another ``takes``."""
         self.runbook.promote(server)
         self.waits_for_name = True
-        self._look_back_later()
+        self._schedule_verification()
 
-    def _look_back_later(self) -> None:
+    def _schedule_verification(self) -> None:
         number = self.number
         stream = self.kernel.stream(self.path, "takes")
-        self._after(self.takes.sample_ns(stream), lambda: self._look_back(number))
+        self._schedule(self.takes.sample_ns(stream), lambda: self._verify(number))
 
-    def _look_back(self, number: int) -> None:
-        """Go back if the new master does not work, or has never become one."""
+    def _verify(self, number: int) -> None:
+        """Roll back if the new master does not work or was never promoted."""
         if number != self.number:
             return
         if self.runbook.at_work:
-            self._look_back_later()
+            self._schedule_verification()
             return
         if not self.runbook.store.accepting:
             self.operator.record("swap-back")
             self.runbook.resume_writes()
-        twin = self.runbook.candidate()
-        if self.runbook.store.accepting or twin is None:
+        fallback = self.runbook.candidate()
+        if self.runbook.store.accepting or fallback is None:
             self.runbook.planned = False
         else:
-            self._hand_over(twin)
+            self._hand_over(fallback)
 
-    def _name_is_right(self) -> bool:
+    def _is_new_master_published(self) -> bool:
         masters, manager = self.runbook.store.accepting, self.runbook.manager
         is_new = (
             len(masters) == 1
@@ -164,22 +167,22 @@ class Swaps(Entity):
         )
         return self.waits_for_name and is_new and self.published()
 
-    def _finish(self, name_is_right: bool) -> None:
-        if name_is_right:
+    def _finish(self, is_published: bool) -> None:
+        if is_published:
             self.waits_for_name = False
             self._restart_clients()
             self.runbook.prepare_replica()
             self.runbook.planned = False
 
     def _restart_clients(self) -> None:
-        """The last step: connections that still lead to the old master are broken."""
+        """Close the connections that still go to the old master."""
         for pool in self.pools:
             if pool.writes_to is None:
                 pool.disconnect("swap")
 
 
 class PlannedSwaps(Swaps):
-    """Swaps at the dates of the design."""
+    """Swaps on the schedule of the design."""
 
     spec: Final[SwapSpec]
 
@@ -193,23 +196,23 @@ class PlannedSwaps(Swaps):
         published: Callable[[], bool],
     ) -> None:
         path = f"swaps/{runbook.store.name}"
-        wrong = spec.p_goes_wrong
-        super().__init__(path, spec.takes, wrong, runbook, pools, crew, operator, published)
+        p_wrong = spec.p_goes_wrong
+        super().__init__(path, spec.takes, p_wrong, runbook, pools, crew, operator, published)
         self.spec = spec
-        # The stores take turns over the period: one operator cannot swap them all at once.
-        place = spec.stores.index(runbook.store.name)
-        self._after(spec.every + spec.every * place // len(spec.stores), self._on_date)
+        # Stagger the stores over the period: one operator cannot swap them all at once.
+        index = spec.stores.index(runbook.store.name)
+        self._schedule(spec.every + spec.every * index // len(spec.stores), self._on_date)
 
     def _on_date(self) -> None:
-        self._after(self.spec.every, self._on_date)
+        self._schedule(self.spec.every, self._on_date)
         self.begin()
 
 
 class Switchovers(Swaps):
-    """Switchovers of a store that somebody orders.
+    """Switchovers of a store on request.
 
-    ``handed_over``: its manager does it, by a command of its own. Otherwise operators do it, with a
-    script that waits until the replica has everything.
+    If ``handed_over``, the store's manager performs the switchover. Otherwise an operator does,
+    with a script that waits until the replica has caught up.
     """
 
     handed_over: bool = state(False)
@@ -225,14 +228,14 @@ class Switchovers(Swaps):
         published: Callable[[], bool],
     ) -> None:
         super().__init__(path, takes, 0.0, runbook, pools, None, operator, published)
-        nobody: Server | None = None
-        Watch(self.kernel, f"{self.path}/new", self._new_master, self._relieve, nobody)
+        initial: Server | None = None
+        Watch(self.kernel, f"{self.path}/new", self._new_master, self._relieve, initial)
 
     def _new_master(self) -> Server | None:
         """The server that has taken over from a master whose writes were stopped."""
         if self.handed_over or not self.waits_for_name:
             return None
-        others = (one for one in self.runbook.store.accepting if one is not self.left)
+        others = (server for server in self.runbook.store.accepting if server is not self.left)
         return next(filter(self.runbook.manager.names_as_master, others), None)
 
     def _relieve(self, new: Server | None) -> None:
@@ -240,7 +243,7 @@ class Switchovers(Swaps):
             self.runbook.relieve(self.left, new)
 
     def hand_over(self, *, fenced: bool) -> None:
-        """Hand over, if there is a replica in step; ``fenced``: stop writes before."""
+        """Switch over if a replica is in sync. If ``fenced``, stop writes first."""
         runbook = self.runbook
         candidate = runbook.candidate()
         if candidate is None or not runbook.ready_to_swap():
@@ -256,41 +259,43 @@ class Switchovers(Swaps):
         self.number += 1
         self.operator.record("switchover", to=candidate.address)
         runbook.planned = self.waits_for_name = True
-        self._look_back_later()
+        self._schedule_verification()
 
     def _take_over(self) -> None:
         candidate = self.runbook.candidate()
-        late = self.kernel.now - self.begun_ns > _CATCHES_UP_NS
+        late = self.kernel.now - self.begun_ns > _CATCH_UP_LIMIT_NS
         if late or candidate is None or self.runbook.caught_up(candidate):
             super()._take_over()
         else:
-            self._after(_LOOKS_AGAIN_NS, self._take_over)
+            self._schedule(_POLL_NS, self._take_over)
 
-    def _look_back_later(self) -> None:
+    def _schedule_verification(self) -> None:
         number = self.number
-        self._after(_LOOKS_BACK_NS, lambda: self._look_back(number))
+        self._schedule(_VERIFY_AFTER_NS, lambda: self._verify(number))
 
-    def _name_is_right(self) -> bool:
-        return super()._name_is_right() and not self._misleading
+    def _is_new_master_published(self) -> bool:
+        return super()._is_new_master_published() and not self._routes_to_old_master
 
     @property
-    def _misleading(self) -> bool:
-        """Whether a proxy still leads new clients to the old master, so that they would stay."""
-        ways = (pool.resolution for pool in self.pools if pool.process.running)
-        return any(way.relays and self.left in way.servers for way in ways)
+    def _routes_to_old_master(self) -> bool:
+        """Whether a proxy still routes new clients to the old master, where they would stay."""
+        resolutions = (pool.resolution for pool in self.pools if pool.process.running)
+        return any(route.relays and self.left in route.servers for route in resolutions)
 
     def _restart_clients(self) -> None:
-        """People break the connections to an old master that runs on, once no proxy leads there."""
-        left = self.left
-        if left is None or not left.process.running:
+        """Close the connections to an old master that is still running, once no proxy uses it."""
+        old_master = self.left
+        if old_master is None or not old_master.process.running:
             return
-        if self.handed_over and not left.accepts_writes:  # a node of Galera goes on to take them
+        if (
+            self.handed_over and not old_master.accepts_writes
+        ):  # a Galera node keeps accepting writes
             return
-        host = left.process.host.name
+        host = old_master.process.host.name
         relays = {
-            one.process.path: f"{one.state_command}   # until {host} {one.when_left}"
+            relay.process.path: f"{relay.state_command}   # until {host} {relay.when_left}"
             for pool in self.pools
-            for one in pool.resolution.relays
+            for relay in pool.resolution.relays
         }
-        self.runbook.does(lambda: None, *(relays[one] for one in sorted(relays)))
-        self.runbook.drop_clients(left)
+        self.runbook.does(lambda: None, *(relays[path] for path in sorted(relays)))
+        self.runbook.drop_clients(old_master)

@@ -1,8 +1,8 @@
 """Planned operations on pods: the switchover before an eviction, and rolling updates.
 
-An operator switches over when a node is drained, and its disruption budget blocks the eviction
-meanwhile. A ``preStop`` hook runs at every orderly deletion of its pod ("Container Lifecycle
-Hooks" in the Kubernetes manual), so also after ``kubectl delete pod``.
+A Kubernetes operator switches over when a node is drained, while its disruption budget blocks the
+eviction. A ``preStop`` hook runs at every graceful deletion of its pod, including ``kubectl delete
+pod`` ("Container Lifecycle Hooks" in the Kubernetes documentation).
 """
 
 from __future__ import annotations
@@ -21,38 +21,38 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.world.world import World
 
 _HOOK_NS: Final = from_seconds(30)
-"""``terminationGracePeriodSeconds``: the longest time for which a hook delays its pod's end."""
+"""``terminationGracePeriodSeconds``: the longest that a hook can delay its pod's termination."""
 _BUDGET_NS: Final = from_seconds(1200)
 """The longest time for which an operator's budget blocks a drain: Zalando's
 ``master_pod_move_timeout``."""
-_PROBED_S: Final = 10.0
-"""Chosen: the time from a server being ready until its readiness probe has reported that."""
+_READINESS_DELAY_S: Final = 10.0
+"""Assumed: the delay until the readiness probe reports a server that has become ready."""
 _STALLED_S: Final = 1800
-"""Chosen: a rolling update is abandoned if one of its steps takes this long."""
+"""Assumed: a rolling update is abandoned if one of its steps takes this long."""
 
 
 def has_hook(world: World, pod: str) -> bool:
-    """Whether a ``preStop`` hook hands over a master in this pod."""
-    return any(_is_hook(world, pod, runbook) for runbook in _replicated_on(world, pod))
+    """Return whether this pod has a ``preStop`` hook that switches its master over."""
+    return any(_is_hook(world, pod, runbook) for runbook in _replicated_runbooks(world, pod))
 
 
 def blocks_drain(world: World, pod: str) -> bool:
-    """Whether a budget forbids every eviction: that of a single instance of CloudNativePG."""
+    """Return whether a budget forbids every eviction, as for a single CloudNativePG instance."""
     design = world.service.design
     is_alone = any(design.postgresql[name].hosts == (pod,) for name in design.cloudnative_pg)
     return is_alone and design.hosts[pod].hands_over is not None
 
 
 def _is_hook(world: World, pod: str, runbook: Runbook) -> bool:
-    """Hooks fail over Redis; the operators of PostgreSQL switch over themselves."""
+    """Return whether a hook switches over (Redis), rather than an operator (PostgreSQL)."""
     design = world.service.design
-    way = design.hosts[pod].hands_over
+    mode = design.hosts[pod].hands_over
     is_shard = runbook.store.name in design.stores_in("redis_cluster")
-    return way == "plain" or bool(way and (is_shard or not runbook.manager.hands_over_safely))
+    return mode == "plain" or bool(mode and (is_shard or not runbook.manager.hands_over_safely))
 
 
-def _replicated_on(world: World, pod: str) -> list[Runbook]:
-    """The runbooks of the stores that have a server in this pod and another one elsewhere."""
+def _replicated_runbooks(world: World, pod: str) -> list[Runbook]:
+    """Return the runbooks of the stores with a server in this pod and another one elsewhere."""
     return [
         runbook
         for _, runbook in sorted(world.runbooks.items())
@@ -65,9 +65,9 @@ def _master_hosts(runbook: Runbook) -> list[str]:
 
 
 def may_evict(world: World, pod: str, waited_ns: int) -> bool:
-    """Whether the pod may be stopped now; begins the switchover that has to come first."""
-    way, may = world.service.design.hosts[pod].hands_over, True
-    for runbook in _replicated_on(world, pod) if way else ():
+    """Return whether the pod may be stopped now, and start any switchover that must come first."""
+    mode, is_allowed = world.service.design.hosts[pod].hands_over, True
+    for runbook in _replicated_runbooks(world, pod) if mode else ():
         manager, is_hook = runbook.manager, _is_hook(world, pod, runbook)
         if waited_ns < _BUDGET_NS and _is_last_spare_replica(world, pod, runbook):
             return False
@@ -77,27 +77,27 @@ def may_evict(world: World, pod: str, waited_ns: int) -> bool:
         )
         if has_moved or waited_ns >= (_HOOK_NS if is_hook else _BUDGET_NS):
             continue
-        may = False
-        if not (is_hook and waited_ns):  # a hook asks only once
-            _switch_over(runbook, pod, fenced=way == "safely" and not manager.hands_over_safely)
-    return may
+        is_allowed = False
+        if not (is_hook and waited_ns):  # a hook runs only once
+            _switch_over(runbook, pod, fenced=mode == "safely" and not manager.hands_over_safely)
+    return is_allowed
 
 
 def _is_last_spare_replica(world: World, pod: str, runbook: Runbook) -> bool:
-    """Whether CloudNativePG's budget, which lets one replica be away, needs this pod.
+    """Return whether CloudNativePG's budget, which allows one unavailable replica, needs this pod.
 
     Source: ``BuildReplicasPodDisruptionBudget`` in ``pkg/specs/poddisruptionbudget.go``.
     """
     if runbook.store.name not in world.service.design.cloudnative_pg:
         return False
     servers = runbook.store.on_hosts
-    away = {
+    unavailable = {
         host
         for host, server in servers.items()
         if server.process.host.halting or not runbook.manager.accepts(server)
     }
-    is_ready_replica = pod not in away and not servers[pod].is_master
-    return is_ready_replica and len(servers) > 2 and bool(away)
+    is_ready_replica = pod not in unavailable and not servers[pod].is_master
+    return is_ready_replica and len(servers) > 2 and bool(unavailable)
 
 
 def _switch_over(runbook: Runbook, pod: str, *, fenced: bool) -> None:
@@ -109,7 +109,7 @@ def _switch_over(runbook: Runbook, pod: str, *, fenced: bool) -> None:
     if manager.hand_over(replica) and fenced:
         typed = runbook.typed, runbook.typed_last
         runbook.stop_writes()
-        runbook.typed, runbook.typed_last = typed  # the hook's commands belong in no runbook
+        runbook.typed, runbook.typed_last = typed  # keep the hook's commands out of the runbook
 
 
 class RollingUpdate:
@@ -126,18 +126,18 @@ class RollingUpdate:
         self.is_running = False
 
     def begin(self, cause: str) -> None:
-        """Begin an update, unless one is under way."""
+        """Start an update, unless one is in progress."""
         if not self.is_running:
             self.is_running = True
             self.env.process(self._update(cause))
 
     def _update(self, cause: str) -> Generator[Any, Any, None]:
-        left = [*self.runbook.store.servers.values()]
+        remaining = [*self.runbook.store.servers.values()]
         cluster = self.world.service.design.cloudnative_pg.get(self.runbook.store.name)
         is_supervised = cluster is not None and cluster.primary_update_strategy == "supervised"
-        while left:
-            server = max(left, key=lambda pod: (not pod.is_master, pod.address))
-            left.remove(server)
+        while remaining:
+            server = max(remaining, key=lambda pod: (not pod.is_master, pod.address))
+            remaining.remove(server)
             if server.is_master and is_supervised:
                 server.record("awaits-supervised-switchover")
                 break
@@ -157,21 +157,25 @@ class RollingUpdate:
             follows = server in runbook.in_step() and runbook.manager.accepts(server)
             return follows or server in runbook.store.accepting
 
-        leads = server.is_master and len(runbook.store.servers) > 1
-        if leads and self._prepare(host.name) and not (yield from self._until(has_moved)):
+        is_replicated_master = server.is_master and len(runbook.store.servers) > 1
+        if (
+            is_replicated_master
+            and self._prepare(host.name)
+            and not (yield from self._wait_until(has_moved))
+        ):
             return False
         eviction = effect_of(cause, "evict", host.name, world.targets)
         fault = world.board.begin(cause, "evict", host.name, eviction)
-        yield from self._until(lambda: not host.running)
+        yield from self._wait_until(lambda: not host.running)
         boot = world.service.design.hosts[host.name].boot
         yield self.env.timeout(to_seconds(boot.sample_ns(world.kernel.stream(self.path, "boot"))))
         world.board.end(fault)
-        became_ready = yield from self._until(is_ready)
-        yield self.env.timeout(_PROBED_S)
+        became_ready = yield from self._wait_until(is_ready)
+        yield self.env.timeout(_READINESS_DELAY_S)
         return became_ready
 
     def _prepare(self, pod: str) -> bool:
-        """Announce the end of the master's pod; return whether an operator switches over first."""
+        """Prepare to delete the master's pod; return whether its operator switches over first."""
         design, name = self.world.service.design, self.runbook.store.name
         if name not in design.cloudnative_pg:
             return name in design.patroni
@@ -182,7 +186,7 @@ class RollingUpdate:
         instance.expect_restart()
         return False
 
-    def _until(self, is_done: Callable[[], bool]) -> Generator[Any, Any, bool]:
+    def _wait_until(self, is_done: Callable[[], bool]) -> Generator[Any, Any, bool]:
         """Poll once a second; return False if the step has stalled."""
         for _ in range(_STALLED_S):
             if is_done():

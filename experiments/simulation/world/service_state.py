@@ -1,7 +1,7 @@
-"""The current state of the service: its availability class, and that of the names.
+"""The current state of the service: its availability class and the state of its DNS names.
 
-Each second has exactly one class, in the priority split-brain > down > degraded > unprotected >
-good. Definitions: ``docs/reference/metrics.md``.
+Each second has exactly one class, in the order of precedence split-brain > down > degraded >
+unprotected > good. The definitions are in ``docs/reference/metrics.md``.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ SecondClass = Literal["split-brain", "down", "degraded", "unprotected", "good"]
 
 
 class ServiceState(Entity):
-    """Readings over a world's state, for meters; nothing here acts."""
+    """Read-only views of a world's state, for the meters."""
 
     design: Final[DesignSpec]
     network: Final[Network]
@@ -52,9 +52,11 @@ class ServiceState(Entity):
         self.stores = {name: manager.store for name, manager in managers.items()}
         self.managers = managers
         self.applications = applications
-        self.instances = tuple(one for group in applications.values() for one in group)
-        pools = [pool for one in self.instances for pool in one.pools]
-        self.pools = {name: tuple(one for one in pools if one.store == name) for name in managers}
+        self.instances = tuple(instance for group in applications.values() for instance in group)
+        pools = [pool for instance in self.instances for pool in instance.pools]
+        self.pools = {
+            name: tuple(pool for pool in pools if pool.store == name) for name in managers
+        }
         self.published = published
 
     @computed
@@ -64,48 +66,48 @@ class ServiceState(Entity):
 
     @computed
     def split_written(self) -> bool:
-        """Whether two masters of one store do acknowledge writes."""
-        return any(len(_written(pools)) >= 2 for pools in self.pools.values())
+        """Whether clients are writing to two masters of one store."""
+        return any(len(_written_servers(pools)) >= 2 for pools in self.pools.values())
 
     @computed
     def shares(self) -> Mapping[str, float]:
-        """Of each application, the share of the requests that succeed; 0 while nobody can serve.
+        """The share of successful requests of each application; 0 if no instance can serve.
 
-        Instances are asked at equal rates. One that is dead, or (public traffic) out of touch with
-        its users, is asked nothing: the balancer in front has taken it out. One that hangs is still
-        sent requests, and they fail.
+        Requests are spread evenly over the instances. The implicit load balancer removes an
+        instance that is dead, or unreachable for public traffic. A hung instance still gets
+        requests, which fail.
         """
         shares = {name: _share_of(group) for name, group in self.applications.items()}
         return MappingProxyType(shares)
 
     @computed
     def success_share(self) -> float:
-        """The share of all requests that succeed, an application counting by its instances."""
+        """The share of all requests that succeed, weighting applications by instance count."""
         shares = self.shares
         total = sum(shares[name] * len(group) for name, group in self.applications.items())
         return total / len(self.instances)
 
     @computed
     def protected(self) -> bool:
-        """Whether the loss of any one host of a master or backend would be survived."""
-        return all(one.protected for one in self.managers.values()) and all(
-            _spare(group) for group in self.applications.values()
+        """Whether the service would survive the loss of any one master or backend host."""
+        return all(manager.protected for manager in self.managers.values()) and all(
+            _has_spare(group) for group in self.applications.values()
         )
 
     @property
     def failing(self) -> tuple[str, ...]:
-        """The applications of which too few requests succeed: service is down."""
+        """The applications whose share of successful requests is below ``down_below``."""
         specs = self.design.applications
         return tuple(name for name, share in self.shares.items() if share < specs[name].down_below)
 
     @computed
     def holds_back(self) -> bool:
-        """Whether requests wait in a buffer anywhere."""
-        return any(one.holds_back for one in self.instances)
+        """Whether any instance has requests waiting in a buffer."""
+        return any(instance.holds_back for instance in self.instances)
 
     @computed
     def second(self) -> SecondClass:
-        """The class of this second."""
+        """The current availability class."""
         if any(len(store.accepting) >= 2 for store in self.stores.values()):
             return "split-brain"
         if self.failing:
@@ -116,29 +118,29 @@ class ServiceState(Entity):
 
     @computed
     def names(self) -> frozenset[NameState]:
-        """The states in which the published names are."""
+        """The set of states of the published names."""
         return frozenset(name.state for name in self.published)
 
 
 def _share_of(group: tuple[Application, ...]) -> float:
-    shares = [one.success_share for one in group if one.is_asked]
+    shares = [instance.success_share for instance in group if instance.is_asked]
     return sum(shares) / len(shares) if shares else 0.0
 
 
-def _written(pools: tuple[Pool, ...]) -> set[Server]:
-    """Return the servers that acknowledge the writes of some pools."""
+def _written_servers(pools: tuple[Pool, ...]) -> set[Server]:
+    """Return the servers that acknowledge writes from these pools."""
     return {server for pool in pools for server, _ in pool.write_shares if server.accepts_writes}
 
 
-def _spare(group: tuple[Application, ...]) -> bool:
-    """Whether an application that others call could spare its strongest instance."""
-    if not any(one.callers for one in group):
+def _has_spare(group: tuple[Application, ...]) -> bool:
+    """Return whether an application that others call could lose any one instance."""
+    if not any(instance.callers for instance in group):
         return True
-    running = [one for one in group if one.process.running]
+    running = [instance for instance in group if instance.process.running]
     if len(running) < 2:
         return False
     capacity_per_s = group[0].spec.capacity
     if capacity_per_s is None:
         return True
-    load_per_s = sum(one.load_per_s for one in group)
+    load_per_s = sum(instance.load_per_s for instance in group)
     return load_per_s <= capacity_per_s * (len(running) - 1) + 1e-9

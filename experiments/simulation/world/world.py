@@ -1,4 +1,4 @@
-"""A world that has been built: everything in it, wired."""
+"""The container for everything in one simulated world."""
 
 from __future__ import annotations
 
@@ -30,11 +30,11 @@ from sengu.sim.trace import Trace
 
 @dataclass(frozen=True)
 class World:
-    """Everything that a run needs, wired; nothing has happened yet.
+    """A fully connected world in its initial state.
 
-    ``managers`` has who replaces the master of each store, by the name of the store, ``runbooks``
-    what operators can do to it. ``switchovers`` are there once one was ordered.
-    ``sources`` bring the faults whose profile gives a distribution of up times.
+    ``managers`` and ``runbooks`` are keyed by store: the failover manager, and the actions
+    available to operators. ``switchovers`` is filled on first use. ``sources`` generate the faults
+    that have a distribution of times between failures.
     """
 
     kernel: Kernel
@@ -75,10 +75,10 @@ class World:
 
     @property
     def fronts(self) -> dict[str, Front]:
-        """The proxies and moving addresses, by their block."""
+        """The proxies and virtual IPs, keyed by design block."""
         return self.directory.fronts
 
     @property
     def cluster_lanes(self) -> list[Lane]:
-        """The lanes of the clusters in a timeline."""
+        """The timeline lanes of the consensus clusters."""
         return [cluster.lane for cluster in self.clusters.values()]

@@ -1,1 +1,1 @@
-"""Fault types for fault injection: their kinds, targets and effects."""
+"""Fault injection: the kinds of faults, their targets and their effects."""

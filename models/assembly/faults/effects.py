@@ -1,7 +1,6 @@
 """The effect of each kind of fault on its target, and how it is undone.
 
-``kinds.py`` has the duration and the options of each kind, and ``orders.py`` has the planned
-operations.
+Durations and options are in ``kinds.py``, planned operations in ``operations.py``.
 """
 
 from __future__ import annotations
@@ -11,7 +10,7 @@ from collections.abc import Callable, Iterable
 from functools import cache, partial
 from typing import Final
 
-from sengu.models.assembly.faults.strikes import FaultContext, all_of, strikes
+from sengu.models.assembly.faults.registry import FaultContext, all_of, register_effect
 from sengu.models.assembly.faults.targets import Target
 from sengu.sim.clock import from_seconds
 from sengu.sim.faults import Effect
@@ -20,158 +19,160 @@ from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 UNKNOWN_STALL_NS: Final = from_seconds(30)
-"""Linux gives up an NVMe or SCSI command after 30 s (``nvme_io_timeout``, ``SD_TIMEOUT``)."""
+"""Linux times out an NVMe or SCSI command after 30 s (``nvme_io_timeout``, ``SD_TIMEOUT``)."""
 
-_LOSSY: Final = "each packet is lost with `p-loss`: late answers, connection by connection"
+_LOSSY: Final = "each packet is lost with probability `p-loss`, which delays replies"
 
 
-@strikes(
+@register_effect(
     "kill",
     "process",
-    during="over at once: dead, memory lost, its host refuses",
-    after="started by its supervisor after its delay; without one it stays dead",
+    during="killed at once (SIGKILL); memory is lost and its port refuses connections",
+    after="restarted by its supervisor after a delay; without a supervisor it stays dead",
 )
 def kill(fault: FaultContext) -> Effect:
-    """Kill -9; a supervisor may start it again."""
+    """Send SIGKILL. A supervisor may restart the process."""
     return Effect(fault.process.kill, lambda: None)
 
 
-@strikes(
+@register_effect(
     "kill-backend",
     "process",
-    during="one of its processes is killed, as by the OOM killer: it ends all others too",
+    during="one backend is killed, as by the OOM killer; the server terminates all others",
     after="recovers by itself (`restart_after_crash`); under CloudNativePG, as after `kill`",
 )
 def kill_backend(fault: FaultContext) -> Effect:
-    """Kill -9 of one of the processes by which a server serves its clients."""
+    """Send SIGKILL to one backend process of a server."""
     # CloudNativePG turns ``restart_after_crash`` off (``pkg/postgres/configuration.go``).
-    ends = f"instance-manager@{fault.process.host.name}" in fault.targets.processes
-    return Effect(fault.process.kill if ends else fault.process.renew, lambda: None)
+    exits = f"instance-manager@{fault.process.host.name}" in fault.targets.processes
+    return Effect(fault.process.kill if exits else fault.process.renew, lambda: None)
 
 
-@strikes(
+@register_effect(
     "restart",
     "process",
-    during="killed, memory lost, its host refuses; no supervisor or boot starts it",
-    after="started at once, with empty memory; PostgreSQL by its Patroni",
+    during="killed; memory is lost, its port refuses connections, and nothing restarts it",
+    after="started at once, with empty memory; PostgreSQL is started by Patroni",
 )
 def restart(fault: FaultContext) -> Effect:
-    """Kill -9, and a start at the end of the fault, whatever the supervisor says.
+    """Send SIGKILL, and start the process when the fault ends, regardless of its supervisor.
 
-    A process that another program starts can be started by that one again.
+    A process that is managed by another program is left for that program to start.
     """
-    return _held_down(fault, crash=True)
+    return _hold_down(fault, crash=True)
 
 
-@strikes(
+@register_effect(
     "down",
     "process",
-    during="stopped in order (SIGTERM), its host refuses; no supervisor or boot starts it",
-    after="started at once, with empty memory; PostgreSQL by its Patroni",
+    during="stopped cleanly (SIGTERM); its port refuses connections, and nothing restarts it",
+    after="started at once, with empty memory; PostgreSQL is started by Patroni",
 )
 def process_down(fault: FaultContext) -> Effect:
-    """Stop on purpose, and a start at the end of the fault."""
-    return _held_down(fault, crash=False)
+    """Stop the process cleanly, and start it when the fault ends."""
+    return _hold_down(fault, crash=False)
 
 
-def _held_down(fault: FaultContext, *, crash: bool) -> Effect:
-    process, name, held = fault.process, fault.target.text, fault.targets.held_down
-    mine = False
+def _hold_down(fault: FaultContext, *, crash: bool) -> Effect:
+    process, name, holds = fault.process, fault.target.text, fault.targets.held_down
+    is_holding = False
 
     def begin() -> None:
-        nonlocal mine
-        # A process that was stopped on purpose before the fault is not started again after it.
-        mine = process.enabled or held.get(name, 0) > 0
-        if mine:
-            held[name] = held.get(name, 0) + 1
+        nonlocal is_holding
+        # A process that was already disabled before the fault stays stopped after it.
+        is_holding = process.enabled or holds.get(name, 0) > 0
+        if is_holding:
+            holds[name] = holds.get(name, 0) + 1
         if crash:
-            # Before the stop: a killed process loses what an orderly stop would save.
+            # Kill first: a killed process loses what a clean stop would save.
             process.kill()
             process.stop()
         else:
             process.terminate()
 
     def end() -> None:
-        if not mine:
+        if not is_holding:
             return
-        held[name] -= 1
-        if held[name] == 0:
+        holds[name] -= 1
+        if holds[name] == 0:
             process.enabled = True
-            # A host that is booting starts it in its own time, and Patroni its PostgreSQL.
+            # A booting host starts the process on its own schedule; Patroni starts PostgreSQL.
             if not process.starting.pending and process.boot is not None:
                 process.start()
 
     return Effect(begin, end)
 
 
-@strikes(
+@register_effect(
     "down",
     "host",
-    during="powered off: its processes die with their memory; silence",
+    during="powered off; its processes lose their memory, and it does not respond",
     after="boots; each process starts after its boot delay, with empty memory",
 )
 def host_down(fault: FaultContext) -> Effect:
-    """Cut the power; boot at the end."""
+    """Power the host off, and boot it when the fault ends."""
     return Effect(fault.host.power_off, fault.host.power_on)
 
 
-@strikes(
+@register_effect(
     "down",
     "site",
-    during="each of its hosts is powered off, or each with the probability `share`",
+    during="each of its hosts is powered off, or each with probability `share`",
     after="each of these hosts boots",
 )
 def site_down(fault: FaultContext) -> Effect:
-    """Cut the power of a site, or of some of its hosts."""
-    return _of_site(fault, host_down)
+    """Power off a site, or some of its hosts."""
+    return _site_effect(fault, host_down)
 
 
-@strikes(
+@register_effect(
     "isolate",
     "site",
-    during="each of its hosts is isolated, or each with the probability `share`",
-    after="paths open; TCP finds its way back after a delay",
+    during="each of its hosts is isolated, or each with probability `share`",
+    after="links are restored; TCP recovers at its next retransmission",
 )
 def site_isolation(fault: FaultContext) -> Effect:
-    """Put an obstacle on the paths of each host of a site, or of some of them."""
-    return _of_site(fault, isolation)
+    """Isolate every host of a site, or some of them."""
+    return _site_effect(fault, isolation)
 
 
-def _of_site(fault: FaultContext, of_host: Callable[[FaultContext], Effect]) -> Effect:
-    """Strike the hosts of a site: all of them, or each with the probability ``share``.
+def _site_effect(fault: FaultContext, host_effect: Callable[[FaultContext], Effect]) -> Effect:
+    """Apply a host effect to all hosts of a site, or to each with probability ``share``.
 
-    The draw belongs to the host and the moment, so that the same fault strikes the same hosts when
-    an incident is replayed, and in another design that has them.
+    The random number is keyed by host and time. The same fault therefore affects the same hosts in
+    a replay, and in any other design that has these hosts.
     """
     site, share = fault.target.text, fault.options.share
     names = fault.targets.names.hosts_of(site)
-    effects = {one: of_host(fault._replace(target=Target("host", one, (one,)))) for one in names}
-    struck = all_of([])
+    effects = {
+        name: host_effect(fault._replace(target=Target("host", name, (name,)))) for name in names
+    }
+    active = all_of([])
 
-    def is_struck(name: str) -> bool:
+    def is_affected(name: str) -> bool:
         kernel = fault.targets.hosts[name].kernel
         draws = kernel.stream(f"fault/{fault.cause}/{site}", "share", name)
         return share is None or draws.uniform_at(kernel.now) < share
 
     def begin() -> None:
-        nonlocal struck
-        struck = all_of([effect for name, effect in effects.items() if is_struck(name)])
-        struck.begin()
+        nonlocal active
+        active = all_of([effect for name, effect in effects.items() if is_affected(name)])
+        active.begin()
 
     def end() -> None:
-        struck.end()
+        active.end()
 
     return Effect(begin, end)
 
 
-@strikes(
+@register_effect(
     "hang",
     "process",
-    during="is frozen (SIGSTOP); accepts connections, bytes queue; memory kept",
-    after="goes on, reads what has queued; a process restarted meanwhile is not touched",
+    during="frozen (SIGSTOP); the kernel accepts connections and queues data; memory is preserved",
+    after="continues and reads the queued data; a process that was restarted is unaffected",
 )
 def process_hang(fault: FaultContext) -> Effect:
-    """SIGSTOP and SIGCONT, of the same process: one that was started meanwhile is not touched."""
+    """Send SIGSTOP, and later SIGCONT unless the process has been restarted in between."""
     process = fault.process
     stopped = 0
 
@@ -188,64 +189,64 @@ def process_hang(fault: FaultContext) -> Effect:
     return Effect(begin, end)
 
 
-@strikes(
+@register_effect(
     "hang",
     "host",
-    during="the machine is paused; silence, bytes are lost; memory kept",
-    after="goes on with memory and connections",
+    during="the machine is paused; it does not respond, packets are lost, memory is preserved",
+    after="continues with its memory and connections",
 )
 def pause(fault: FaultContext) -> Effect:
-    """The hypervisor stops the machine, and lets it go on."""
+    """Pause and resume the machine, as a hypervisor does."""
     return Effect(fault.host.pause, fault.host.resume)
 
 
-@strikes(
+@register_effect(
     "slow",
     "host",
-    during="work takes `factor` times as long, each fsync `fsync` longer; answers",
-    after="as fast as before, unless another slowness is at work",
+    during="still responds, but work takes `factor` times as long and each fsync `fsync` longer",
+    after="normal speed, unless another slowdown is active",
 )
-@strikes(
+@register_effect(
     "starve",
     "host",
     during="starved of I/O: work takes `factor` times as long, and each fsync `fsync` longer",
-    after="as fast as before, unless another slowness is at work",
+    after="normal speed, unless another slowdown is active",
 )
 def slow(fault: FaultContext) -> Effect:
-    """Work takes longer by a factor, an fsync by an added time, or both (a starved host)."""
+    """Slow down work by a factor, add time to each fsync, or both (a starved host)."""
     host, factors = fault.host, fault.targets.slow_factors
     factor, fsync_ns = fault.options.factor or 1.0, fault.options.added_fsync_ns or 0
 
-    def take(standing: Iterable[float]) -> None:
-        # Computed anew, in order of size: dividing a factor out would leave a rounding error.
-        factors[host.name] = tuple(sorted(standing))
+    def set_factors(active: Iterable[float]) -> None:
+        # Recompute in sorted order: dividing by a factor would leave a rounding error.
+        factors[host.name] = tuple(sorted(active))
         host.slow_factor = math.prod(factors[host.name])
 
     def begin() -> None:
-        take([*factors.get(host.name, ()), factor])
+        set_factors([*factors.get(host.name, ()), factor])
         host.added_fsync_ns += fsync_ns
 
     def end() -> None:
-        left = list(factors[host.name])
-        left.remove(factor)
-        take(left)
+        remaining = list(factors[host.name])
+        remaining.remove(factor)
+        set_factors(remaining)
         host.added_fsync_ns -= fsync_ns
 
     return Effect(begin, end)
 
 
-@strikes(
+@register_effect(
     "disk-stall",
     "host",
-    during="each fsync takes the whole stall longer (30 s if its length is unknown); answers",
-    after="fsync as fast as before",
+    during="still responds, but each fsync is delayed by the whole stall (30 s if open-ended)",
+    after="fsync has its normal speed",
 )
 def disk_stall(fault: FaultContext) -> Effect:
-    """An fsync takes the whole stall: at worst it is issued when the stall begins."""
+    """Delay each fsync by the whole stall, which is the worst case: it is issued at the start."""
     host = fault.host
     stall_ns = UNKNOWN_STALL_NS
 
-    def foretell(lasts_ns: int | None) -> None:
+    def set_duration(lasts_ns: int | None) -> None:
         nonlocal stall_ns
         stall_ns = UNKNOWN_STALL_NS if lasts_ns is None else lasts_ns
 
@@ -255,67 +256,67 @@ def disk_stall(fault: FaultContext) -> Effect:
     def end() -> None:
         host.added_fsync_ns -= stall_ns
 
-    return Effect(begin, end, foretell)
+    return Effect(begin, end, set_duration)
 
 
-@strikes(
+@register_effect(
     "isolate",
     "host",
-    during="paths to it (`inbound`) and from it (`outbound`) drop or `refuse`; it runs",
-    after="paths open; TCP finds its way back after a delay",
+    during="still runs, but `inbound` and `outbound` packets are dropped or rejected (`refuse`)",
+    after="links are restored; TCP recovers at its next retransmission",
 )
 def isolation(fault: FaultContext) -> Effect:
-    """Put an obstacle on the paths of one host."""
+    """Block the network paths of one host."""
     around = partial(
         fault.targets.network.around,
         fault.target.text,
         inward=fault.options.direction != "outbound",
         outward=fault.options.direction != "inbound",
     )
-    return _obstacle(around, refuse=fault.options.refuse)
+    return _block(around, refuse=fault.options.refuse)
 
 
-@strikes(
+@register_effect(
     "cut",
     "pair",
-    during="paths between the two drop or `refuse`, both ways or `one-way`; both run",
-    after="paths open; TCP finds its way back after a delay",
+    during="packets between the two are dropped or rejected (`refuse`), both ways or `one-way`",
+    after="links are restored; TCP recovers at its next retransmission",
 )
-@strikes(
+@register_effect(
     "partition",
     "group",
-    during="these hosts and sites reach each other but no other host; paths drop or `refuse`, "
-    "both ways or `one-way` (outbound)",
-    after="paths open; TCP finds its way back after a delay",
+    during="these hosts and sites reach only each other; packets are dropped or rejected "
+    "(`refuse`), both ways or `one-way` (outbound)",
+    after="links are restored; TCP recovers at its next retransmission",
 )
 def cut(fault: FaultContext) -> Effect:
-    """Put an obstacle on the paths between two hosts or sites, or around a group of them."""
+    """Block the paths between two hosts or sites, or between a group and all other hosts."""
     between = partial(fault.targets.paths, fault.target, one_way=fault.options.one_way)
-    return _obstacle(between, refuse=fault.options.refuse)
+    return _block(between, refuse=fault.options.refuse)
 
 
-@strikes(
+@register_effect(
     "flap",
     "host",
     during="it is isolated for the first half of each period (`every`)",
-    after="paths open; TCP finds its way back after a delay",
+    after="links are restored; TCP recovers at its next retransmission",
 )
-@strikes(
+@register_effect(
     "flap",
     "pair",
-    during="paths between the two drop for the first half of each period (`every`)",
-    after="paths open; TCP finds its way back after a delay",
+    during="packets between the two are dropped for the first half of each period (`every`)",
+    after="links are restored; TCP recovers at its next retransmission",
 )
 def flap(fault: FaultContext) -> Effect:
-    """Take a link down and up again, over and over."""
-    obstacle = _obstacle(partial(fault.targets.paths, fault.target), refuse=False)
+    """Take a link down and bring it up again, periodically."""
+    blockage = _block(partial(fault.targets.paths, fault.target), refuse=False)
     kernel, half_ns = fault.targets.network.kernel, (fault.options.period_ns or 0) // 2
     timer, is_down = Timer(kernel, f"flap/{fault.cause}/{fault.target.text}"), False
 
     def toggle() -> None:
         nonlocal is_down
         is_down = not is_down
-        (obstacle.begin if is_down else obstacle.end)()
+        (blockage.begin if is_down else blockage.end)()
         timer.set(kernel.now + half_ns, toggle)
 
     def end() -> None:
@@ -326,8 +327,8 @@ def flap(fault: FaultContext) -> Effect:
     return Effect(toggle, end)
 
 
-def _obstacle(find: Callable[[], Iterable[Path]], *, refuse: bool) -> Effect:
-    """Found when the fault first strikes: while a world is built, its paths are not all there."""
+def _block(find: Callable[[], Iterable[Path]], *, refuse: bool) -> Effect:
+    """Block paths. They are looked up on first use, because a half-built world lacks some."""
     paths = cache(lambda: tuple(find()))
 
     def add(count: int) -> None:
@@ -340,23 +341,23 @@ def _obstacle(find: Callable[[], Iterable[Path]], *, refuse: bool) -> Effect:
     return Effect(lambda: add(1), lambda: add(-1))
 
 
-@strikes(
+@register_effect(
     "loss",
     "host",
-    during=f"on each path of the host, {_LOSSY}",
+    during=f"on each link of the host, {_LOSSY}",
     after="no packet is lost",
 )
-@strikes(
+@register_effect(
     "loss",
     "pair",
     during=f"between the two, {_LOSSY}",
     after="no packet is lost",
 )
 def lossy(fault: FaultContext) -> Effect:
-    """Lose packets between pairs of hosts; if all are lost, the path is cut."""
+    """Drop a share of the packets between pairs of hosts. Total loss is a cut."""
     p_loss = fault.options.p_loss or 0.0
     if p_loss == 1.0:
-        return _obstacle(partial(fault.targets.paths, fault.target), refuse=False)
+        return _block(partial(fault.targets.paths, fault.target), refuse=False)
     network = fault.targets.network
     routes = cache(lambda: [network.route(*pair) for pair in fault.targets.routes(fault.target)])
 
@@ -371,20 +372,20 @@ def lossy(fault: FaultContext) -> Effect:
     return Effect(begin, end)
 
 
-@strikes(
+@register_effect(
     "delay",
     "host",
-    during="`delay` longer on each path to and from it",
-    after="delay as before",
+    during="latency to and from it grows by `delay`",
+    after="normal latency",
 )
-@strikes(
+@register_effect(
     "delay",
     "pair",
-    during="`delay` longer on the paths both ways",
-    after="delay as before",
+    during="latency grows by `delay` in both directions",
+    after="normal latency",
 )
 def added_delay(fault: FaultContext) -> Effect:
-    """Make each way longer."""
+    """Add latency in both directions."""
     paths, added_ns = (
         cache(partial(fault.targets.paths, fault.target)),
         fault.options.added_delay_ns or 0,
@@ -397,25 +398,25 @@ def added_delay(fault: FaultContext) -> Effect:
     return Effect(lambda: add(added_ns), lambda: add(-added_ns))
 
 
-@strikes(
+@register_effect(
     "detour",
     "pair",
-    during=f"`delay` longer each way, and {_LOSSY}",
-    after="delay as before, no packet is lost",
+    during=f"latency grows by `delay` each way, and {_LOSSY}",
+    after="normal latency; no packet is lost",
 )
 def detour(fault: FaultContext) -> Effect:
-    """Send the traffic a long way round: each way is longer, and packets are lost on it."""
+    """Reroute traffic over a worse route, with added latency and packet loss."""
     return all_of([added_delay(fault), lossy(fault)])
 
 
-@strikes(
+@register_effect(
     "resolv-conf",
     "host",
-    during="resolv.conf is overwritten: its resolver no longer asks 127.0.0.1",
-    after="resolv.conf as before",
+    during="resolv.conf is overwritten: its resolver no longer queries 127.0.0.1",
+    after="resolv.conf is restored",
 )
 def resolv_conf(fault: FaultContext) -> Effect:
-    """Overwrite resolv.conf: the resolver no longer asks 127.0.0.1."""
+    """Overwrite resolv.conf, so that the resolver no longer queries 127.0.0.1."""
     host = fault.host
 
     def add(count: int) -> None:
@@ -424,14 +425,14 @@ def resolv_conf(fault: FaultContext) -> Effect:
     return Effect(lambda: add(1), lambda: add(-1))
 
 
-@strikes(
+@register_effect(
     "logins",
     "process",
     during="runs and accepts connections, but refuses each new login",
     after="logins succeed",
 )
 def logins(fault: FaultContext) -> Effect:
-    """Turn every new login down: connections exhausted, or a password that no longer holds."""
+    """Reject every new login, as when connections are exhausted or a password has expired."""
     process = fault.process
 
     def add(count: int) -> None:
@@ -440,14 +441,14 @@ def logins(fault: FaultContext) -> Effect:
     return Effect(lambda: add(1), lambda: add(-1))
 
 
-@strikes(
+@register_effect(
     "disk-full",
     "process",
-    during="no space left for its log: a primary ends, and runs as a standby only",
+    during="no space for its log: a primary exits, and can only run as a replica",
     after="it can write again",
 )
 def disk_full(fault: FaultContext) -> Effect:
-    """Leave no space where the data of a server are."""
+    """Fill the data volume of a server."""
     process = fault.process
 
     def add(count: int) -> None:
@@ -456,14 +457,14 @@ def disk_full(fault: FaultContext) -> Effect:
     return Effect(lambda: add(1), lambda: add(-1))
 
 
-@strikes(
+@register_effect(
     "latent",
     "process",
-    during="nothing to be seen; once promoted, it does not serve, and that is noticed",
-    after="it would serve again",
+    during="no symptoms until it is promoted; then it fails to serve, which reveals the fault",
+    after="it can serve again",
 )
 def latent(fault: FaultContext) -> Effect:
-    """Break what a process needs only once it is promoted; nobody notices until then."""
+    """Break something that a process needs only after promotion. It goes unnoticed until then."""
     process = fault.process
     notify: Callable[[], object] | None = None
 
@@ -480,20 +481,20 @@ def latent(fault: FaultContext) -> Effect:
     if fault.options.noticed == "at-once":
         return Effect(begin, end)
 
-    def await_notice(call: Callable[[], object]) -> None:
+    def await_notice(callback: Callable[[], object]) -> None:
         nonlocal notify
         if process.latent_noticed:
-            # Another latent fault has shown already; the repair finds this one too.
-            call()
+            # Another latent fault is already known, and its repair finds this one too.
+            callback()
         else:
-            notify = call
+            notify = callback
 
-    def turned(noticed: bool) -> None:
+    def on_noticed(noticed: bool) -> None:
         nonlocal notify
         if noticed and notify is not None:
-            call, notify = notify, None
-            call()
+            callback, notify = notify, None
+            callback()
 
     path = f"latent/{fault.cause}/{fault.target.text}/noticed"
-    Watch(process.kernel, path, lambda: process.latent_noticed, turned, initial=False)
+    Watch(process.kernel, path, lambda: process.latent_noticed, on_noticed, initial=False)
     return Effect(begin, end, await_notice=await_notice)

@@ -1,17 +1,18 @@
-"""The kinds of faults, which of them can strike what, and with which options.
+"""The kinds of faults, with their valid targets and options.
 
-``FAULT_KINDS`` has them all, each with the rows of ``effects.py`` and ``orders.py`` that say what
-it does. ``docs/reference/faults.md`` shows them, scripts and profiles are checked against them,
-and :func:`effect_of` makes an :class:`~sengu.sim.faults.Effect` out of a row.
-Three differences matter everywhere:
+``FAULT_KINDS`` lists them, each with its effects from ``effects.py`` and ``operations.py``. It is
+the source of ``docs/reference/faults.md``, and scripts and profiles are validated against it.
+:func:`effect_of` builds an :class:`~sengu.sim.faults.Effect`.
 
-* silence or refusal: a host that is down or paused does not answer, nor does a path that drops
-  packets. The host of a killed process answers RST at once, and a refusing path ICMP unreachable;
-* crash or pause: a crash loses memory and connections. A pause keeps both: a hung process still
-  accepts connections, and reads later what was sent to it;
-* the fault or what follows: a kill is over at once, the delay of the supervisor comes after it.
+Three distinctions matter throughout:
 
-Faults of one target may overlap: the target is well when the last one has ended.
+- Silence or refusal. A host that is down or paused does not respond, nor does a path that drops
+  packets. The host of a killed process sends RST at once, and a refusing path ICMP unreachable.
+- Crash or pause. A crash loses memory and connections; a pause preserves both. A hung process still
+  accepts connections, and reads the queued data later.
+- The fault or its aftermath. A kill is instantaneous; the supervisor's delay follows it.
+
+Faults on one target may overlap. The target recovers when the last of them ends.
 """
 
 from __future__ import annotations
@@ -20,26 +21,27 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Final, Literal, get_args
 
-from sengu.models.assembly.faults import effects, orders  # noqa: F401  (they fill STRIKES)
+from sengu.models.assembly.faults import effects, operations  # noqa: F401  (they fill EFFECTS)
 from sengu.models.assembly.faults.options import FaultOptions
-from sengu.models.assembly.faults.strikes import STRIKES, FaultContext, Strike
+from sengu.models.assembly.faults.registry import EFFECTS, EffectDefinition, FaultContext
 from sengu.models.assembly.faults.targets import Sort, Target, TargetNames, Targets
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.hosts.host import Host
 from sengu.sim.faults import Effect
 
 Duration = Literal["at once", "needed", "open", "a boot"]
-"""How long a fault lasts: not at all, a time that must be given, or if none is given to the end, or
-as long as the host takes to boot."""
+"""The duration of a fault: none, required, optional (to the end of the run by default), or optional
+(the boot time of the host by default).
+"""
 
 
 @dataclass(frozen=True)
 class FaultKind:
-    """One kind of fault: its duration, and its options.
+    """A kind of fault, with its duration and options.
 
-    ``options`` are the fields of :class:`~sengu.models.assembly.faults.options.FaultOptions` that
-    it reads; of each group in ``needs``, at least one must be given. ``programs``: the programs
-    that can have this fault (the part of a process's name before the ``@``); empty: all.
+    ``options`` lists the fields of :class:`~sengu.models.assembly.faults.options.FaultOptions` that
+    it reads. At least one option of each group in ``needs`` is required. ``programs`` restricts the
+    fault to these programs; if it is empty, any program can have the fault.
     """
 
     name: str
@@ -49,11 +51,11 @@ class FaultKind:
     programs: tuple[str, ...] = ()
 
     @cached_property
-    def rows(self) -> dict[Sort, Strike]:
-        """Its effect on each sort of target."""
+    def rows(self) -> dict[Sort, EffectDefinition]:
+        """The effect on each type of target."""
         sorts = get_args(Sort)
-        mine = {row.sort: row for row in STRIKES if row.kind == self.name}
-        return {sort: mine[sort] for sort in sorts if sort in mine}
+        by_sort = {row.sort: row for row in EFFECTS if row.kind == self.name}
+        return {sort: by_sort[sort] for sort in sorts if sort in by_sort}
 
 
 _KINDS: Final = (
@@ -84,7 +86,9 @@ _KINDS: Final = (
     FaultKind("resolv-conf", "open"),
     FaultKind("latent", "open", options=("noticed",)),
     FaultKind(
-        "logins", "open", programs=tuple(sorted(one.process for one in SYSTEMS if one.stores_data))
+        "logins",
+        "open",
+        programs=tuple(sorted(system.process for system in SYSTEMS if system.stores_data)),
     ),
     FaultKind("swap", "at once"),
     FaultKind("kill-backend", "at once", programs=("postgresql",)),
@@ -102,58 +106,58 @@ _KINDS: Final = (
     FaultKind("flap", "needed", options=("period_ns",), needs=(("period_ns",),)),
 )
 
-FAULT_KINDS: Final[dict[str, FaultKind]] = {one.name: one for one in _KINDS}
+FAULT_KINDS: Final[dict[str, FaultKind]] = {kind.name: kind for kind in _KINDS}
 
-OF_PODS: Final = ("drain", "evict")
-"""The kinds that strike only hosts that are pods of Kubernetes."""
+POD_KINDS: Final = ("drain", "evict")
+"""The kinds that apply only to hosts that are Kubernetes pods."""
 
 
 def check_options(kind: str, options: FaultOptions) -> None:
-    """Raise ValueError for an option that this kind does not read, or lacks though it needs it."""
+    """Raise ValueError if an option does not apply to this kind, or a required one is missing."""
     fault_kind = FAULT_KINDS[kind]
-    given = options.given()
-    for name in given:
+    specified = options.given()
+    for name in specified:
         if name not in fault_kind.options:
             raise ValueError(f"{kind} has no option {name}")
     for group in fault_kind.needs:
-        if not any(name in given for name in group):
+        if not any(name in specified for name in group):
             raise ValueError(f"{kind} needs {' or '.join(group)}")
 
 
 def resolve_target(kind: str, text: str, names: TargetNames) -> Target:
-    """Return what a fault of this kind strikes under the name ``text``.
+    """Return the target named ``text`` for a fault of this kind.
 
-    Raises ValueError if there is no such target, or none that can act the fault out.
+    Raises ValueError if the target does not exist or cannot have this fault.
     """
     fault_kind = FAULT_KINDS[kind]
     if kind == "cut" and text in names.ends:
-        equals = names.site_of if text in names.site_of else {*names.site_of.values()}
-        paths = [f", or cut {text}-{one}" for one in sorted(equals) if one != text]
-        ways = f"isolate {text} to cut it off from all others{''.join(paths[:1])}"
-        raise ValueError(f"'{text}' is one end of a path; write {ways}")
+        peers = names.site_of if text in names.site_of else {*names.site_of.values()}
+        examples = [f", or cut {text}-{peer}" for peer in sorted(peers) if peer != text]
+        advice = f"isolate {text} to cut it off from all others{''.join(examples[:1])}"
+        raise ValueError(f"'{text}' is only one end of a link; write {advice}")
     target = names.resolve(text, tuple(fault_kind.rows))
     if fault_kind.programs and names.program_of(target.text) not in fault_kind.programs:
-        able = " or ".join(dict.fromkeys(fault_kind.programs))
-        raise ValueError(f"{kind} strikes a process of {able}, not '{target.text}'")
-    if kind in OF_PODS and target.text not in names.pods:
-        raise ValueError(f"{kind} strikes a pod, and '{target.text}' has no pod: yes; write reboot")
+        programs = " or ".join(dict.fromkeys(fault_kind.programs))
+        raise ValueError(f"{kind} applies to a process of {programs}, not '{target.text}'")
+    if kind in POD_KINDS and target.text not in names.pods:
+        raise ValueError(f"{kind} applies to pods, but '{target.text}' lacks pod: yes; use reboot")
     if kind == "rolling-update" and not names.runs_in_pods(target.text):
         raise ValueError(
-            f"{kind} replaces pods, and the hosts of '{target.text}' have no pod: yes; "
+            f"{kind} replaces pods, but the hosts of '{target.text}' lack pod: yes; "
             "sengu plan simulates the upgrade of other hosts"
         )
     if kind == "swap" and target.text not in names.swapped:
         raise ValueError(
-            f"the design plans no swaps of '{target.text}' (operator: swaps); "
-            f"to hand over once, write switchover {target.text}"
+            f"the design schedules no swaps of '{target.text}' (operator: swaps); "
+            f"for a single switchover, write switchover {target.text}"
         )
     return target
 
 
-def host_struck(kind: str, text: str, targets: Targets) -> Host:
-    """Return the host that a fault's target is, or on which it runs.
+def target_host(kind: str, text: str, targets: Targets) -> Host:
+    """Return the target host of a fault, or the host of its target process.
 
-    Raises ValueError for a site or a pair, which are no one host's, and as :func:`resolve_target`.
+    Raises ValueError for a site or a pair, and in the same cases as :func:`resolve_target`.
     """
     target = resolve_target(kind, text, targets.names)
     if target.sort == "host":
@@ -166,16 +170,18 @@ def host_struck(kind: str, text: str, targets: Targets) -> Host:
 def effect_of(
     cause: str, kind: str, target: str, targets: Targets, options: FaultOptions | None = None
 ) -> Effect:
-    """Return what a fault of this kind does to the target that the text names.
+    """Build the effect of a fault of this kind on the named target.
 
-    ``cause`` keys the draws of the effects that draw (loss). Each source or order needs an effect
-    of its own. Raises ValueError for an unknown kind, target or option, or one that is lacking.
+    ``cause`` keys the random numbers of effects that use any. Each fault source needs an effect of
+    its own. Raises ValueError for an unknown kind, target or option, and for a missing option.
     """
     if kind not in FAULT_KINDS:
         raise ValueError(f"unknown kind of fault '{kind}'; there are {', '.join(FAULT_KINDS)}")
     options = options or FaultOptions()
     check_options(kind, options)
-    found = resolve_target(kind, target, targets.names)
-    if options.share is not None and found.sort != "site":
-        raise ValueError(f"a share is of the hosts of a site, and '{target}' is a {found.sort}")
-    return FAULT_KINDS[kind].rows[found.sort].build(FaultContext(cause, targets, found, options))
+    resolved = resolve_target(kind, target, targets.names)
+    if options.share is not None and resolved.sort != "site":
+        raise ValueError(f"share applies only to a site, but '{target}' is a {resolved.sort}")
+    return (
+        FAULT_KINDS[kind].rows[resolved.sort].build(FaultContext(cause, targets, resolved, options))
+    )

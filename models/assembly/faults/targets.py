@@ -1,9 +1,9 @@
 """Fault targets and their syntax: a process, a host, a site, a link or a data store.
 
-``redis@a01`` is a process (also bare ``s2`` if only one host runs an ``s2``), ``a01`` a host,
-``east`` a site, ``a01-a02`` and ``east-west`` pairs. Names may contain ``-`` themselves, so a pair
-is found among the known names and not by cutting at the first dash. ``a01,west`` is a group: one
-side of a network partition.
+``redis@a01`` is a process (a bare ``s2`` works if only one host runs an ``s2``), ``a01`` a host,
+``east`` a site, and ``a01-a02`` and ``east-west`` are pairs. Names may contain ``-``, so a pair is
+matched against the known names instead of being split at the first dash. ``a01,west`` is a group:
+one side of a network partition.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from sengu.sim.network import Network, Path
 
 Sort = Literal["process", "host", "site", "pair", "store", "group"]
 
-_CALLED: Final[dict[Sort, str]] = {
+_LABELS: Final[dict[Sort, str]] = {
     "process": "process",
     "host": "host",
     "site": "site",
@@ -28,15 +28,15 @@ _CALLED: Final[dict[Sort, str]] = {
     "store": "data store",
     "group": "group of hosts or sites",
 }
-# Beyond this many ends the pairs are too many to search for a near miss.
-_MOST_ENDS: Final = 60
+# With more hosts and sites than this, there are too many pairs to search for a suggestion.
+_MAX_ENDS: Final = 60
 
-_FEW: Final = 12
-"""So many names of a design are listed for somebody who knows none."""
+_MAX_LISTED: Final = 12
+"""The number of names that an error message lists when it has no suggestion."""
 
 
 class Target(NamedTuple):
-    """A target that exists: its sort, its full name, and the names that the name is made of."""
+    """A resolved target: its type, its full name, and the names of its parts."""
 
     sort: Sort
     text: str
@@ -45,11 +45,17 @@ class Target(NamedTuple):
 
 @dataclass(frozen=True)
 class TargetNames:
-    """The names of a world: ``site_of`` host by host, and the processes (``redis@a01``).
+    """The names that a fault can target in a design.
 
-    ``stores``: the data stores, and ``swapped`` those whose master and replica are swapped on
-    a schedule. ``also``: the hosts by their other names. ``runs``: the programs of processes.
-    ``pods``: the hosts that are pods of Kubernetes. ``members``: the hosts of each data store.
+    Attributes:
+        site_of: The site of each host.
+        processes: Full process names, such as ``redis@a01``.
+        stores: The data stores.
+        also: The host that each alias refers to.
+        swapped: The stores whose master and replica are swapped on a schedule.
+        runs: The program of each process.
+        pods: The hosts that are Kubernetes pods.
+        members: The hosts of each data store.
     """
 
     site_of: Mapping[str, str]
@@ -62,7 +68,7 @@ class TargetNames:
     members: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
     def runs_in_pods(self, store: str) -> bool:
-        """Whether all servers of a data store are in pods."""
+        """Return whether all servers of a data store run in pods."""
         return {*self.members[store]} <= {*self.pods}
 
     def program_of(self, process: str) -> str:
@@ -75,18 +81,18 @@ class TargetNames:
         return tuple(sorted({*self.site_of, *self.site_of.values()}))
 
     def hosts_of(self, end: str) -> tuple[str, ...]:
-        """Return the hosts that the end of a pair stands for: itself, or those of the site."""
+        """Return the hosts at one end of a pair: the host itself, or all hosts of the site."""
         if end in self.site_of:
             return (end,)
         return tuple(sorted(host for host, site in self.site_of.items() if site == end))
 
     def resolve(self, text: str, sorts: tuple[Sort, ...]) -> Target:
-        """Return the target that ``text`` names, of one of the ``sorts`` that are possible.
+        """Return the target that ``text`` names, which must be of one of the types in ``sorts``.
 
-        Raises ValueError, saying what was probably meant, if there is none or more than one.
+        Raises ValueError, with a suggestion, if the name is unknown or ambiguous.
         """
         if sorts == ("group",):
-            return self._group(text)
+            return self._resolve_group(text)
         for sort in sorts:
             # A host may be called redis, as in most docker-compose files.
             is_bare = sort == "process" and text not in self.processes
@@ -98,17 +104,18 @@ class TargetNames:
         program, at, host = text.rpartition("@")
         if host in self.also:
             return self.resolve(f"{program}{at}{self.also[host]}", sorts)
-        *others, last = (_CALLED[sort] for sort in sorts)
+        *others, last = (_LABELS[sort] for sort in sorts)
         wanted = f"{', '.join(others)} or {last}" if others else last
-        for sort, called in _CALLED.items():
+        for sort, label in _LABELS.items():
             if sort not in sorts and self._find(text, sort) is not None:
-                raise ValueError(f"'{text}' is a {called}, not a {wanted}")
-        known = self._known(sorts)
-        # Hosts and sites first: a user who knows no name is looking for one of them.
+                raise ValueError(f"'{text}' is a {label}, not a {wanted}")
+        known = self._known_names(sorts)
+        # List hosts and sites first: they are the likeliest targets.
         places = tuple(sort for sort in sorts if sort in ("host", "site"))
-        named = [*dict.fromkeys([*self._known(places), *known])]
-        some = f"; there are {', '.join(named[:_FEW])}{', ...' if named[_FEW:] else ''}"
-        raise ValueError(f"unknown {wanted} '{text}'{did_you_mean(text, sorted(known)) or some}")
+        candidates = [*dict.fromkeys([*self._known_names(places), *known])]
+        ellipsis = ", ..." if candidates[_MAX_LISTED:] else ""
+        listing = f"; there are {', '.join(candidates[:_MAX_LISTED])}{ellipsis}"
+        raise ValueError(f"unknown {wanted} '{text}'{did_you_mean(text, sorted(known)) or listing}")
 
     def _find(self, text: str, sort: Sort) -> Target | None:
         if sort == "host":
@@ -124,8 +131,8 @@ class TargetNames:
             return Target(sort, text, tuple(ends)) if {*ends} <= {*self.ends} else None
         return self._find_pair(text)
 
-    def _group(self, text: str) -> Target:
-        """Return one side of a partition; its ``names`` are hosts. Raises ValueError."""
+    def _resolve_group(self, text: str) -> Target:
+        """Return one side of a partition, with its hosts as ``names``. Raises ValueError."""
         if text not in self.ends and self._find_pair(text):
             raise ValueError(f"'{text}' is a link; write cut {text}, or name one side, as in a,b")
         if "" in text.split(","):
@@ -139,30 +146,30 @@ class TargetNames:
     def _find_process(self, text: str) -> Target | None:
         if text in self.processes:
             return Target("process", text, (text,))
-        found = [name for name in sorted(self.processes) if name.split("@")[0] == text]
-        if len(found) > 1:
-            raise ValueError(f"'{text}' could be {' or '.join(found)}; write which one")
-        return Target("process", found[0], (found[0],)) if found else None
+        matches = [name for name in sorted(self.processes) if name.split("@")[0] == text]
+        if len(matches) > 1:
+            raise ValueError(f"'{text}' could be {' or '.join(matches)}; write which one")
+        return Target("process", matches[0], (matches[0],)) if matches else None
 
     def _find_pair(self, text: str) -> Target | None:
         ends = self.ends
         cuts = [at for at, letter in enumerate(text) if letter == "-"]
-        found = [
-            (one, other)
-            for one, other in ((text[:at], text[at + 1 :]) for at in cuts)
-            if one in ends and other in ends
+        matches = [
+            (first, second)
+            for first, second in ((text[:at], text[at + 1 :]) for at in cuts)
+            if first in ends and second in ends
         ]
-        if len(found) > 1:
-            ways = " or ".join(f"{one} and {other}" for one, other in found)
-            raise ValueError(f"'{text}' could be {ways}; rename one of them")
-        if not found:
+        if len(matches) > 1:
+            readings = " or ".join(f"{first} and {second}" for first, second in matches)
+            raise ValueError(f"'{text}' could be {readings}; rename one of them")
+        if not matches:
             return None
-        one, other = found[0]
-        if one == other:
-            raise ValueError(f"'{text}' names '{one}' twice; a pair needs two ends")
-        return Target("pair", text, found[0])
+        first, second = matches[0]
+        if first == second:
+            raise ValueError(f"'{text}' names '{first}' twice; a pair needs two ends")
+        return Target("pair", text, matches[0])
 
-    def _known(self, sorts: tuple[Sort, ...]) -> list[str]:
+    def _known_names(self, sorts: tuple[Sort, ...]) -> list[str]:
         known: list[str] = []
         if "process" in sorts:
             bare = [name.split("@")[0] for name in self.processes]
@@ -173,8 +180,13 @@ class TargetNames:
             known += self.site_of.values()
         if "store" in sorts:
             known += self.stores
-        if "pair" in sorts and len(self.ends) <= _MOST_ENDS:
-            known += [f"{one}-{two}" for one in self.ends for two in self.ends if one != two]
+        if "pair" in sorts and len(self.ends) <= _MAX_ENDS:
+            known += [
+                f"{first}-{second}"
+                for first in self.ends
+                for second in self.ends
+                if first != second
+            ]
         return known
 
 
@@ -182,10 +194,10 @@ class PodOperations(NamedTuple):
     """The pods of a world, and the operations on them that depend on its data stores.
 
     Attributes:
-        blocks_drain: whether a disruption budget never allows a pod to be evicted.
-        has_hook: whether a ``preStop`` hook hands over a master in a pod.
-        may_evict: whether a pod may be stopped after a wait of so many ns.
-        update: begins the rolling update of a store; the second argument is its cause.
+        blocks_drain: Whether a disruption budget blocks the eviction of a pod forever.
+        has_hook: Whether a pod has a ``preStop`` hook that switches its master over.
+        may_evict: Whether a pod may be stopped, given the time already waited in ns.
+        update: Starts the rolling update of a store; the second argument is the cause.
     """
 
     names: tuple[str, ...] = ()
@@ -197,13 +209,14 @@ class PodOperations(NamedTuple):
 
 @dataclass(frozen=True)
 class Targets:
-    """The world's hosts, processes (by full name, ``redis@a01``) and network; one a world.
+    """The hosts, processes and network of a world, as faults see them.
 
-    ``swaps`` begin the planned swap of a store, by its name, ``switchovers`` have it handed over
-    once (True: fenced). ``also`` and ``members``: as in :class:`TargetNames`.
+    ``processes`` is keyed by full name (``redis@a01``). ``swaps`` starts the planned swap of a
+    store, and ``switchovers`` a single switchover (fenced if its argument is true). For ``also``
+    and ``members``, see :class:`TargetNames`.
 
-    It also remembers, for the faults that cannot be counted by the thing itself, which ones are at
-    work on it, so that overlapping faults end one by one.
+    ``slow_factors`` and ``held_down`` track active faults that their target cannot count itself, so
+    that overlapping faults end independently.
     """
 
     hosts: Mapping[str, Host]
@@ -219,7 +232,7 @@ class Targets:
 
     @property
     def names(self) -> TargetNames:
-        """The names that a target may have here."""
+        """The valid target names."""
         processes, swapped = tuple(sorted(self.processes)), tuple(sorted(self.swaps))
         stores = tuple(sorted({*self.switchovers, *swapped}))
         runs = {name: process.runs for name, process in self.processes.items()}
@@ -231,39 +244,43 @@ class Targets:
         return [process for _, process in sorted(self.processes.items()) if process.host is host]
 
     def paths(self, target: Target, *, one_way: bool = False) -> tuple[Path, ...]:
-        """Return for a fault the paths of a host (all, to and from it), or of a pair or a group
-        (``one_way``: only from the first to the second, or out of the group), by name.
+        """Return the directed paths that a fault affects, sorted by name.
+
+        For a host these are all paths to and from it. ``one_way`` selects only those from the first
+        end of a pair to the second, or those that leave a group.
         """
         if target.sort == "host":
             return tuple(sorted(self.network.around(target.names[0]), key=lambda path: path.path))
         pairs = set(
-            self._across(target) if target.sort == "group" else self._from_to(*target.names)
+            self._pairs_across(target)
+            if target.sort == "group"
+            else self._pairs_between(*target.names)
         )
         if not one_way:
-            pairs |= {(there, here) for here, there in pairs}
+            pairs |= {(destination, source) for source, destination in pairs}
         return tuple(self.network.struck(*pair) for pair in sorted(pairs))
 
     def routes(self, target: Target) -> tuple[tuple[str, str], ...]:
-        """Return the pairs of hosts whose conversations the target covers, each once, by name."""
+        """Return the unordered pairs of hosts whose traffic the target covers, sorted."""
         if target.sort == "host":
             (host,) = target.names
             pairs = {(host, other) for other in self.network.acquainted(host)}
         else:
-            pairs = set(self._from_to(*target.names))
+            pairs = set(self._pairs_between(*target.names))
         ordered = {(min(pair), max(pair)) for pair in pairs if pair[0] != pair[1]}
         return tuple(sorted(ordered))
 
-    def _across(self, group: Target) -> Iterable[tuple[str, str]]:
-        """Yield each host of a group with each host outside it; users still reach both sides."""
-        for here in group.names:
-            for other in self.network.acquainted(here):
+    def _pairs_across(self, group: Target) -> Iterable[tuple[str, str]]:
+        """Yield the pairs of hosts across a group's border. Users still reach both sides."""
+        for member in group.names:
+            for other in self.network.acquainted(member):
                 if other not in group.names and other != PUBLIC:
-                    yield here, other
+                    yield member, other
 
-    def _from_to(self, source: str, target: str) -> Iterable[tuple[str, str]]:
-        """Yield the hosts of two ends, pair by pair, that may come to talk."""
+    def _pairs_between(self, source: str, target: str) -> Iterable[tuple[str, str]]:
+        """Yield the pairs of hosts from ``source`` to ``target`` that may communicate."""
         names = self.names
-        there = set(names.hosts_of(target))
-        for here in names.hosts_of(source):
-            for other in there.intersection(self.network.acquainted(here)) - {here}:
-                yield here, other
+        destinations = set(names.hosts_of(target))
+        for origin in names.hosts_of(source):
+            for other in destinations.intersection(self.network.acquainted(origin)) - {origin}:
+                yield origin, other

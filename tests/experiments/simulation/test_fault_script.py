@@ -111,7 +111,7 @@ BAD = [
     ("isolate redis@a01 at 60s", "'redis@a01' is a process, not a host or site"),
     (
         "cut a01 at 60s",
-        "'a01' is one end of a path; write isolate a01 to cut it off from all others, "
+        "'a01' is only one end of a link; write isolate a01 to cut it off from all others, "
         "or cut a01-a02",
     ),
     ("cut a01-a01 at 60s", "'a01-a01' names 'a01' twice; a pair needs two ends"),
@@ -142,8 +142,8 @@ BAD = [
     ("disk-stall a01 at 60s", "disk-stall needs 'for', such as for 3s"),
     ("slow a01 at 60s for 2min", "slow needs more words, such as 'by 10' or 'fsync 300ms'"),
     ("slow a01 at 60s by ten", "'by' needs a number, such as 10, not 'ten'"),
-    ("slow a01 at 60s by 0.5", "the factor of a slow host is 1 to 1e+06, not 0.5"),
-    ("slow a01 at 60s by nan", "the factor of a slow host is 1 to 1e+06, not nan"),
+    ("slow a01 at 60s by 0.5", "the factor must be between 1 and 1e+06, not 0.5"),
+    ("slow a01 at 60s by nan", "the factor must be between 1 and 1e+06, not nan"),
     ("slow a01 at 60s fsync 3", "'fsync': \"3\" has no unit; write 3s, 3ms or 3min"),
     ("loss east-west at 60s", "loss needs more words, such as 'p 30%'"),
     ("loss east-west at 60s p 130%", "'p' needs a probability, such as 30% or 0.3, not '130%'"),
@@ -156,7 +156,7 @@ BAD = [
     ("detour east-west at 60s by 80ms", "detour needs more words, such as 'p 30%'"),
     (
         "detour east-west at 60s by 2s p 30%",
-        "an added delay is at most 1s; for a longer one cut the path",
+        "the added delay must be at most 1s; for more, cut the link",
     ),
     ("detour a01 at 60s by 80ms p 30%", "'a01' is a host, not a pair of hosts or sites"),
     ("resolv-conf mysql at 60s", "'mysql' is a process, not a host"),
@@ -165,7 +165,7 @@ BAD = [
     ("logins", "logins what? write for example: logins mysql@a01 at 60s"),
     (
         "logins s1@a01 at 60s",
-        "logins strikes a process of mysql or postgresql or redis, not 's1@a01'",
+        "logins applies to a process of mysql or postgresql or redis, not 's1@a01'",
     ),
     ("down a01 at 60s for 10 min", "'for': \"10\" has no unit; write 10s, 10ms or 10min"),
 ]

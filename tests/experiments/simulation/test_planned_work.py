@@ -99,7 +99,7 @@ def test_old_answers_lead_to_the_right_word() -> None:
     """If this fails, `swap` and `stop` send people to what does not exist, or to a crash."""
     design = design_of("patroni-3-hosts")
     for text, told in {
-        "swap pg at 60s": "to hand over once, write switchover pg",
+        "swap pg at 60s": "for a single switchover, write switchover pg",
         "stop a at 60s": "shutdown for a host",
         "failover pg at 60s": "switchover for a planned one",
         "switchover a at 60s": "'a' is a host, not a data store",

@@ -8,7 +8,7 @@ import pytest
 
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.models.assembly.faults.kinds import effect_of, host_struck
+from sengu.models.assembly.faults.kinds import effect_of, target_host
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.faults.targets import Targets
 from sengu.models.base.files.errors import SpecError
@@ -337,7 +337,7 @@ def _boots(
             lasts,
             None if lasts else world.crew,
         )
-        host_struck("resolv-conf", host, world.targets).at_boot(source.occasion)
+        target_host("resolv-conf", host, world.targets).at_boot(source.occasion)
         down = [(host, effect_of("power", "down", host, world.targets))]
         path = source_path("power", host)
         args = (world.kernel, world.board, path, "power", "down", down)
@@ -433,10 +433,10 @@ def test_a_source_of_occasions_is_checked() -> None:
 def test_whose_boot_brings_a_fault() -> None:
     """If this fails, a fault of the boot listens to another host than the one that it strikes."""
     world = World()
-    assert host_struck("resolv-conf", "db01", world.targets) is world.hosts["db01"]
-    assert host_struck("latent", STANDBY, world.targets) is world.hosts["db02"]
+    assert target_host("resolv-conf", "db01", world.targets) is world.hosts["db01"]
+    assert target_host("latent", STANDBY, world.targets) is world.hosts["db02"]
     with pytest.raises(ValueError, match="'db01-db02' is a pair, which never boots"):
-        host_struck("loss", "db01-db02", world.targets)
+        target_host("loss", "db01-db02", world.targets)
 
 
 # ------------------------------------------------------------------ in a profile

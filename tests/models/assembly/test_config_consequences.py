@@ -166,7 +166,7 @@ def test_a_monitor_without_gtids_is_no_design() -> None:
 
 
 ZONE = '"topology.kubernetes.io/zone"'
-OF_PODS = {
+POD_KINDS = {
     "no-replica-to-spare": (
         CLUSTER.format("instances: 2, postgresql: {synchronous: {number: 1}}"),
         CLUSTER.format("instances: 3, postgresql: {synchronous: {number: 1}}"),
@@ -193,10 +193,10 @@ OF_PODS = {
 """By rule: a file that breaks it, one that does not, and a fault, of the master's host or site."""
 
 
-@pytest.mark.parametrize("rule", OF_PODS)
+@pytest.mark.parametrize("rule", POD_KINDS)
 def test_advice_on_pods_ends_what_it_warns_of(rule: str) -> None:
     """People would change a manifest for nothing."""
-    *texts, fault = OF_PODS[rule]
+    *texts, fault = POD_KINDS[rule]
     assert [rule in findings({"db.yaml": text}) for text in texts] == [True, False]
     harms_s = []
     for text in texts:  # without sites of the user's, which would end the zones
@@ -208,7 +208,7 @@ def test_advice_on_pods_ends_what_it_warns_of(rule: str) -> None:
 
 
 ELSEWHERE = {
-    *OF_PODS,
+    *POD_KINDS,
     "single-instance",  # test_manifests.py
     "chart-drops-value",  # test_manifests.py
     "api-server-stops-writes",  # test_manifests.py

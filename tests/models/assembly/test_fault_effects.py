@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import pytest
 
-from sengu.models.assembly.faults.kinds import FAULT_KINDS, OF_PODS, effect_of
+from sengu.models.assembly.faults.kinds import FAULT_KINDS, POD_KINDS, effect_of
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.faults.targets import PodOperations, Targets
 from sengu.models.base.hosts.host import Host
@@ -192,7 +192,7 @@ def test_what_a_fault_does_to_a_process(
     """If this fails, silence, refusal, memory or restart are not what the table promises."""
     world = World()
     redis = world.processes["redis@a01"]
-    if kind in (*OF_PODS, "rolling-update"):
+    if kind in (*POD_KINDS, "rolling-update"):
         world.targets = replace(world.targets, pods=PodOperations(("a01",)))
     world.order(kind, target, 10.0, lasts_s, **OPTIONS.get(kind, {}))
     world.run(9.0)
@@ -201,7 +201,7 @@ def test_what_a_fault_does_to_a_process(
     assert look(redis) == during
     assert world.hosts["a01"].running == (
         target not in ("a01", "east", "foo")
-        or kind not in ("down", "hang", "shutdown", "reboot", "stop-all", *OF_PODS)
+        or kind not in ("down", "hang", "shutdown", "reboot", "stop-all", *POD_KINDS)
     )
     world.run(40.0)
     assert look(redis) == after
@@ -453,10 +453,10 @@ def test_the_board_refuses_what_cannot_be() -> None:
             "logins",
             "s1@a01",
             {},
-            "logins strikes a process of mysql or postgresql or redis, not 's1@a01'",
+            "logins applies to a process of mysql or postgresql or redis, not 's1@a01'",
         ),
         ("kill", "redis@a01", {"noticed": "at-once"}, "kill has no option noticed"),
-        ("down", "a01", {"share": 0.5}, "a share is of the hosts of a site, and 'a01' is a host"),
+        ("down", "a01", {"share": 0.5}, "share applies only to a site, but 'a01' is a host"),
     ],
 )
 def test_an_effect_that_makes_no_sense_is_refused(

@@ -118,7 +118,7 @@ def own(host):
         ),
         (
             'def own(host):\n    yield host.ask("redis@c", "PING")',
-            "own.py:2: nobody is called 'redis@c'; there are a, b, ",
+            "own.py:2: unknown host or process 'redis@c'; there are a, b, ",
         ),
         (
             "import sys\ndef own(host):\n    yield host.timeout(1)\n    sys.exit(3)",

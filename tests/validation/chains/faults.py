@@ -13,7 +13,7 @@ from typing import Final
 
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.models.assembly.faults.kinds import resolve_target
-from sengu.models.assembly.faults.orders import HALTS_NS
+from sengu.models.assembly.faults.operations import HALT_DELAY_NS
 from sengu.models.assembly.faults.targets import TargetNames
 from sengu.sim.clock import to_seconds
 from tests.validation.chains.cluster import NO_ANSWER, Cluster, ServerError
@@ -114,7 +114,7 @@ class Fault:
             hosts.terminate(host)
             while hosts.pids(host) and time.time() < self.end_s:
                 await asyncio.sleep(POLL_S)
-            await asyncio.sleep(min(to_seconds(HALTS_NS), self.end_s - time.time()))
+            await asyncio.sleep(min(to_seconds(HALT_DELAY_NS), self.end_s - time.time()))
         with hosts.powered_off(host, 0.0 if self.command.kind == "reboot" else hosts.boot_s[host]):
             await self._last()
 

@@ -12,7 +12,7 @@ from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.cli import main
 from sengu.experiments.commands.plan.command_rewriter import CommandRewriter
 from sengu.experiments.commands.plan.runbook import list_health_checks
-from sengu.experiments.simulation.world.host_work import upgrades
+from sengu.experiments.simulation.world.host_work import upgrade_commands
 from tests.support.paths import TESTS
 from tests.support.people_worlds import PeopleWorld
 
@@ -114,7 +114,7 @@ def test_an_upgrade_names_units_and_packages_of_debian(
     design: str, process: str, commands: list[str]
 ) -> None:
     """If this fails, systemctl knows no such unit, or a program is away while apt fetches files."""
-    assert [*upgrades(sengu.design(design).spec, process)] == commands
+    assert [*upgrade_commands(sengu.design(design).spec, process)] == commands
 
 
 def typed(design: str, store: str, *sets: str, fenced: str = " fenced") -> tuple[str, ...]:

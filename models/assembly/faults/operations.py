@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
-from sengu.models.assembly.faults.strikes import FaultContext, all_of, strikes
+from sengu.models.assembly.faults.registry import FaultContext, all_of, register_effect
 from sengu.models.assembly.faults.targets import Target, Targets
 from sengu.models.base.hosts.process import FencingProgram, Process, ReloadableProgram
 from sengu.sim.clock import from_seconds
@@ -14,49 +14,51 @@ from sengu.sim.faults import Effect
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
-HALTS_NS: Final = from_seconds(0.45)
-"""How long a host still answers when its programs have ended: it refuses connections. Measured with
-systemd 252: ``off`` after the reboot of a Redis replica, which ends at once, in the middle of 51
-(tests/fidelity/data/planned-real/steps.csv)."""
+HALT_DELAY_NS: Final = from_seconds(0.45)
+"""The time for which a host refuses connections after its programs have exited.
+
+Measured with systemd 252: the median ``off`` of 51 reboots of a Redis replica, which exits at once
+(tests/fidelity/data/planned-real/steps.csv).
+"""
 
 _POLL_NS: Final = from_seconds(1)
 """The interval at which the hooks of ``bitnami/redis`` and ``redis-ha`` check the failover."""
 
 
-@strikes(
+@register_effect(
     "shutdown",
     "host",
-    during="its programs are stopped in order (SIGTERM), then it is off, as for an upgrade",
+    during="its programs are stopped cleanly (SIGTERM), then it is powered off",
     after="boots; each process starts after its boot delay, with empty memory",
 )
 def shut_down(fault: FaultContext) -> Effect:
-    """Stop the programs of a host in order, then the host; boot at the end."""
+    """Shut the host down cleanly, and boot it when the fault ends."""
     return _shut_down(fault, boots_meanwhile=False)
 
 
-@strikes(
+@register_effect(
     "reboot",
     "host",
-    during="its programs are stopped in order (SIGTERM), then it is silent until it has booted; "
-    "without `for` that takes its `boot`. The node of a pod is drained first",
+    during="its programs are stopped cleanly (SIGTERM), then it does not respond until it has "
+    "booted; without `for`, that takes its `boot` time. The node of a pod is drained first",
     after="its programs start, with empty memory",
 )
 def reboot(fault: FaultContext) -> Effect:
-    """The same, but at the end the host has booted: it was silent, and its programs start."""
+    """Shut the host down cleanly. When the fault ends it has booted, and its programs start."""
     if fault.target.text in fault.targets.pods.names:
         # The operator who reboots a node lifts a budget that would block its drain.
         return _evict(fault, waits_for_switchover=lambda: True)
     return _shut_down(fault, boots_meanwhile=True)
 
 
-@strikes(
+@register_effect(
     "stop-all",
     "store",
     during="all its hosts or pods are shut down cleanly at the same time",
     after="all boot at the same time, once the last one is off",
 )
 def stop_all(fault: FaultContext) -> Effect:
-    """Shut down every host of a data store, as for a power cut that was announced."""
+    """Shut down every host of a data store, as before an announced power cut."""
     names = sorted({*fault.targets.members[fault.target.text]})
     hosts = [fault._replace(target=Target("host", name, (name,))) for name in names]
     shutdowns = all_of([_shut_down(host, boots_meanwhile=False) for host in hosts])
@@ -72,37 +74,37 @@ def stop_all(fault: FaultContext) -> Effect:
     return Effect(shutdowns.begin, boot)
 
 
-@strikes(
+@register_effect(
     "rolling-update",
     "store",
     during="a new image: its pods are replaced one at a time, the master's last",
     after="each new pod starts after its `boot`",
 )
 def rolling_update(fault: FaultContext) -> Effect:
-    """Begin a rolling update, which goes on by itself."""
+    """Start a rolling update, which then runs on its own."""
     return Effect(partial(fault.targets.pods.update, fault.target.text, fault.cause), lambda: None)
 
 
-@strikes(
+@register_effect(
     "evict",
     "host",
-    during="`kubectl delete pod`: a `preStop` hook hands a master over, but no operator does; then "
-    "its programs are stopped cleanly",
-    after="the pod starts again with its disk, once it has ended",
+    during="`kubectl delete pod`: a `preStop` hook switches a master over, but a Kubernetes "
+    "operator does not; then its programs are stopped cleanly",
+    after="the pod restarts with its volume, once it has terminated",
 )
 def evict(fault: FaultContext) -> Effect:
-    """Delete a pod, which takes as long to end as its hook and its programs need."""
+    """Delete a pod. It terminates when its hook and its programs have finished."""
     return _evict(
         fault, waits_for_switchover=partial(fault.targets.pods.has_hook, fault.target.text)
     )
 
 
-@strikes(
+@register_effect(
     "drain",
     "host",
-    during="`kubectl drain` of a pod's node: a master is handed over if the pod `hands-over`, and "
+    during="`kubectl drain` of a pod's node: a master is switched over if the pod `hands-over`, "
     "then it is evicted; the budget of a single CloudNativePG instance blocks the drain",
-    after="the pod starts again with its disk, once it has ended",
+    after="the pod restarts with its volume, once it has terminated",
 )
 def drain(fault: FaultContext) -> Effect:
     """Evict a pod after its operator or its hook has switched over."""
@@ -119,7 +121,7 @@ def drain(fault: FaultContext) -> Effect:
 
 
 def _evict(fault: FaultContext, waits_for_switchover: Callable[[], bool]) -> Effect:
-    """Ask once a second whether the pod may go, and stop it a second after it may."""
+    """Poll once a second whether the pod may be evicted, and stop it one second after that."""
     shutdown, kernel = _shut_down(fault, boots_meanwhile=True, waits=True), fault.host.kernel
     poll, is_over = Timer(kernel, f"{fault.host.path}/{fault.cause}/drain"), False
 
@@ -127,17 +129,19 @@ def _evict(fault: FaultContext, waits_for_switchover: Callable[[], bool]) -> Eff
         nonlocal is_over
         is_over = False
         if waits_for_switchover():
-            ask(0)
+            check(0)
         else:
             stop()
 
-    def ask(waited_ns: int, *, confirms: bool = False) -> None:
-        # The second answer counts: another eviction may have used up the budget meanwhile.
-        may = fault.targets.pods.may_evict(fault.target.text, waited_ns)
-        if may and confirms:
+    def check(waited_ns: int, *, confirms: bool = False) -> None:
+        # Check twice: another eviction may have used up the budget in between.
+        is_allowed = fault.targets.pods.may_evict(fault.target.text, waited_ns)
+        if is_allowed and confirms:
             stop()
         else:
-            poll.set(kernel.now + _POLL_NS, partial(ask, waited_ns + _POLL_NS, confirms=may))
+            poll.set(
+                kernel.now + _POLL_NS, partial(check, waited_ns + _POLL_NS, confirms=is_allowed)
+            )
 
     def stop() -> None:
         shutdown.begin()
@@ -153,14 +157,14 @@ def _evict(fault: FaultContext, waits_for_switchover: Callable[[], bool]) -> Eff
     return Effect(begin, end)
 
 
-@strikes(
+@register_effect(
     "fence",
     "process",
     during="`kubectl cnpg fencing on`: its PostgreSQL is stopped, and no failover replaces it",
-    after="PostgreSQL starts in the role that it had",
+    after="PostgreSQL starts in its previous role",
 )
 def fence(fault: FaultContext) -> Effect:
-    """Have CloudNativePG keep the server of a pod down."""
+    """Make CloudNativePG keep the server in a pod stopped."""
     process = fault.process
 
     def add(count: int) -> None:
@@ -171,30 +175,31 @@ def fence(fault: FaultContext) -> Effect:
 
 
 def boot_time_ns(targets: Targets, name: str) -> int:
-    """Return how long a host takes to boot, as its programs know it; 0 if nothing runs there."""
+    """Draw the boot time of a host, ns; 0 if nothing runs on it."""
     host = targets.hosts[name]
     boot = next(filter(None, (process.boot for process in targets.processes_on(host))), None)
     return 0 if boot is None else boot.sample_ns(host.kernel.stream(host.path, "reboot"))
 
 
 def _shut_down(fault: FaultContext, *, boots_meanwhile: bool, waits: bool = False) -> Effect:
-    """Send SIGTERM to all units at once; they have until the fault ends, or longer if ``waits``.
+    """Send SIGTERM to all units at once, and then power the host off.
 
-    A process that another program started ends with that program.
+    The units have until the end of the fault to exit, or longer if ``waits``. A process that is
+    managed by another program exits with that program.
     """
     host = fault.host
-    own = fault.targets.processes_on(host)
+    processes = fault.targets.processes_on(host)
     stopping: tuple[Process, ...] = ()
     disabled = stopping
     is_due = is_redundant = False
 
     def begin() -> None:
         nonlocal stopping, disabled, is_redundant
-        # A reboot adds nothing to a shutdown that is under way.
+        # A reboot has no effect during a shutdown.
         if is_redundant := boots_meanwhile and host.halting > 0:
             return
         stopping = disabled = tuple(
-            process for process in own if process.enabled and process.boot is not None
+            process for process in processes if process.enabled and process.boot is not None
         )
         host.halting += 1
         for process in stopping:
@@ -202,13 +207,13 @@ def _shut_down(fault: FaultContext, *, boots_meanwhile: bool, waits: bool = Fals
 
     rank = host.kernel.claim_rank(f"{host.path}/{fault.cause}/halt")
 
-    def halt_soon(all_ended: bool) -> None:
+    def schedule_halt(all_ended: bool) -> None:
         if all_ended:
-            host.kernel.call_at(host.kernel.now + HALTS_NS, rank, halt)
+            host.kernel.call_at(host.kernel.now + HALT_DELAY_NS, rank, halt)
 
     def halt() -> None:
         nonlocal disabled
-        # Overlapping shutdowns halt together, and each keeps the power off until its own end.
+        # Overlapping shutdowns halt together; each keeps the power off until it ends.
         while host.halting:
             host.halting -= 1
             host.power_off()
@@ -216,7 +221,7 @@ def _shut_down(fault: FaultContext, *, boots_meanwhile: bool, waits: bool = Fals
             process.enabled = True
         disabled = ()
         if is_due:
-            come_back()
+            power_on()
 
     def end() -> None:
         nonlocal is_due
@@ -224,7 +229,7 @@ def _shut_down(fault: FaultContext, *, boots_meanwhile: bool, waits: bool = Fals
         if is_due and not (waits and host.halting):
             halt()
 
-    def come_back() -> None:
+    def power_on() -> None:
         nonlocal is_due
         is_due = False
         host.power_on()
@@ -232,20 +237,20 @@ def _shut_down(fault: FaultContext, *, boots_meanwhile: bool, waits: bool = Fals
             process.start()
 
     def all_ended() -> bool:
-        return host.halting > 0 and not any(process.alive for process in own)
+        return host.halting > 0 and not any(process.alive for process in processes)
 
-    Watch(host.kernel, f"{host.path}/{fault.cause}/halts", all_ended, halt_soon, initial=False)
+    Watch(host.kernel, f"{host.path}/{fault.cause}/halts", all_ended, schedule_halt, initial=False)
     return Effect(begin, end)
 
 
-@strikes(
+@register_effect(
     "reload",
     "process",
-    during="no fault: it reads its configuration again, and takes all servers for healthy",
-    after="it has checked its servers; connections are kept",
+    during="not a fault: it reloads its configuration, and assumes that all servers are healthy",
+    after="it has checked its servers; connections stay open",
 )
 def reload(fault: FaultContext) -> Effect:
-    """Have a program read its configuration again."""
+    """Make a program reload its configuration."""
     process = fault.process
 
     def begin() -> None:
@@ -255,24 +260,24 @@ def reload(fault: FaultContext) -> Effect:
     return Effect(begin, lambda: None)
 
 
-@strikes(
+@register_effect(
     "swap",
     "store",
-    during="no fault: operators begin the planned swap of master and replica, if all is well",
-    after="the swap takes its time (`swaps` of the design)",
+    during="not a fault: operators start the planned swap, if master and replica are healthy",
+    after="the swap takes as long as `swaps` in the design says",
 )
 def swap(fault: FaultContext) -> Effect:
-    """Swap master and replica, as operators do at the planned dates."""
+    """Swap master and replica, as operators do on the scheduled dates."""
     return Effect(fault.targets.swaps[fault.target.text], lambda: None)
 
 
-@strikes(
+@register_effect(
     "switchover",
     "store",
-    during="no fault: its manager is asked to switch over (`patronictl switchover`, `SENTINEL "
+    during="not a fault: its manager is asked to switch over (`patronictl switchover`, `SENTINEL "
     "FAILOVER`); without one, an operator does it",
-    after="a replica is the master; `fenced`: writes were stopped before, and connections that "
-    "stay with the old one are broken",
+    after="a replica is the master; with `fenced`, writes were stopped first, and connections "
+    "that remain on the old master are closed",
 )
 def switchover(fault: FaultContext) -> Effect:
     """Ask the manager of a store for a switchover; without one, an operator does it."""

@@ -27,15 +27,16 @@ from sengu.sim.watch import Watch
 if TYPE_CHECKING:
     from sengu.experiments.simulation.world.world import World
 
-_BY_SCRIPT: Final = Fixed(1.0)
-"""Assumed: how long a script stops writes before it promotes a replica that has everything. The
-provider of a managed store states a time of its own."""
+_SCRIPTED_SWITCHOVER: Final = Fixed(1.0)
+"""Assumed: the time for which a script stops writes before it promotes a replica that is in sync. A
+managed store uses the failover time of its provider instead.
+"""
 
 
 class Restorer:
-    """Puts a store in order some time after it has gone out of order.
+    """Restores the redundancy of a store some time after it was lost.
 
-    ``busy``: somebody will get round to it; what goes astray meanwhile is put right as well.
+    While ``busy``, a restore is scheduled; it also covers servers that fail in the meantime.
     """
 
     def __init__(self, spec: RestoreSpec, runbook: Runbook, operator: Operator) -> None:
@@ -45,35 +46,35 @@ class Restorer:
         self.busy = False
         nothing: tuple[str, ...] = ()
         path = f"{operator.path}/astray"
-        Watch(operator.kernel, path, runbook.astray, self._seen, initial=nothing)
+        Watch(operator.kernel, path, runbook.astray, self._on_change, initial=nothing)
 
-    def _seen(self, astray: tuple[str, ...]) -> None:
-        if not astray:
+    def _on_change(self, broken: tuple[str, ...]) -> None:
+        if not broken:
             self.busy = False
             self.operator.cancel()
         elif not self.busy:
-            self._plan()
+            self._schedule()
 
-    def _plan(self) -> None:
+    def _schedule(self) -> None:
         self.busy = True
         self.operator.do_after(self.spec.after, self._restore)
 
     def _restore(self) -> bool:
         self.busy = False
-        astray = self.runbook.astray()
-        able = bool(astray) and bool(self.runbook.store.accepting)
-        if able:
-            self.operator.record("restores", what=" ".join(astray))
+        broken = self.runbook.astray()
+        can_restore = bool(broken) and bool(self.runbook.store.accepting)
+        if can_restore:
+            self.operator.record("restores", what=" ".join(broken))
             self.runbook.put_right()
         if self.runbook.astray():
-            self._plan()
-        return able
+            self._schedule()
+        return can_restore
 
 
-def employ(
+def start_operators(
     world: World, ground: Infrastructure, runbooks: dict[str, Runbook], crew: Crew | None
 ) -> None:
-    """Give a world the people of its design; ``crew`` are those of the profile who are on call."""
+    """Start the operators of the design. ``crew`` is the on-call crew of the profile."""
     spec = ground.design.operator or (UNSAID if crew is not None else None)
     if spec is None:
         return
@@ -81,15 +82,17 @@ def employ(
     if crew is not None and spec.on_call:
         on_call = OnCall(crew, spec, ground.trace, world.board)
     if on_call is not None:
-        start_dead_programs(on_call, _by_path(world), partial(_is_felt, world.service))
+        start_dead_programs(
+            on_call, _sorted_processes(world), partial(_is_user_visible, world.service)
+        )
     for _, runbook in sorted(runbooks.items()):
         world.operators.extend(runbook.manager.look_after(ground, on_call))
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
             written = world.directory.written[name]
             addresses = world.fronts.get("vip_manager") if name in ground.design.patroni else None
-            wrong = partial(misled, addresses, runbook.store)
-            reconnect_clients(on_call, _pools_of(world, name), runbook, written, wrong)
+            is_misrouted = partial(misled, addresses, runbook.store)
+            reconnect_clients(on_call, _pools_of(world, name), runbook, written, is_misrouted)
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
             if name in spec.promote_by_hand:
@@ -97,54 +100,56 @@ def employ(
             if not runbook.manager.demotes:
                 settle_two_masters(on_call, runbook)
         if spec.restore_redundancy is not None:
-            Restorer(spec.restore_redundancy, runbook, _hire(world, f"restorer/{name}"))
+            Restorer(spec.restore_redundancy, runbook, _add_operator(world, f"restorer/{name}"))
         if spec.swaps is not None and name in spec.swaps.stores:
             world.swaps[name] = PlannedSwaps(
                 spec.swaps,
                 runbook,
                 _pools_of(world, name),
                 crew,
-                _hire(world, f"swaps/{name}"),
-                partial(_leads_to_the_master, world, name),
+                _add_operator(world, f"swaps/{name}"),
+                partial(_is_master_published, world, name),
             )
 
 
 def switch_over(world: World, name: str, fenced: bool) -> None:
-    """Have a store handed over to a replica, now; ``fenced``: with its writes stopped before."""
+    """Start a switchover of a store. If ``fenced``, writes are stopped first."""
     if name not in world.switchovers:
         endpoint = world.service.design.endpoint.get(name)
-        stated = endpoint.failover if endpoint is not None else None
+        failover_time = endpoint.failover if endpoint is not None else None
         world.switchovers[name] = Switchovers(
             f"switchovers/{name}",
-            stated or _BY_SCRIPT,
+            failover_time or _SCRIPTED_SWITCHOVER,
             world.runbooks[name],
             _pools_of(world, name),
-            _hire(world, f"switchovers/{name}"),
-            partial(_leads_to_the_master, world, name),
+            _add_operator(world, f"switchovers/{name}"),
+            partial(_is_master_published, world, name),
         )
     world.switchovers[name].hand_over(fenced=fenced)
 
 
-def _by_path(world: World) -> list[Process]:
+def _sorted_processes(world: World) -> list[Process]:
     return [process for _, process in sorted(world.processes.items())]
 
 
-def _is_felt(service: ServiceState) -> bool:
-    """Whether users are down, or two masters accept writes."""
+def _is_user_visible(service: ServiceState) -> bool:
+    """Return whether the service is down or has a split brain."""
     return service.second in ("down", "split-brain")
 
 
-def _hire(world: World, name: str) -> Operator:
+def _add_operator(world: World, name: str) -> Operator:
     operator = Operator(world.kernel, name, world.trace)
     world.operators.append(operator)
     return operator
 
 
 def _pools_of(world: World, store: str) -> tuple[Pool, ...]:
-    return tuple(pool for one in world.instances for pool in one.pools if pool.store == store)
+    return tuple(
+        pool for instance in world.instances for pool in instance.pools if pool.store == store
+    )
 
 
-def _leads_to_the_master(world: World, store: str) -> bool:
-    """Whether every name of a store's master is right."""
+def _is_master_published(world: World, store: str) -> bool:
+    """Return whether every published name of a store resolves to its master."""
     names = (name for name in world.service.published if name.store.name == store)
     return all(name.state == "right" for name in names)

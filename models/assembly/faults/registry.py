@@ -1,4 +1,4 @@
-"""The `strikes` decorator, which registers the effect of a kind of fault, and its context."""
+"""The registry of fault effects, and the context from which an effect is built."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from sengu.sim.faults import Effect
 
 
 class FaultContext(NamedTuple):
-    """One fault to be built: its cause, the world's targets, the one meant, and its options."""
+    """The arguments of an effect builder: cause, available targets, chosen target and options."""
 
     cause: str
     targets: Targets
@@ -22,17 +22,17 @@ class FaultContext(NamedTuple):
 
     @property
     def process(self) -> Process:
-        """The process that is struck."""
+        """The target process."""
         return self.targets.processes[self.target.text]
 
     @property
     def host(self) -> Host:
-        """The host that is struck."""
+        """The target host."""
         return self.targets.hosts[self.target.text]
 
 
 def all_of(effects: Sequence[Effect]) -> Effect:
-    """Combine effects that begin together and end together."""
+    """Combine effects into one that begins and ends them all."""
 
     def begin() -> None:
         for effect in effects:
@@ -45,8 +45,11 @@ def all_of(effects: Sequence[Effect]) -> Effect:
     return Effect(begin, end)
 
 
-class Strike(NamedTuple):
-    """A kind of fault on one sort of target: how it is for that while it lasts, and after."""
+class EffectDefinition(NamedTuple):
+    """The effect of one kind of fault on one type of target.
+
+    ``during`` and ``after`` describe it in the fault reference.
+    """
 
     kind: str
     sort: Sort
@@ -55,16 +58,16 @@ class Strike(NamedTuple):
     build: Callable[[FaultContext], Effect]
 
 
-STRIKES: Final[list[Strike]] = []
+EFFECTS: Final[list[EffectDefinition]] = []
 
 
-def strikes(
+def register_effect(
     kind: str, sort: Sort, *, during: str, after: str
 ) -> Callable[[Callable[[FaultContext], Effect]], Callable[[FaultContext], Effect]]:
-    """Make a function what a kind of fault does to one sort of target."""
+    """Register the decorated function as the effect of ``kind`` on a type of target."""
 
-    def made(build: Callable[[FaultContext], Effect]) -> Callable[[FaultContext], Effect]:
-        STRIKES.append(Strike(kind, sort, during, after, build))
+    def register(build: Callable[[FaultContext], Effect]) -> Callable[[FaultContext], Effect]:
+        EFFECTS.append(EffectDefinition(kind, sort, during, after, build))
         return build
 
-    return made
+    return register
