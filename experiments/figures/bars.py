@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import (
     SPACE,
-    broken,
+    apply_layout,
+    ensure_height,
     legend_below,
-    make_high,
     room_for_labels,
-    settle,
+    wrap_name,
 )
 from sengu.experiments.figures.size import em, is_print
 from sengu.experiments.figures.style import series
@@ -21,9 +21,9 @@ if TYPE_CHECKING:
 
 _HATCHES: Final = ("", "//", "..", "\\\\", "xx", "--")
 _FILLED: Final = 0.74
-"""The share of a row's height that its bars take."""
+"""The share of a row's height that its bars occupy."""
 _BAR_EMS: Final = 1.45
-"""The height that a bar and its share of the gap need for a legible label."""
+"""The minimum height of a bar and its gap for a legible label, in ems."""
 
 
 class Bar(NamedTuple):
@@ -36,18 +36,18 @@ class Bar(NamedTuple):
 
 
 Rows = Mapping[str, Sequence[Bar]]
-"""For each row's name, a bar for each design."""
+"""The bars of each row, one for each design, keyed by the row's name."""
 
 
 def frame_bars(ax: Axes, rows: Rows, designs: Sequence[str], x_label: str) -> None:
-    """Label the axes and add the legend. Call it before `head` and `foot`."""
+    """Label the axes and add the legend. Call this before the heading and footnote."""
     from matplotlib.patches import Patch
 
     ax.set_xlabel(x_label)
     ax.grid(True, axis="x")
     ax.spines["left"].set_visible(False)
     ax.tick_params(axis="y", length=0, pad=8, labelsize=em(ax))
-    ax.set_yticks(range(len(rows)), [broken(name, ax, 32) for name in rows])
+    ax.set_yticks(range(len(rows)), [wrap_name(name, ax, 32) for name in rows])
     ax.set_ylim(len(rows) - 0.45, -0.55)
     if len(designs) > 1:
         handles = [
@@ -59,11 +59,11 @@ def frame_bars(ax: Axes, rows: Rows, designs: Sequence[str], x_label: str) -> No
 
 
 def draw_bars(ax: Axes, rows: Rows, *, grow: bool) -> None:
-    """Draw the bars, on an axis long enough for their labels. Call it after `head` and `foot`."""
+    """Draw the bars with space for their labels. Call this after the heading and footnote."""
     bars = [bar for row in rows.values() for bar in row]
     if grow:
-        make_high(ax, _BAR_EMS * max(len(bars), 1.6 * len(rows)))
-    settle(ax)
+        ensure_height(ax, _BAR_EMS * max(len(bars), 1.6 * len(rows)))
+    apply_layout(ax)
     ends = [bar.start + bar.length for bar in bars]
     ax.set_xlim(0, room_for_labels(ends, [bar.label for bar in bars], 1.04 * max(ends), ax))
     for position, (name, row) in enumerate(rows.items()):
@@ -80,5 +80,5 @@ def draw_bars(ax: Axes, rows: Rows, *, grow: bool) -> None:
 
 
 def hatch_of(ax: Axes, number: int) -> str | None:
-    """The hatch of the first (0), second, ... design; only figures for print have one."""
+    """Return the hatch of the design with this index; only figures for print use hatches."""
     return _HATCHES[number % len(_HATCHES)] or None if is_print(ax) else None

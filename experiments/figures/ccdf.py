@@ -8,12 +8,12 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.figures.labels import (
-    head,
+    ensure_height,
     legend_below,
     log_ticks,
-    make_high,
     point_names,
     sample_of_runs,
+    set_heading,
 )
 from sengu.experiments.figures.palette import MUTED
 from sengu.experiments.figures.picture import NotDrawable
@@ -27,14 +27,14 @@ if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.axes import Axes
 
-BAD = 0.95
-"""The share of years that are better than one that readers prepare for."""
+BAD_YEAR = 0.95
+"""The percentile that defines a bad year."""
 
 _LOG_FROM_RUNS = 500
 
 MARKS = ((0.5, "o", "median"), (0.95, "s", "p95"), (0.99, "^", "p99"))
 NINES = ((1e-3, "99.9 %"), (1e-4, "99.99 %"), (1e-5, "99.999 %"), (1e-6, "99.9999 %"))
-"""The share of a year that is downtime, and the availability that it leaves."""
+"""Shares of a year that are downtime, each with the corresponding availability."""
 
 Floats = NDArray[np.float64]
 
@@ -43,9 +43,9 @@ class Runs(NamedTuple):
     """The downtime of finished runs.
 
     Attributes:
-        minutes: in each run, sorted, by design (and profile, if there are several).
-        period: what a run is: "year" or "run".
-        length_min: how long one is.
+        minutes: the sorted downtime of the runs, by design (and profile, if there are several).
+        period: the word for one run, "year" or "run".
+        length_min: the length of one run.
     """
 
     minutes: dict[str, Floats]
@@ -56,19 +56,18 @@ class Runs(NamedTuple):
 def plot_downtime_distribution(
     runs: pd.DataFrame, ax: Axes, *, seed: int | None = None, grow: bool = False
 ) -> Axes:
-    """Draw P(a year has more downtime than x) over a logarithmic x.
+    """Draw P(yearly downtime > x) over a logarithmic x-axis.
 
-    Years without downtime have no place on a logarithmic axis; the legend says what share they
-    are, if there are any. The median, p95 and p99 years are marked where they are above 0 and the
-    sample reaches them. Failed runs are left out. The y axis is linear, or logarithmic
-    if there are enough years to resolve the tail.
+    Years without downtime cannot be shown on that axis, so the legend states their share. The
+    median, p95 and p99 are marked if they are positive and the sample resolves them. Failed runs
+    are ignored. The y-axis is logarithmic if there are enough years to resolve the tail.
 
     Args:
-        runs: rows of `results.RUNS`; needs design, profile, horizon_s, unserved_s and, if there,
-            status.
-        ax: where to draw; returned.
-        seed: of the study, for the words under the title.
-        grow: make the figure higher if its legend needs it.
+        runs: rows of `results.RUNS` with the columns design, profile, horizon_s, unserved_s and
+            optionally status.
+        ax: the axes to draw on; returned.
+        seed: the seed of the study, for the subtitle.
+        grow: enlarge the figure if the legend needs it.
 
     Raises:
         NotDrawable: if no run finished.
@@ -76,20 +75,20 @@ def plot_downtime_distribution(
     finished = runs[runs["status"] == "ok"] if "status" in runs.columns else runs
     if finished.empty:
         raise NotDrawable("no finished run to draw")
-    found = runs_of(finished)
+    downtime = runs_of(finished)
     with house_style(em(ax)):
-        left, right = _limits(found.minutes)
-        for number, (name, minutes) in enumerate(found.minutes.items()):
-            _draw_series(ax, name, minutes, number, left, found.period)
-        _dress(ax, found, left, right)
-        head(ax, downtime_title(found), sample_of_runs(finished, seed))
+        left, right = _limits(downtime.minutes)
+        for number, (name, minutes) in enumerate(downtime.minutes.items()):
+            _draw_series(ax, name, minutes, number, left, downtime.period)
+        _format_axes(ax, downtime, left, right)
+        set_heading(ax, downtime_title(downtime), sample_of_runs(finished, seed))
         if grow:
-            make_high(ax)
+            ensure_height(ax)
     return ax
 
 
 def runs_of(finished: pd.DataFrame) -> Runs:
-    """The minutes of downtime of runs; those of a year are scaled to its exact length."""
+    """Return each run's downtime in minutes; one-year runs are scaled to exactly one year."""
     lengths = finished["horizon_s"].to_numpy(dtype=np.float64)
     is_year = bool((np.abs(lengths / YEAR_S - 1) < 0.01).all())
     minutes = finished["unserved_s"].to_numpy(dtype=np.float64) / 60.0
@@ -108,16 +107,15 @@ def _draw_series(
 ) -> None:
     colour, line = series(number)
     n = minutes.size
-    seen = minutes[minutes > 0]
-    none = n - seen.size
-    p, percentile = (BAD, "p95") if n >= 20 else (0.5, "median")
+    positive = minutes[minutes > 0]
+    zeros = n - positive.size
+    p, percentile = (BAD_YEAR, "p95") if n >= 20 else (0.5, "median")
     label = f"{name}: {percentile} {quantile(minutes, p).text(format_minutes)}"
-    if none:
-        label += f"; no downtime in {format_percent(none / n)} of the {period}s"
-    # Below its smallest year a design stays at its share of years with any; each year then takes
-    # one off, and the worst falls to 0.
-    above = (seen.size - np.arange(seen.size + 1)) / n
-    ax.step(np.append(left, seen), above, where="post", color=colour, linestyle=line,
+    if zeros:
+        label += f"; no downtime in {format_percent(zeros / n)} of the {period}s"
+    # The curve starts at the share of years with any downtime, and drops by 1/n at each year.
+    above = (positive.size - np.arange(positive.size + 1)) / n
+    ax.step(np.append(left, positive), above, where="post", color=colour, linestyle=line,
             linewidth=0.18 * em(ax), label=label)  # fmt: skip
     for p, marker, _ in MARKS:
         value = quantile(minutes, p).estimate
@@ -127,17 +125,21 @@ def _draw_series(
 
 
 def _is_resolved(p: float, n: int) -> bool:
-    """Whether n runs reach a percentile, and the y axis has room for it."""
-    return n * (1 - p) >= 1 and (p <= BAD or n >= _LOG_FROM_RUNS)
+    """Return whether ``n`` runs resolve a percentile, and the y-axis can show it."""
+    return n * (1 - p) >= 1 and (p <= BAD_YEAR or n >= _LOG_FROM_RUNS)
 
 
 def _limits(series: dict[str, Floats]) -> tuple[float, float]:
-    seen = np.concatenate([minutes[minutes > 0] for minutes in series.values()])
-    return (float(seen.min()) / 1.5, float(seen.max()) * 1.6) if seen.size else (0.1, 100.0)
+    positive = np.concatenate([minutes[minutes > 0] for minutes in series.values()])
+    return (
+        (float(positive.min()) / 1.5, float(positive.max()) * 1.6)
+        if positive.size
+        else (0.1, 100.0)
+    )
 
 
-def _dress(ax: Axes, found: Runs, left: float, right: float) -> None:
-    largest_n = max(minutes.size for minutes in found.minutes.values())
+def _format_axes(ax: Axes, downtime: Runs, left: float, right: float) -> None:
+    largest_n = max(minutes.size for minutes in downtime.minutes.values())
     ax.set_xscale("log")
     ax.set_xlim(left, right)
     log_ticks(ax.xaxis, unit_s=60)
@@ -147,15 +149,15 @@ def _dress(ax: Axes, found: Runs, left: float, right: float) -> None:
         ax.set_yscale("log")
         log_ticks(ax.yaxis)
     ax.yaxis.set_major_formatter(lambda share, _: format_percent(share))
-    ax.set_xlabel(f"downtime in a {found.period} (log scale)")
-    ax.set_ylabel(f"share of {found.period}s with more")
+    ax.set_xlabel(f"downtime in a {downtime.period} (log scale)")
+    ax.set_ylabel(f"share of {downtime.period}s with more")
     ax.grid(True, which="major")
-    _guides(ax, found.length_min, largest_n)
+    _draw_guides(ax, downtime.length_min, largest_n)
     legend_below(ax, ax.get_legend_handles_labels()[0], columns=2)
 
 
-def _guides(ax: Axes, length_min: float, largest_n: int) -> None:
-    """Names the marked percentiles at the right edge, and the nines along the top."""
+def _draw_guides(ax: Axes, length_min: float, largest_n: int) -> None:
+    """Label the marked percentiles on the right edge, and the availability levels along the top."""
     for p, marker, name in MARKS:
         if _is_resolved(p, largest_n):
             ax.axhline(1 - p, color=MUTED, linewidth=0.8, linestyle=":", zorder=1)
@@ -172,14 +174,18 @@ def _guides(ax: Axes, length_min: float, largest_n: int) -> None:
                         va="bottom", fontsize="small", color="#595959")  # fmt: skip
 
 
-def downtime_title(found: Runs) -> str:
-    """What a bad year has, one in twenty, with the best and the worst design.
+def downtime_title(downtime: Runs) -> str:
+    """Return a title with the p95 downtime of the worst and the best design.
 
-    From fewer than 20 years nobody can say that; then it is the median year.
+    With fewer than 20 years, the median is used instead.
     """
-    p = BAD if min(minutes.size for minutes in found.minutes.values()) >= 20 else 0.5
-    bad = {name: quantile(minutes, p).estimate for name, minutes in found.minutes.items()}
-    share = f"1 {found.period} in 20 has" if p == BAD else f"Half of the {found.period}s have"
+    p = BAD_YEAR if min(minutes.size for minutes in downtime.minutes.values()) >= 20 else 0.5
+    bad = {name: quantile(minutes, p).estimate for name, minutes in downtime.minutes.items()}
+    share = (
+        f"1 {downtime.period} in 20 has"
+        if p == BAD_YEAR
+        else f"Half of the {downtime.period}s have"
+    )
     *better, worst = sorted(bad, key=bad.__getitem__)
     title = f"{share} more than {format_minutes(bad[worst])} of downtime with {worst}"
     return title + "".join(f", {format_minutes(bad[best])} with {best}" for best in better[:1])

@@ -12,14 +12,14 @@ from numpy.typing import NDArray
 from sengu.experiments.figures.labels import (
     LINE,
     SPACE,
-    broken,
-    foot,
-    head,
+    apply_layout,
+    ensure_height,
     log_ticks,
-    make_high,
     point_names,
-    settle,
+    set_footnote,
+    set_heading,
     tick_text,
+    wrap_name,
 )
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import SMALL, dpi_of, em
@@ -44,12 +44,12 @@ _NUMBERS: Final = {
 LABELS: Final = {word: metric_title(number) for word, number in _NUMBERS.items()} | {
     "availability": "share of requests that failed"
 }
-"""The metrics that a study can stop by (`sengu.experiments.study.precision`)."""
+"""Axis labels of the metrics that a stopping rule can use (`sengu.experiments.study.precision`)."""
 
 STEPS: Final = 28
 
-MOST_BANDS: Final = 3
-"""The intervals of more designs would hide each other; their last ones stand beside the names."""
+MAX_BANDS: Final = 3
+"""With more designs the bands would hide each other, so only the final intervals are printed."""
 
 
 class End(NamedTuple):
@@ -61,7 +61,7 @@ class End(NamedTuple):
 
 
 def step_sizes(runs: int) -> list[int]:
-    """The numbers of runs to look at: growing by the same factor, from 2 to all."""
+    """Return the sample sizes to evaluate, spaced geometrically from 2 to ``runs``."""
     sizes = np.unique(np.rint(np.geomspace(min(2, runs), runs, STEPS)).astype(int))
     return [int(size) for size in sizes]
 
@@ -69,13 +69,13 @@ def step_sizes(runs: int) -> list[int]:
 def convergence_table(
     runs: pd.DataFrame, incidents: pd.DataFrame, metric: str = "downtime"
 ) -> pd.DataFrame:
-    """The estimate after the first n runs of each point, for growing n.
+    """Return the estimate after the first n runs of each point, for increasing n.
 
-    Columns: design, profile, years (n), estimate, low, high (NaN where there is no bound), thin,
-    metric, seen (whether there was any in n runs).
+    Columns: design, profile, years (n), estimate, low, high (NaN without a bound), thin, metric,
+    seen (whether the metric was ever non-zero).
 
     Args:
-        runs: rows of `results.RUNS`; design, profile and what `read_sample` needs.
+        runs: rows of `results.RUNS` with design, profile and the columns that `read_sample` needs.
         incidents: rows of `results.INCIDENTS`, likewise.
         metric: a key of `LABELS`.
     """
@@ -86,15 +86,21 @@ def convergence_table(
     from sengu.experiments.study.precision import STOPPABLE
 
     rows = []
-    for (design, profile), of_point in runs[runs["status"] == "ok"].groupby(
+    for (design, profile), point_runs in runs[runs["status"] == "ok"].groupby(
         ["design", "profile"], sort=False
     ):
-        own = incidents[(incidents["design"] == design) & (incidents["profile"] == profile)]
-        own = own[list(NEEDED["incidents"])]
-        for size in step_sizes(len(of_point)):
-            first = of_point.iloc[:size][list(NEEDED["runs"])]
-            theirs = own[own["replication"].isin(first["replication"])]
-            sample = read_sample([pa.Table.from_pandas(first)], [pa.Table.from_pandas(theirs)])
+        point_incidents = incidents[
+            (incidents["design"] == design) & (incidents["profile"] == profile)
+        ]
+        point_incidents = point_incidents[list(NEEDED["incidents"])]
+        for size in step_sizes(len(point_runs)):
+            first_runs = point_runs.iloc[:size][list(NEEDED["runs"])]
+            first_incidents = point_incidents[
+                point_incidents["replication"].isin(first_runs["replication"])
+            ]
+            sample = read_sample(
+                [pa.Table.from_pandas(first_runs)], [pa.Table.from_pandas(first_incidents)]
+            )
             value = STOPPABLE[metric](sample)
             rows.append(
                 (design, profile, size, value.estimate, value.low, value.high, value.thin, metric,
@@ -116,40 +122,40 @@ def plot_convergence(
     seed: int | None = None,
     grow: bool = False,
 ) -> Axes:
-    """Draws the estimate of each design, and its 95 % interval as a band, over the years so far.
+    """Draw each design's running estimate over the years, with its 95 % interval as a band.
 
     Args:
-        steps: as `convergence_table` makes it.
-        ax: where to draw; returned.
-        needed: for each design and profile of which these years tell no mean, how many would.
-        stopped_at: the years at which the study stopped by precision, if it did.
-        error_share: the relative error that was asked for, such as 0.05.
-        period: what a run is, "year" or "run".
-        seed: of the study, for the words under the title.
-        grow: make the figure as high as the names of the lines need.
+        steps: the result of `convergence_table`.
+        ax: the axes to draw on; returned.
+        needed: the years required by each (design, profile) whose sample is too small for a mean.
+        stopped_at: the number of years at which the stopping rule ended the study, if it did.
+        error_share: the requested relative error, such as 0.05.
+        period: the word for one run, "year" or "run".
+        seed: the seed of the study, for the subtitle.
+        grow: enlarge the figure if the line labels need it.
 
     Raises:
-        NotDrawable: without rows.
+        NotDrawable: if there are no rows.
     """
     if steps.empty:
         raise NotDrawable("no finished run to draw")
     points = zip(steps["design"], steps["profile"], strict=True)
-    named = steps.assign(name=point_names(steps), needed=[needed.get(one, 0) for one in points])
+    named = steps.assign(name=point_names(steps), needed=[needed.get(point, 0) for point in points])
     metric = str(steps["metric"].iloc[0])
     with house_style(em(ax)):
         ax.set_xscale("log")
         groups = named.groupby("name", sort=False)
-        band = groups.ngroups <= MOST_BANDS
+        band = groups.ngroups <= MAX_BANDS
         ends = [
-            _line(ax, str(name), rows, number, band=band)
+            _draw_line(ax, str(name), rows, number, band=band)
             for number, (name, rows) in enumerate(groups)
         ]
-        _limits(ax, named)
+        _set_limits(ax, named)
         if stopped_at is not None:
-            said = f"stopped at {stopped_at:,} {period}s"
-            said += f"\nwithin {100 * error_share:g} %" if error_share is not None else ""
+            label = f"stopped at {stopped_at:,} {period}s"
+            label += f"\nwithin {100 * error_share:g} %" if error_share is not None else ""
             ax.axvline(stopped_at, color="black", linewidth=1.6, linestyle="--", gid="stop")
-            ax.annotate(said, (stopped_at, 0.98), xycoords=("data", "axes fraction"),
+            ax.annotate(label, (stopped_at, 0.98), xycoords=("data", "axes fraction"),
                         xytext=(-8, 0), textcoords="offset points", ha="right", va="top",
                         fontsize="small")  # fmt: skip
         ax.set_xlabel(f"simulated {period}s so far")
@@ -157,17 +163,17 @@ def plot_convergence(
         log_ticks(ax.xaxis)
         ax.yaxis.set_major_formatter(tick_text)
         ax.grid(True)
-        most = int(steps["years"].max())
+        total = int(steps["years"].max())
         profiles = join_words(list(dict.fromkeys(map(str, steps["profile"]))))
-        under = f"Up to {most:,} simulated {period}s each under {profiles}"
-        under += "" if seed is None else f", seed {seed}"
-        head(ax, convergence_title(named, period), under)
-        foot(ax, _notes(named, stopped_at, period))
-        _name_ends(ax, ends, grow=grow)
+        subtitle = f"Up to {total:,} simulated {period}s each under {profiles}"
+        subtitle += "" if seed is None else f", seed {seed}"
+        set_heading(ax, convergence_title(named, period), subtitle)
+        set_footnote(ax, _notes(named, stopped_at, period))
+        _label_ends(ax, ends, grow=grow)
     return ax
 
 
-def _line(ax: Axes, name: str, rows: pd.DataFrame, number: int, *, band: bool) -> End:
+def _draw_line(ax: Axes, name: str, rows: pd.DataFrame, number: int, *, band: bool) -> End:
     colour, line = series(number)
     years, low, high, estimate = (
         rows[column].to_numpy(dtype=np.float64) for column in ("years", "low", "high", "estimate")
@@ -183,84 +189,88 @@ def _line(ax: Axes, name: str, rows: pd.DataFrame, number: int, *, band: bool) -
     mean = Interval(float(estimate[-1]), next(bounds), next(bounds), "", int(years[-1]), None,
                     bool(last["thin"]), needed=int(last["needed"]) or None)  # fmt: skip
     text = "\n".join(mean.text_parts(_formatter(last["metric"]), brief=True))
-    return End(f"{broken(name, ax, 24)}\n{text}", mean.estimate, colour)
+    return End(f"{wrap_name(name, ax, 24)}\n{text}", mean.estimate, colour)
 
 
 def _formatter(metric: str) -> Formatter:
     return formatter_of(_NUMBERS[metric])
 
 
-def _limits(ax: Axes, named: pd.DataFrame) -> None:
-    """Room for the last intervals and all estimates; the first intervals may be cut off."""
+def _set_limits(ax: Axes, named: pd.DataFrame) -> None:
+    """Fit the axes to all estimates and the last intervals; early intervals may be clipped."""
     last = named.groupby("name", sort=False).tail(8)
     top = max(float(named["estimate"].max()), float(last["high"].max(skipna=True) or 0.0))
-    most = float(named["estimate"].max())
-    ax.set_ylim(0, (min(top, 4 * most) if most > 0 else top or 1.0) * 1.06)
+    largest = float(named["estimate"].max())
+    ax.set_ylim(0, (min(top, 4 * largest) if largest > 0 else top or 1.0) * 1.06)
     ax.set_xlim(float(named["years"].min()), float(named["years"].max()))
 
 
-def _name_ends(ax: Axes, ends: Sequence[End], *, grow: bool) -> None:
-    """Each line's name and last interval beside its right end, moved apart where they would touch.
+def _label_ends(ax: Axes, ends: Sequence[End], *, grow: bool) -> None:
+    """Label the right end of each line with its name and final interval, avoiding overlaps.
 
-    A thin line leads to a name that is not where its line ends.
+    A displaced label gets a leader line.
     """
     texts = [end.label for end in ends]
     em_px = em(ax) * dpi_of(ax) / 72
     heights = [em_px * (LINE * SMALL * (text.count("\n") + 1) + SPACE) for text in texts]
     if grow:
-        make_high(ax, sum(heights) / em_px)
-    settle(ax)
+        ensure_height(ax, sum(heights) / em_px)
+    apply_layout(ax)
     top = ax.get_ylim()[1]
     wanted = [end.estimate / top * ax.bbox.height for end in ends]
     places = spread(wanted, heights, float(ax.bbox.height))
-    for end, text, was, at in zip(ends, texts, wanted, places, strict=True):
-        beside: dict[str, Any] = {"xycoords": "axes fraction", "textcoords": "offset points"}
-        beside["xytext"] = (1.6 * em(ax), (at - was) * 72 / dpi_of(ax))
-        where = (1.0, was / ax.bbox.height)
-        ax.annotate(text, where, va="center", color=end.colour, weight="bold", fontsize="small",
-                    linespacing=1.15, annotation_clip=False, **beside)  # fmt: skip
+    for end, text, line_y, label_y in zip(ends, texts, wanted, places, strict=True):
+        placement: dict[str, Any] = {"xycoords": "axes fraction", "textcoords": "offset points"}
+        placement["xytext"] = (1.6 * em(ax), (label_y - line_y) * 72 / dpi_of(ax))
+        anchor = (1.0, line_y / ax.bbox.height)
+        ax.annotate(text, anchor, va="center", color=end.colour, weight="bold", fontsize="small",
+                    linespacing=1.15, annotation_clip=False, **placement)  # fmt: skip
         line = {"arrowstyle": "-", "color": end.colour, "linewidth": 0.8, "shrinkA": 0}
-        ax.annotate("", where, arrowprops=line, annotation_clip=False, **beside)
+        ax.annotate("", anchor, arrowprops=line, annotation_clip=False, **placement)
 
 
 def spread(wanted: Sequence[float], heights: Sequence[float], room: float) -> Floats:
-    """The middles of labels of these heights, as near as can be to those wanted.
+    """Return non-overlapping label centres that are as close as possible to ``wanted``.
 
-    None overlaps another, their order stays, and all are between 0 and ``room`` if they fit.
+    The order is preserved, and all labels lie between 0 and ``room`` if they fit.
     """
     from scipy.optimize import isotonic_regression
 
     middles, sizes = np.asarray(wanted, dtype=float), np.asarray(heights, dtype=float)
     order = np.argsort(middles, kind="stable")
     below = np.cumsum(sizes[order]) - sizes[order]
-    # Less what stands below it, a label's lower edge may not be under that of the one before.
+    # After subtracting the heights of the labels below, the lower edges must be non-decreasing.
     edges = isotonic_regression(middles[order] - sizes[order] / 2 - below).x
     edges = np.clip(edges, 0.0, max(0.0, room - float(sizes.sum())))
-    found = np.empty_like(middles)
-    found[order] = edges + below + sizes[order] / 2
-    return found
+    centres = np.empty_like(middles)
+    centres[order] = edges + below + sizes[order] / 2
+    return centres
 
 
 def convergence_title(named: pd.DataFrame, period: str = "year") -> str:
-    """How far the widest last interval reaches."""
+    """Return a title that states the relative upper bound of the widest final interval."""
     last = named.groupby("name", sort=False).tail(1)
     label = LABELS.get(str(named["metric"].iloc[0]), "").split(",")[0]
-    told = ~last["thin"].astype(bool) & (last["needed"] == 0)
-    known = last[(last["estimate"] > 0) & last["high"].notna() & told]
-    if len(known) < len(last):
+    is_reliable = ~last["thin"].astype(bool) & (last["needed"] == 0)
+    reliable = last[(last["estimate"] > 0) & last["high"].notna() & is_reliable]
+    if len(reliable) < len(last):
         return f"After {last['years'].max():,} {period}s, the mean {label} is still rough"
-    reaches = ((known["high"] - known["estimate"]) / known["estimate"]).to_numpy(dtype=np.float64)
-    reach, widest = float(reaches.max()), str(known["name"].iloc[int(reaches.argmax())])
+    reaches = ((reliable["high"] - reliable["estimate"]) / reliable["estimate"]).to_numpy(
+        dtype=np.float64
+    )
+    reach, widest = float(reaches.max()), str(reliable["name"].iloc[int(reaches.argmax())])
     number = int(last["years"].max())
     percent = f"{short_number(100 * reach)} %"
-    whose = f" of {widest}" if len(last) > 1 else ""
-    return f"After {number:,} {period}s, the true mean {label}{whose} may be up to {percent} higher"
+    suffix = f" of {widest}" if len(last) > 1 else ""
+    return (
+        f"After {number:,} {period}s, the true mean {label}{suffix} may be up to {percent} higher"
+    )
 
 
 def _notes(named: pd.DataFrame, stopped_at: int | None, period: str) -> str:
     notes = [f"Lines: mean of the {period}s so far."]
-    if named["name"].nunique() <= MOST_BANDS:
-        notes.append("Bands: its 95 % CI; they go on where they meet the top.")
+    if named["name"].nunique() <= MAX_BANDS:
+        notes.append("Bands: its 95 % CI; clipped at the top.")
     else:
         notes.append("Below each mean: its 95 % CI.")
     if stopped_at is None:

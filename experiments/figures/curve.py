@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.figures.labels import (
-    foot,
-    head,
     legend_below,
     mark_clipped,
     sample_of_summaries,
+    set_footnote,
+    set_heading,
     tick_text,
 )
 from sengu.experiments.figures.picture import NotDrawable
@@ -99,8 +99,10 @@ def plot_curve(
                 handles[-1].set_label(_line_name(line[0], along, metric, side, len(metrics)))
         if len(handles) > 1:
             legend_below(ax, handles)
-        head(ax, title or _no_effect(values, metrics, along), sample_of_summaries(summaries, seed))
-        foot(ax, _note(values, ax))
+        set_heading(
+            ax, title or _no_effect(values, metrics, along), sample_of_summaries(summaries, seed)
+        )
+        set_footnote(ax, _note(values, ax))
     return ax
 
 

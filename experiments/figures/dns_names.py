@@ -6,7 +6,12 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.figures.bars import Bar, draw_bars, frame_bars
-from sengu.experiments.figures.labels import foot, head, sample_of_summaries, summary_names
+from sengu.experiments.figures.labels import (
+    sample_of_summaries,
+    set_footnote,
+    set_heading,
+    summary_names,
+)
 from sengu.experiments.figures.metrics_table import intervals_of
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
@@ -25,18 +30,18 @@ _STATES: Final = {"empty": "no master", "wrong": "a wrong master", "double": "tw
 def plot_name_states(
     summaries: Sequence[DesignSummary], ax: Axes, *, seed: int | None = None, grow: bool = False
 ) -> Axes:
-    """Draw how long a published name was empty, wrong or double in an average year.
+    """Draw the yearly time in which a published name was empty, wrong or duplicated.
 
-    With several names, a second may count in two of the states.
+    With several names, one second may count towards two states.
 
     Args:
-        summaries: a bar for each.
-        ax: where to draw; returned.
-        seed: of the study, for the subtitle.
+        summaries: one bar is drawn for each.
+        ax: the axes to draw on; returned.
+        seed: the seed of the study, for the subtitle.
         grow: enlarge the figure if the bars need it.
 
     Raises:
-        NotDrawable: if no name was ever anything but right.
+        NotDrawable: if every name was always correct.
     """
     seconds = {state: intervals_of(summaries, f"name_{state}_s_per_year") for state in _STATES}
     rows = {
@@ -58,7 +63,9 @@ def plot_name_states(
     with house_style(em(ax)):
         frame_bars(ax, rows, names, "time in this state, min/year")
         title = f"DNS has {_STATES[worst]} for {join_words(ends)}"
-        head(ax, title, sample_of_summaries(summaries, seed))
-        foot(ax, "No master: the name has no address. Wrong: it has the address of another host.")
+        set_heading(ax, title, sample_of_summaries(summaries, seed))
+        set_footnote(
+            ax, "No master: the name has no address. Wrong: it has the address of another host."
+        )
         draw_bars(ax, rows, grow=grow)
     return ax

@@ -7,7 +7,12 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import numpy as np
 
-from sengu.experiments.figures.labels import foot, head, interval_note, sample_of_summaries
+from sengu.experiments.figures.labels import (
+    interval_note,
+    sample_of_summaries,
+    set_footnote,
+    set_heading,
+)
 from sengu.experiments.figures.metrics_table import intervals_of
 from sengu.experiments.figures.palette import PALE, WHITE, text_colour
 from sengu.experiments.figures.picture import NotDrawable
@@ -66,9 +71,9 @@ def plot_heat(
         ax.set_xlabel(grid.x)
         ax.set_ylabel(grid.y)
         ax.spines[:].set_visible(False)
-        head(ax, _title(grid, metric), sample_of_summaries(summaries, seed))
+        set_heading(ax, _title(grid, metric), sample_of_summaries(summaries, seed))
         note = interval_note("Below each estimate", grid.cells.values())
-        foot(ax, f"Darker is worse. All cells have the same faults. {note}")
+        set_footnote(ax, f"Darker is worse. All cells have the same faults. {note}")
     return ax
 
 

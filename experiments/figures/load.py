@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from sengu.experiments.figures.bars import hatch_of
-from sengu.experiments.figures.labels import foot, head, sample
+from sengu.experiments.figures.labels import sample, set_footnote, set_heading
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import house_style, series
@@ -24,19 +24,19 @@ BAR: Final = 0.6
 def plot_loads(
     loads: pd.DataFrame, ax: Axes, *, seed: int | None = None, period: str = "year"
 ) -> Axes:
-    """Draws the share of an application's requests that each of its instances got.
+    """Draw the share of an application's requests that each instance received.
 
-    A bar is the share over all finished runs, the line on it reaches from the least to the most of
-    any run. Dotted: what it would be if all got the same.
+    A bar is the share over all finished runs, and its whisker spans the minimum and maximum of any
+    run. The dotted line marks an even share.
 
     Args:
         loads: rows of `results.LOADS`.
-        ax: where to draw; returned.
-        seed: of the study, for the words under the title.
-        period: what a run is, "year" or "run".
+        ax: the axes to draw on; returned.
+        seed: the seed of the study, for the subtitle.
+        period: the word for one run, "year" or "run".
 
     Raises:
-        NotDrawable: without rows: no application of the study is called by others.
+        NotDrawable: if there are no rows, because no application is called by another.
     """
     if loads.empty:
         raise NotDrawable("no application is called by others, so there is no load to share")
@@ -47,25 +47,30 @@ def plot_loads(
         ax.set_xlim(0, 101)
         ax.set_yticks(rows, labels)
         groups = list(table.groupby(["design", "profile", "application"], sort=False))
-        at = dict(zip(table.index, rows, strict=True))
+        row_of = dict(zip(table.index, rows, strict=True))
         for number, ((design, profile, application), group) in enumerate(groups):
             several = table["profile"].nunique() > 1
             title = f"{design}{f', {profile}' if several else ''}: {application}"
-            _group(ax, title, group, [at[index] for index in group.index], number)
+            _draw_group(ax, title, group, [row_of[index] for index in group.index], number)
         ax.tick_params(axis="y", length=0)
         ax.spines["left"].set_visible(False)
         ax.set_xlabel("share of the requests")
         ax.xaxis.set_major_formatter(lambda value, _: f"{value:g} %")
         ax.grid(True, axis="x")
         counts = loads.groupby(["design", "profile"])["replication"].nunique()
-        head(ax, load_title(table), sample(list(counts), period, list(loads["profile"]), seed))
-        foot(ax, _note(table))
+        set_heading(
+            ax, load_title(table), sample(list(counts), period, list(loads["profile"]), seed)
+        )
+        set_footnote(ax, _note(table))
     return ax
 
 
 def load_shares(loads: pd.DataFrame) -> pd.DataFrame:
-    """A row a backend: design, profile, application, backend, requests, share (of all requests),
-    least and most (share in any run that had requests), fair, overloaded_s (a run, mean).
+    """Aggregate the loads into one row for each backend.
+
+    Columns: design, profile, application, backend, requests, share (of all requests), least and
+    most (the extreme shares in runs with requests), fair (an even share), overloaded_s (mean per
+    run).
     """
     keys = ["design", "profile", "application"]
     plain = loads.astype({"requests": float, "share": float, "overloaded_s": float})
@@ -89,7 +94,7 @@ def load_shares(loads: pd.DataFrame) -> pd.DataFrame:
 
 
 def _positions(table: pd.DataFrame) -> list[float]:
-    """A row each, with room for a heading where another application begins."""
+    """Return the y position of each row, leaving space for a heading above each application."""
     rows, row, before = [], -1.0, None
     for design, profile, application in zip(
         table["design"], table["profile"], table["application"], strict=True
@@ -100,23 +105,25 @@ def _positions(table: pd.DataFrame) -> list[float]:
     return rows
 
 
-def _group(ax: Axes, title: str, group: pd.DataFrame, rows: Sequence[float], number: int) -> None:
+def _draw_group(
+    ax: Axes, title: str, group: pd.DataFrame, rows: Sequence[float], number: int
+) -> None:
     colour = series(number)[0]
     ax.annotate(title, (0, rows[0] - 0.42), xytext=(0, 0), textcoords="offset points",
                 va="bottom", weight="bold")  # fmt: skip
     fair = 100 * float(group["fair"].iloc[0])
     ax.plot([fair, fair], [rows[0] - 0.4, rows[-1] + 0.4], color="black", linestyle=":",
             linewidth=1.6, zorder=4, gid="fair")  # fmt: skip
-    for row, (_, one) in zip(rows, group.iterrows(), strict=True):
-        share, least, most = (100 * float(one[name]) for name in ("share", "least", "most"))
+    for row, (_, backend) in zip(rows, group.iterrows(), strict=True):
+        share, least, most = (100 * float(backend[name]) for name in ("share", "least", "most"))
         ax.barh(row, share, BAR, color=colour, alpha=0.55, edgecolor=colour, linewidth=1.2,
-                hatch=hatch_of(ax, number), gid=str(one["backend"]))  # fmt: skip
+                hatch=hatch_of(ax, number), gid=str(backend["backend"]))  # fmt: skip
         ax.plot([least, most], [row, row], color="black", linewidth=1.6, marker="|",
-                markersize=9, zorder=5, gid=f"{one['backend']}/runs")  # fmt: skip
-        over = float(one["overloaded_s"])
-        more = f", overloaded {format_seconds(over)} a run" if over > 0 else ""
+                markersize=9, zorder=5, gid=f"{backend['backend']}/runs")  # fmt: skip
+        overloaded_s = float(backend["overloaded_s"])
+        overload = f", overloaded {format_seconds(overloaded_s)} a run" if overloaded_s > 0 else ""
         inside = most > 72
-        ax.annotate(f"{short_number(share)} %{more}", (least if inside else most, row),
+        ax.annotate(f"{short_number(share)} %{overload}", (least if inside else most, row),
                     xytext=(-9 if inside else 9, 0), textcoords="offset points", va="center",
                     ha="right" if inside else "left", fontsize="small", zorder=6,
                     bbox={"facecolor": "white", "edgecolor": "none", "alpha": 0.8, "pad": 1.5}
@@ -124,19 +131,19 @@ def _group(ax: Axes, title: str, group: pd.DataFrame, rows: Sequence[float], num
 
 
 def load_title(table: pd.DataFrame) -> str:
-    """The most uneven share."""
-    odd = table.assign(times=table["share"] / table["fair"]).sort_values("times").iloc[-1]
-    if float(odd["times"]) < 1.1:
+    """Return a title that names the instance with the most uneven share."""
+    busiest = table.assign(times=table["share"] / table["fair"]).sort_values("times").iloc[-1]
+    if float(busiest["times"]) < 1.1:
         return "The load is shared evenly"
-    share = short_number(100 * float(odd["share"]))
-    fair = short_number(100 * float(odd["fair"]))
+    share = short_number(100 * float(busiest["share"]))
+    fair = short_number(100 * float(busiest["fair"]))
     return (
-        f"{odd['backend']} gets {share} % of the requests to {odd['application']}\n"
-        f"with {odd['design']}; an even share would be {fair} %"
+        f"{busiest['backend']} gets {share} % of the requests to {busiest['application']}\n"
+        f"with {busiest['design']}; an even share would be {fair} %"
     )
 
 
 def _note(table: pd.DataFrame) -> str:
-    over = bool(np.any(table["overloaded_s"] > 0))
-    tail = "" if over else " No instance ever got more than it can serve."
+    is_overloaded = bool(np.any(table["overloaded_s"] > 0))
+    tail = "" if is_overloaded else " No instance ever got more than it can serve."
     return f"Bars: mean share. Lines: least and most in any run. Dotted: an even share.{tail}"

@@ -1,4 +1,4 @@
-"""The numbers of a study's summaries: as a data frame, and one metric at a time for figures."""
+"""Access the metrics of a study's summaries, as a data frame or one metric at a time."""
 
 from __future__ import annotations
 
@@ -22,26 +22,26 @@ METRICS = (
 
 
 def metrics_table(summaries: Sequence[DesignSummary]) -> pd.DataFrame:
-    """A row for each number of each summary, in their order.
+    """Return one row for each metric of each summary, in order.
 
-    Columns: design, profile, runs (that finished), period ("year" or "run"), metric (as in
-    `DesignSummary.numbers`, in the unit of its name), estimate, low and high (NaN where the sample
-    gives no bound), events (NaN where the question has none), thin (bool: the mean is
-    rough), needed (how many periods would do where these tell no number, else NaN), p_any_high
-    (NaN unless it was never seen), and the text that says all that.
+    Columns: design, profile, runs (finished), period ("year" or "run"), metric (a key of
+    `DesignSummary.numbers`, whose name gives the unit), estimate, low and high (NaN without a
+    bound), events (NaN if not applicable), thin (the mean is based on few events), needed (the
+    periods required for a valid estimate, NaN if there are enough), p_any_high (NaN unless the
+    metric was never observed), and text (all of this, formatted).
     """
     import pandas as pd
 
     rows = [
         (
-            *(one.design, one.profile, one.runs, one.period, metric),
+            *(summary.design, summary.profile, summary.runs, summary.period, metric),
             *(value.estimate, value.low, value.high, value.events, value.thin),
             enough(value),
             value.p_any_high,
             value.text(formatter_of(metric)),
         )
-        for one in summaries
-        for metric, value in one.numbers.items()
+        for summary in summaries
+        for metric, value in summary.numbers.items()
     ]
     table = pd.DataFrame(rows, columns=list(METRICS))
     numbers = ("estimate", "low", "high", "events", "needed", "p_any_high")
@@ -49,7 +49,7 @@ def metrics_table(summaries: Sequence[DesignSummary]) -> pd.DataFrame:
 
 
 def intervals_of(summaries: Sequence[DesignSummary], metric: str) -> list[Interval]:
-    """One metric of each summary, as tables report it; raises NotDrawable if one lacks it."""
+    """Return one metric of each summary, as tables report it; raise NotDrawable if missing."""
     values = []
     for summary in summaries:
         if (value := summary.told(metric)) is None:

@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.figures.labels import (
-    broken,
-    foot,
-    head,
     interval_note,
     sample_of_summaries,
+    set_footnote,
+    set_heading,
     summary_names,
+    wrap_name,
 )
 from sengu.experiments.figures.metrics_table import intervals_of
 from sengu.experiments.figures.size import em
@@ -61,14 +61,14 @@ def plot_nines(
     ]
     names = summary_names(summaries)
     if len(names) <= _SIDE_BY_SIDE:
-        names, headings = headings, [broken(name, ax) for name in names]
+        names, headings = headings, [wrap_name(name, ax) for name in names]
         cells = [[*column] for column in zip(*cells, strict=True)]
     columns = [Column(*column) for column in zip(headings, cells, strict=True)]
     with house_style(em(ax)):
         ax.set_axis_off()
-        head(ax, _title(summaries), sample_of_summaries(summaries, seed))
+        set_heading(ax, _title(summaries), sample_of_summaries(summaries, seed))
         every = [value for column in values.values() for value in column]
-        foot(ax, interval_note("Below each estimate", every))
+        set_footnote(ax, interval_note("Below each estimate", every))
         write_table(ax, names, columns, grow=grow)
     return ax
 

@@ -9,12 +9,12 @@ from numpy.typing import NDArray
 
 from sengu.experiments.figures.bars import hatch_of
 from sengu.experiments.figures.labels import (
-    foot,
-    head,
     legend_below,
     log_tick_values,
     period_of,
     sample,
+    set_footnote,
+    set_heading,
 )
 from sengu.experiments.figures.palette import INK
 from sengu.experiments.figures.picture import NotDrawable
@@ -78,8 +78,8 @@ def plot_paired(
         ax.set_xlabel(f"simulated {period}s, sorted by the difference")
         ax.set_ylabel(f"difference in {metric.name}")
         legend_below(ax, ax.get_legend_handles_labels()[0], columns=2)
-        head(ax, found.text(), sample([values.size], period, list(runs["profile"]), seed))
-        foot(ax, f"Both designs have the same faults in each {period}. Log scale.")
+        set_heading(ax, found.text(), sample([values.size], period, list(runs["profile"]), seed))
+        set_footnote(ax, f"Both designs have the same faults in each {period}. Log scale.")
     return ax
 
 

@@ -25,12 +25,12 @@ FROZEN: Final = "#B4BDC4"
 
 INK: Final = "#1B2227"
 MUTED: Final = "#8C8C8C"
-"""Context: whatever is not the finding."""
+"""The colour of context, as opposed to the finding."""
 PALE: Final = "#EDF1F3"
 WHITE: Final = "#FFFFFF"
 
 DESIGNS: Final = ("#009E73", INK, "#7A6FD6", "#8F9A1C", "#CC79A7", "#17A2B8", "#B08D6E", MUTED)
-"""For the first, second, ... design of a comparison. None is the colour of a state."""
+"""The colours of the designs in a comparison; none of them is also a state colour."""
 
 STATE_COLOURS: Final = {
     "master": MASTER,
@@ -48,13 +48,13 @@ STATE_COLOURS: Final = {
 
 
 def text_colour(fill: str) -> str:
-    """`WHITE` or `INK`, whichever is legible on a fill such as ``#0072B2``."""
+    """Return `WHITE` or `INK`, whichever is legible on a fill such as ``#0072B2``."""
     red, green, blue = bytes.fromhex(fill.removeprefix("#"))
     return WHITE if 0.3 * red + 0.59 * green + 0.11 * blue < 128 else INK
 
 
 def css_variables() -> str:
-    """A ``:root`` rule with ``--master``, ``--down``, ... and ``--on-master``, ... for text."""
+    """Return a ``:root`` rule with fills (``--master``) and text colours (``--on-master``)."""
     pairs = (
         f"--{state}: {fill}; --on-{state}: {text_colour(fill)};"
         for state, fill in STATE_COLOURS.items()

@@ -6,15 +6,15 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import (
-    broken,
-    foot,
-    head,
+    apply_layout,
     legend_below,
     log_ticks,
     mark_clipped,
     sample_of_summaries,
-    settle,
+    set_footnote,
+    set_heading,
     summary_names,
+    wrap_name,
 )
 from sengu.experiments.figures.metrics_table import intervals_of
 from sengu.experiments.figures.palette import MUTED, WHITE
@@ -32,19 +32,20 @@ if TYPE_CHECKING:
 
     from sengu.experiments.results.summary import DesignSummary
 
-FAR: Final = 30.0
-"""A bound so many times the greatest estimate, or more, is cut off; it would rule the axis."""
+CLIP_FACTOR: Final = 30.0
+"""A bound beyond this multiple of the largest estimate is clipped, or it would dominate the axis.
+"""
 
 MARKERS: Final = "osD^vPX*"
-MOST_NAMED: Final = 6
-"""More designs than this are numbered."""
+MAX_NAMED: Final = 6
+"""With more designs than this, the markers are numbered instead of named."""
 
 
 class Trade(NamedTuple):
-    """A design: its cost in hosts, and (estimate, low, high) of both harms; low may be None.
+    """A design's host count and the (estimate, low, high) of both metrics; bounds may be None.
 
-    A harm that was never seen has estimate 0 and its upper bound. ``beaten``: another design is
-    surely preferable.
+    A metric that was never observed has the estimate 0 and an upper bound. ``beaten`` is true if
+    another design significantly dominates this one.
     """
 
     name: str
@@ -62,19 +63,19 @@ def plot_pareto(
     *,
     seed: int | None = None,
 ) -> Axes:
-    """Draws each design as a point with error crosses; hollow are those that another surely beats.
+    """Draw each design as a point with error bars; significantly dominated designs are hollow.
 
-    What was never seen stands at the edge, with its upper bound as the arm of the cross.
+    A metric that was never observed is drawn at the axis tick "none".
 
     Args:
-        summaries: a point for each.
-        hosts: how many hosts each design has, by its name.
-        ax: where to draw; returned.
-        known: what of the order is more than chance.
-        seed: of the study, for the words under the title.
+        summaries: one for each point.
+        hosts: the number of hosts, by design name.
+        ax: the axes to draw on; returned.
+        known: the significant differences between the designs.
+        seed: the seed of the study, for the subtitle.
 
     Raises:
-        NotDrawable: if a design is not in ``hosts``.
+        NotDrawable: if a design is missing from ``hosts``.
     """
     trades = trades_of(summaries, hosts, known)
     with house_style(em(ax)):
@@ -84,10 +85,10 @@ def plot_pareto(
         ax.set_xlim(*limits[0])
         ax.set_ylim(*limits[1])
         for number, trade in enumerate(trades):
-            _cross(
+            _draw_error_bars(
                 ax,
                 trade,
-                "." if numbered(trades, ax) else MARKERS[number % len(MARKERS)],
+                "." if is_numbered(trades, ax) else MARKERS[number % len(MARKERS)],
                 limits,
                 series(number)[0],
             )
@@ -96,18 +97,18 @@ def plot_pareto(
         log_ticks(ax.xaxis, DOWNTIME.unit_s)
         log_ticks(ax.yaxis, SPLIT_BRAIN.unit_s)
         ax.grid(True)
-        head(ax, pareto_title(trades, known), sample_of_summaries(summaries, seed))
-        foot(ax, _notes(trades, ax))
+        set_heading(ax, pareto_title(trades, known), sample_of_summaries(summaries, seed))
+        set_footnote(ax, _notes(trades, ax))
         if is_narrow(ax):
             legend_below(ax, ax.get_legend_handles_labels()[0])
         else:
-            _names(ax, trades, limits)
+            _label_markers(ax, trades, limits)
     return ax
 
 
-def numbered(trades: Sequence[Trade], ax: Axes) -> bool:
-    """Whether designs have numbers, with a list beside; on a phone a legend has their markers."""
-    return len(trades) > MOST_NAMED and not is_narrow(ax)
+def is_numbered(trades: Sequence[Trade], ax: Axes) -> bool:
+    """Return whether the markers are numbered; narrow figures use a legend instead."""
+    return len(trades) > MAX_NAMED and not is_narrow(ax)
 
 
 AXES: Final = ("downtime", "split_brain")
@@ -116,7 +117,7 @@ AXES: Final = ("downtime", "split_brain")
 def trades_of(
     summaries: Sequence[DesignSummary], hosts: Mapping[str, int], known: KnownTrades
 ) -> list[Trade]:
-    """The designs with what they cost and lose, and whether another one surely beats them."""
+    """Return each design's host count and metrics, and whether it is dominated."""
     if unknown := sorted({point.design for point in summaries} - set(hosts)):
         raise NotDrawable(f"no number of hosts for {join_words(unknown)}")
     trades = []
@@ -132,82 +133,84 @@ def trades_of(
 
 
 def _limits(harms: Sequence[tuple[float, float | None, float | None]]) -> tuple[float, float]:
-    """The ends of a logarithmic axis: a step left of all that was seen, for what was not."""
+    """Return the limits of a logarithmic axis, with space below the data for zero estimates."""
     seen = [harm[0] for harm in harms if harm[0] > 0]
     if not seen:
         return 0.01, 100.0
     lows = [low for estimate, low, _ in harms if estimate > 0 and low]
-    highs = [min(high, FAR * max(seen)) for estimate, _, high in harms if high]
-    least, most = min([*seen, *lows]), max([*seen, *highs])
-    least = max(least, min(seen) / FAR)
+    highs = [min(high, CLIP_FACTOR * max(seen)) for estimate, _, high in harms if high]
+    smallest, largest = min([*seen, *lows]), max([*seen, *highs])
+    smallest = max(smallest, min(seen) / CLIP_FACTOR)
     unseen = any(estimate == 0 for estimate, _, _ in harms)
-    return least / (6 if unseen else 1.6), most * 2.2
+    return smallest / (6 if unseen else 1.6), largest * 2.2
 
 
-def _cross(
+def _draw_error_bars(
     ax: Axes, trade: Trade, marker: str, limits: Sequence[tuple[float, float]], colour: str
 ) -> None:
-    at = place(trade, limits)
+    position = marker_position(trade, limits)
     for number, axis in enumerate(AXES):
         estimate, low, high = getattr(trade, axis)
         ends = [low or limits[number][0] / 2, high or 2 * limits[number][1]]
         if estimate == 0:
-            ends[0] = at[number]
-        line = [tuple(end if n == number else at[n] for n in (0, 1)) for end in ends]
+            ends[0] = position[number]
+        line = [tuple(end if n == number else position[n] for n in (0, 1)) for end in ends]
         ax.plot([x for x, _ in line], [y for _, y in line], color=colour, linewidth=1.6,
                 linestyle="--" if trade.beaten else "-", alpha=0.8, zorder=2,
                 gid=f"{trade.name}/{axis}")  # fmt: skip
         for x, y in line:
             mark_clipped(ax, x, y, colour)
-    ax.plot(*at, marker, markersize=em(ax), color=WHITE if trade.beaten else colour,
+    ax.plot(*position, marker, markersize=em(ax), color=WHITE if trade.beaten else colour,
             markeredgecolor=colour, markeredgewidth=2.2, zorder=4, gid=trade.name,
             label=f"{trade.name}, {trade.hosts} hosts")  # fmt: skip
 
 
-def place(trade: Trade, limits: Sequence[tuple[float, float]]) -> tuple[float, float]:
-    """Where its marker stands: what was never seen, a little inside the edge."""
+def marker_position(trade: Trade, limits: Sequence[tuple[float, float]]) -> tuple[float, float]:
+    """Return the position of a design's marker; a zero estimate is placed just inside the edge."""
     x, y = (getattr(trade, axis)[0] or limits[number][0] * 1.35 for number, axis in enumerate(AXES))
     return x, y
 
 
-def _names(ax: Axes, trades: Sequence[Trade], limits: Sequence[tuple[float, float]]) -> None:
-    """Name each marker beside it, where nothing is; many by numbers, with a list on the right."""
-    many = numbered(trades, ax)
+def _label_markers(
+    ax: Axes, trades: Sequence[Trade], limits: Sequence[tuple[float, float]]
+) -> None:
+    """Label each marker in free space; with many designs, use numbers and a key on the right."""
+    many = is_numbered(trades, ax)
     if many:
-        _list(ax, trades)
-    settle(ax)
-    taken = [_around(ax, place(trade, limits)) for trade in trades]
+        _add_key(ax, trades)
+    apply_layout(ax)
+    taken = [_marker_box(ax, marker_position(trade, limits)) for trade in trades]
     crosses = [line.get_window_extent() for line in ax.get_lines() if line.get_marker() == "None"]
-    for trade in sorted(trades, key=lambda trade: place(trade, limits)):
-        at = place(trade, limits)
-        text = f"{broken(trade.name, ax)}\n{trade.hosts} hosts"
+    for trade in sorted(trades, key=lambda trade: marker_position(trade, limits)):
+        position = marker_position(trade, limits)
+        text = f"{wrap_name(trade.name, ax)}\n{trade.hosts} hosts"
         if many:
             text = str(trades.index(trade) + 1)
         tries = [(offset, [*taken, *crosses]) for offset in _OFFSETS]
         for offset, others in [*tries, *((offset, taken) for offset in _OFFSETS)]:
-            label = ax.annotate(text, at, xytext=offset, textcoords="offset points",
+            label = ax.annotate(text, position, xytext=offset, textcoords="offset points",
                                 ha="left" if offset[0] > 0 else "right", linespacing=1.15,
                                 va="bottom" if offset[1] > 0 else "top", zorder=5,
                                 fontsize="small")  # fmt: skip
             box = label.get_window_extent()
-            if _inside(box, ax) and not any(box.overlaps(one) for one in others):
+            if _is_inside(box, ax) and not any(box.overlaps(other) for other in others):
                 break
             label.remove()
         else:
-            # Nowhere is nothing: it lies on a line, and can still be read.
+            # No free position exists. A label on top of a line is still legible.
             offset = _OFFSETS[0]
-            label = ax.annotate(text, at, xytext=offset, textcoords="offset points", zorder=5)
+            label = ax.annotate(text, position, xytext=offset, textcoords="offset points", zorder=5)
             box = label.get_window_extent()
-        if max(map(abs, offset)) > FAR_POINTS:
+        if max(map(abs, offset)) > LEADER_POINTS:
             line = {"arrowstyle": "-", "color": MUTED, "linewidth": 0.8}
-            ax.annotate("", at, xytext=offset, textcoords="offset points", arrowprops=line)
+            ax.annotate("", position, xytext=offset, textcoords="offset points", arrowprops=line)
         taken.append(box)
 
 
-def _list(ax: Axes, trades: Sequence[Trade]) -> None:
-    """Say on the right what the numbers mean."""
+def _add_key(ax: Axes, trades: Sequence[Trade]) -> None:
+    """Add the key to the numbered markers on the right."""
     lines = [
-        f"{number} {broken(trade.name, ax, 30)}, {trade.hosts} hosts"
+        f"{number} {wrap_name(trade.name, ax, 30)}, {trade.hosts} hosts"
         for number, trade in enumerate(trades, start=1)
     ]
     ax.annotate("\n".join(lines), (1, 1), xycoords="axes fraction", xytext=(12, 0),
@@ -226,36 +229,36 @@ _OFFSETS: Final = tuple(
         key=lambda offset: abs(offset[0]) + abs(offset[1]),
     )
 )
-FAR_POINTS: Final = 20.0
-"""A name further from its marker has a line to it."""
+LEADER_POINTS: Final = 20.0
+"""A label that is further than this from its marker gets a leader line."""
 
 
-def _inside(box: Bbox, ax: Axes) -> bool:
+def _is_inside(box: Bbox, ax: Axes) -> bool:
     area = ax.bbox
     return bool(area.x0 <= box.x0 and box.x1 <= area.x1 and area.y0 <= box.y0 and box.y1 <= area.y1)
 
 
-def _around(ax: Axes, at: tuple[float, float]) -> Bbox:
+def _marker_box(ax: Axes, position: tuple[float, float]) -> Bbox:
     from matplotlib.transforms import Bbox
 
-    x, y = ax.transData.transform(at)
+    x, y = ax.transData.transform(position)
     return Bbox([[x - 12, y - 12], [x + 12, y + 12]])
 
 
 def pareto_title(trades: Sequence[Trade], known: KnownTrades) -> str:
-    """Which design surely has least of what, and what is not decided."""
+    """Return a title that names the significantly best design in each metric, if there is one."""
     if len(trades) == 1:
         downtime, split_brain = trades[0].downtime[0], trades[0].split_brain[0]
         harms = f"{DOWNTIME.format(downtime)} of downtime and {SPLIT_BRAIN.format(split_brain)}"
         return f"{trades[0].name} has {harms} of split brain a year"
     if not known.least:
         return "Downtime and split brain"
-    said = [f"{design} has {least}" for design, least in describe_minima(known.least).items()]
+    clauses = [f"{design} has {least}" for design, least in describe_minima(known.least).items()]
     undecided = [f"the {metric.least}" for metric, design in known.least.items() if design is None]
     if undecided:
-        which = "which" if said else "Which"
-        said.append(f"{which} design has {join_words(undecided, 'or')} is not decided")
-    return "; ".join(said)
+        which = "which" if clauses else "Which"
+        clauses.append(f"{which} design has {join_words(undecided, 'or')} is not decided")
+    return "; ".join(clauses)
 
 
 def _notes(trades: Sequence[Trade], ax: Axes) -> str:

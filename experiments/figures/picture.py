@@ -1,7 +1,7 @@
-"""Pictures: where they are drawn, their files, and how they show themselves in Jupyter.
+"""Create figures, save them, and display them in Jupyter.
 
-matplotlib shows only figures of `pyplot`, which keeps them for ever; the figures of sengu belong
-to nobody but their owner.
+Figures are created outside `pyplot`, which would hold a reference to each of them forever. They
+therefore need their own display hook.
 """
 
 from __future__ import annotations
@@ -23,21 +23,21 @@ if TYPE_CHECKING:
     from matplotlib.figure import Figure
 
 MARGIN: Final = 0.8
-"""Nothing touches the edge, by so many ems."""
+"""The margin around a figure, in ems."""
 
 SHOWN_DOTS_PER_EM: Final = 16.0
-"""In Jupyter a slide is then 1060 pixels wide: as wide as a notebook, and readable there."""
+"""The resolution in Jupyter: a slide is then 1,060 pixels wide, which fits a notebook."""
 
 COLOURS: Final = 64
-"""A figure has about ten colours; the rest are the grey edges of letters. A third of the bytes."""
+"""The size of the PNG palette: ten colours plus antialiasing. It cuts the file to a third."""
 
 
 class NotDrawable(SenguError, ValueError):
-    """The table lacks what the figure needs; the message says what, in one line."""
+    """The data lacks something that the figure needs; the one-line message names it."""
 
 
 def new_figure(size: Size = SLIDE) -> tuple[Figure, Axes]:
-    """An empty figure and its axes, without a window (Agg), outside pyplot."""
+    """Create an empty figure and its axes on the Agg backend, outside pyplot."""
     from matplotlib.backends.backend_agg import FigureCanvasAgg
     from matplotlib.figure import Figure
     from matplotlib.layout_engine import ConstrainedLayoutEngine
@@ -54,7 +54,7 @@ def new_figure(size: Size = SLIDE) -> tuple[Figure, Axes]:
 
 
 def _set_ticks(ax: Axes) -> None:
-    """Ticks that matplotlib makes only when it draws would have the size of the caller's style."""
+    """Fix the tick label size, because ticks are created lazily, under the caller's style."""
     ax.tick_params(labelsize=SMALL * em(ax))
 
 
@@ -67,14 +67,14 @@ class Place:
 
     @property
     def grows(self) -> bool:
-        """Whether the figure may be made higher; that of somebody else may not."""
+        """Whether the figure may be resized, which is never true of the caller's own figure."""
         return self.ax is None
 
     def axes(self) -> Axes:
-        """Empty axes to draw on.
+        """Return empty axes to draw on.
 
-        What was on given axes is removed. Their figure gets constrained layout if it has none: it
-        makes room for titles and notes.
+        The caller's axes are cleared. If their figure has no layout engine, it gets constrained
+        layout, which reserves space for titles and notes.
         """
         if self.ax is None:
             return new_figure(self.size)[1]
@@ -89,29 +89,29 @@ class Place:
 
 
 def save(fig: Figure, path: Path | str) -> Path:
-    """Writes the figure as PNG, SVG or PDF, by the ending of `path`; equal figures, equal files.
+    """Save the figure as PNG, SVG or PDF, depending on the suffix of ``path``.
 
-    The file is whole or absent: what was there stays until the new one is written.
+    The write is atomic, and equal figures produce identical files.
 
     Raises:
-        ValueError: for another ending.
+        ValueError: for any other suffix.
     """
     target = Path(path)
-    ending = target.suffix.lower().lstrip(".")
-    # A date or a version in the file would make every rebuild a change.
+    suffix = target.suffix.lower().lstrip(".")
+    # Omit dates and versions, so that files are reproducible.
     metadata: dict[str, dict[str, None]] = {
         "png": {"Software": None},
         "svg": {"Date": None},
         "pdf": dict.fromkeys(("CreationDate", "Creator", "Producer")),
     }
-    if ending not in metadata:
+    if suffix not in metadata:
         raise ValueError(f"{target}: figures are saved as .png, .svg or .pdf")
     from sengu.experiments.results.atomic_write import atomic_write
 
     target.parent.mkdir(parents=True, exist_ok=True)
     use_system_fonts(fig)
-    with _style_of(fig), atomic_write(target) as beside:
-        fig.savefig(beside, format=ending, metadata=metadata[ending])
+    with _style_of(fig), atomic_write(target) as temporary:
+        fig.savefig(temporary, format=suffix, metadata=metadata[suffix])
     return target
 
 
@@ -120,16 +120,16 @@ def _style_of(figure: Figure) -> AbstractContextManager[None]:
 
 
 def place_of(ax: Axes | None, size: str | tuple[float, float]) -> Place:
-    """Where callers want a picture: on axes of theirs, or of a size as `size_of` reads it."""
+    """Return the target of a plot: the caller's axes, or a new figure of the given size."""
     return Place(size_of(size), ax)
 
 
 class Picture(Exclusive):
-    """A figure, ready to be shown, saved or changed.
+    """A figure that can be displayed, saved or modified.
 
     Attributes:
-        figure: matplotlib's, for what is not offered here.
-        about: what it shows, in words; its text where pictures are not shown.
+        figure: the underlying matplotlib figure.
+        about: a short description, used as alternative text.
     """
 
     def __init__(self, figure: Figure, about: str) -> None:
@@ -137,25 +137,25 @@ class Picture(Exclusive):
         self.about = about
 
     def save(self, path: Path | str) -> Path:
-        """Write it as .png, .svg or .pdf, by the ending; raises ValueError for another ending."""
+        """Save the figure as .png, .svg or .pdf; raise ValueError for any other suffix."""
         return save(self.figure, path)
 
     def png(self, dpi: float = 80) -> bytes:
-        """Its PNG, in few colours; the same figure gives the same bytes. ``dpi``: dots an inch."""
+        """Return the figure as a reproducible PNG with a reduced palette."""
         from PIL import Image
 
-        drawn, small = BytesIO(), BytesIO()
+        original, reduced = BytesIO(), BytesIO()
         use_system_fonts(self.figure)
         with _style_of(self.figure):
-            self.figure.savefig(drawn, format="png", dpi=dpi, metadata={"Software": None})
-        with Image.open(drawn) as image:
-            image.convert("RGB").quantize(COLOURS).save(small, format="png", optimize=True)
-        return small.getvalue()
+            self.figure.savefig(original, format="png", dpi=dpi, metadata={"Software": None})
+        with Image.open(original) as image:
+            image.convert("RGB").quantize(COLOURS).save(reduced, format="png", optimize=True)
+        return reduced.getvalue()
 
     def _repr_png_(self) -> tuple[bytes, dict[str, str]] | None:
-        """Its PNG, with the alternative text that nbconvert and screen readers take.
+        """Return the PNG and its alternative text for Jupyter.
 
-        Nothing for a figure of `pyplot`, which shows it by itself.
+        Return None for a `pyplot` figure, which displays itself.
         """
         if self.figure.canvas.manager is not None:
             return None
@@ -167,5 +167,5 @@ class Picture(Exclusive):
 
 
 def picture_on(ax: Axes, about: str) -> Picture:
-    """The figure of these axes, ready to be shown."""
+    """Wrap the figure of these axes in a `Picture`."""
     return Picture(cast("Figure", ax.get_figure(root=True)), about)

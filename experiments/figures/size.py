@@ -12,88 +12,88 @@ if TYPE_CHECKING:
     from matplotlib.transforms import Bbox
 
 MM: Final = 1 / 25.4
-"""In inches, in which matplotlib measures."""
+"""One millimetre in inches, the unit that matplotlib uses."""
 
 
 class Size(NamedTuple):
-    """The size of a figure. `labels.make_high` enlarges it if its rows need more."""
+    """The size of a figure. `labels.ensure_height` enlarges it if its rows need more space."""
 
     width_inches: float
     height_inches: float
 
 
 SLIDE: Final = Size(40 / 3, 7.5)
-"""16:9, as presentations have it, so that points are points on the slide."""
+"""The standard 16:9 slide, so that font sizes match those of a presentation."""
 
 DOCUMENT: Final = Size(160 * MM, 105 * MM)
-"""As wide as the text of an A4 page."""
+"""The text width of an A4 page."""
 
 SIZES: Final = {"slide": SLIDE, "document": DOCUMENT}
 
 SLIDE_POINTS: Final = 14.5
 DOCUMENT_POINTS: Final = 9.0
-"""The letters of labels; titles are larger by a fifth, notes smaller by a sixth."""
+"""The font size of labels. Titles are a fifth larger, and notes a sixth smaller."""
 
 SLIDE_DPI: Final = 120.0
 DOCUMENT_DPI: Final = 300.0
-"""A slide then has 1600 pixels in a line, and paper what printers can show."""
+"""A slide is then 1,600 pixels wide, and a document figure has print resolution."""
 
 SMALL: Final = 0.833
-"""What matplotlib makes of the size "small"."""
+"""The scale factor of matplotlib's font size "small"."""
 
 NARROW_EMS: Final = 41.0
-"""Axes that are not so many letters' heights wide are for a phone, or stand beside others."""
+"""The width below which axes count as narrow, as on a phone or in a multi-panel figure."""
 
-LEAST_MM: Final = 60.0
-MOST_MM: Final = 2000.0
+MIN_MM: Final = 60.0
+MAX_MM: Final = 2000.0
 
-_WRITTEN: Final = re.compile(r"([\d.]+) ?[x×] ?([\d.]+) ?mm")
+_MILLIMETRES: Final = re.compile(r"([\d.]+) ?[x×] ?([\d.]+) ?mm")
 
 
-def size_of(given: str | tuple[float, float]) -> Size:
-    """A size by its name, written as "160x90mm", or as (width, height) in inches.
+def size_of(size: str | tuple[float, float]) -> Size:
+    """Parse a size: a name, a text such as "160x90mm", or (width, height) in inches.
 
-    Raises ValueError for anything else, and for what is no size of a picture.
+    Raises ValueError for anything else, and for a size that is out of range.
     """
-    if isinstance(given, str) and given in SIZES:
-        return SIZES[given]
-    written = _WRITTEN.fullmatch(given.strip()) if isinstance(given, str) else None
-    sides = [float(one) * MM for one in written.groups()] if written else given
+    if isinstance(size, str) and size in SIZES:
+        return SIZES[size]
+    match = _MILLIMETRES.fullmatch(size.strip()) if isinstance(size, str) else None
+    sides = [float(side) * MM for side in match.groups()] if match else size
     try:
         width, height = map(float, sides)
     except (TypeError, ValueError):
         known = ", ".join(SIZES)
         raise ValueError(
             f"expected {known}, WIDTHxHEIGHTmm such as 160x90mm, or (width, height) in inches; "
-            f"got {str(given)[:60]!r}"
+            f"got {str(size)[:60]!r}"
         ) from None
-    if not all(LEAST_MM * MM <= side <= MOST_MM * MM for side in (width, height)):
+    if not all(MIN_MM * MM <= side <= MAX_MM * MM for side in (width, height)):
         raise ValueError(
-            f"a picture is {LEAST_MM:g} to {MOST_MM:g} mm wide and high; "
+            f"a picture is {MIN_MM:g} to {MAX_MM:g} mm wide and high; "
             f"got {width / MM:.0f} x {height / MM:.0f} mm"
         )
     return Size(width, height)
 
 
 def points_for(width_inches: float) -> float:
-    """The size of letters in a picture of that width: in a document, on a slide, or in between."""
-    return _between(width_inches, DOCUMENT_POINTS, SLIDE_POINTS)
+    """Return the font size for a figure of this width, interpolated between document and slide."""
+    return _interpolate(width_inches, DOCUMENT_POINTS, SLIDE_POINTS)
 
 
 def dots_for(width_inches: float) -> float:
-    """How many dots an inch of a file in pixels has."""
-    return _between(width_inches, DOCUMENT_DPI, SLIDE_DPI)
+    """Return the raster resolution for a figure of this width, in dots per inch."""
+    return _interpolate(width_inches, DOCUMENT_DPI, SLIDE_DPI)
 
 
-def _between(width_inches: float, document: float, slide: float) -> float:
+def _interpolate(width_inches: float, document: float, slide: float) -> float:
     return float(np.interp(width_inches, (DOCUMENT[0], SLIDE[0]), (document, slide)))
 
 
 def cell_of(ax: Axes) -> Bbox:
-    """The part of the figure that belongs to the axes, with their labels, in pixels."""
+    """Return the figure's column that holds the axes and their labels, in pixels."""
     from matplotlib.transforms import Bbox
 
-    # In a subfigure, this is the box of that.
+    # Inside a subfigure, this is the subfigure's bounding box.
     whole, place = ax.get_figure(root=False).bbox, ax.get_subplotspec()  # type: ignore[union-attr]
     if place is None:
         return Bbox(whole.get_points())
@@ -103,27 +103,27 @@ def cell_of(ax: Axes) -> Bbox:
 
 
 def em(ax: Axes) -> float:
-    """The size of the letters of labels on these axes, in points."""
+    """Return the font size of labels on these axes, in points."""
     return points_for(float(cell_of(ax).width) / dpi_of(ax))
 
 
 def dpi_of(ax: Axes) -> float:
-    """Pixels in an inch of the axes' figure."""
+    """Return the resolution of the axes' figure, in dots per inch."""
     return float(ax.get_figure(root=True).dpi)  # type: ignore[union-attr]
 
 
 def is_print(ax: Axes) -> bool:
-    """Whether the figure has the width of a document: it may be printed in grey."""
+    """Return whether the figure has document width, and may thus be printed in greyscale."""
     width: float = ax.get_figure(root=True).get_figwidth()  # type: ignore[union-attr]
     return abs(width - DOCUMENT.width_inches) < 1e-6
 
 
 def is_slide(ax: Axes) -> bool:
-    """Whether the figure is a slide: 16:9, and at least as wide as `SLIDE`."""
+    """Return whether the figure is 16:9 and at least as wide as `SLIDE`."""
     width, height = ax.get_figure(root=True).get_size_inches()  # type: ignore[union-attr]
     return bool(width >= SLIDE.width_inches and abs(width / height - 16 / 9) < 0.01)
 
 
 def is_narrow(ax: Axes) -> bool:
-    """Whether there is little room beside and under the axes."""
+    """Return whether the axes are narrower than `NARROW_EMS`."""
     return float(cell_of(ax).width) * 72 / dpi_of(ax) < NARROW_EMS * em(ax)

@@ -1,4 +1,4 @@
-"""A study on disk as the figures read it: what was asked for of it, column by column."""
+"""Read the selected part of a stored study for plotting, one column at a time."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ class Choice:
     """The selection of a study to plot.
 
     Attributes:
-        designs: their names; none: all.
-        profile: its name; None: all.
-        by: the parts of a waterfall, "stage" or "cause"; of a curve the varied value on its x-axis.
-        metric: a word of `sengu.experiments.commands.run.figures.METRICS`; None: downtime.
-        incident: the id of the incident for a timeline; None: the worst.
+        designs: the design names; empty selects all.
+        profile: the profile name; None selects all.
+        by: "stage" or "cause" for a waterfall; the parameter on the x-axis for a curve.
+        metric: a key of `sengu.experiments.commands.run.figures.METRICS`; None selects downtime.
+        incident: the incident id for a timeline; None selects the worst.
         long_split_brain_s: the threshold of the split-brain risk.
-        rows: the most rows of a timeline; None: eight.
+        rows: the maximum number of rows of a timeline; None means eight.
     """
 
     designs: tuple[str, ...] = ()
@@ -43,9 +43,9 @@ class Choice:
 
 
 class StoredStudy:
-    """The directory of a complete study, and what was chosen of it.
+    """A complete study on disk, restricted to a selection.
 
-    Raises NotDrawable if there is no complete study, or it lacks what was chosen.
+    Raises NotDrawable if the study is missing or incomplete, or lacks a selected name.
     """
 
     def __init__(self, directory: Path, choice: Choice) -> None:
@@ -59,23 +59,23 @@ class StoredStudy:
         except StudyRefused as error:
             raise NotDrawable(str(error)) from None
         points = self.document["points"]
-        self._known("design", choice.designs, [str(point["design"]) for point in points])
+        self._require_known("design", choice.designs, [str(point["design"]) for point in points])
         chosen = () if choice.profile is None else (choice.profile,)
-        self._known("profile", chosen, [str(point["profile"]) for point in points])
+        self._require_known("profile", chosen, [str(point["profile"]) for point in points])
 
-    def _known(self, kind: str, chosen: Sequence[str], there: Sequence[str]) -> None:
+    def _require_known(self, kind: str, chosen: Sequence[str], available: Sequence[str]) -> None:
         for name in chosen:
-            if name not in there:
-                listed = ", ".join(dict.fromkeys(there))
-                raise NotDrawable(f"{self.directory}: no {kind} '{name[:60]}'; there: {listed}")
+            if name not in available:
+                listed = ", ".join(dict.fromkeys(available))
+                raise NotDrawable(f"{self.directory}: no {kind} '{name[:60]}'; available: {listed}")
 
     @property
     def seed(self) -> int:
         """The seed of the study."""
         return int(self.document["seed"])
 
-    def of_choice(self, table: pd.DataFrame) -> pd.DataFrame:
-        """The rows of the chosen designs, in the order of the choice, under the chosen profile."""
+    def select(self, table: pd.DataFrame) -> pd.DataFrame:
+        """Return the rows of the selected profile and designs, in the order of the selection."""
         import pandas as pd
 
         if self.choice.profile is not None:
@@ -86,22 +86,22 @@ class StoredStudy:
         return pd.concat(parts, ignore_index=True)
 
     def table(self, name: str, columns: Sequence[str]) -> pd.DataFrame:
-        """Some columns of a table, of what was chosen; design and profile are among them."""
+        """Return the selected rows of a table, with design, profile and the given columns."""
         from sengu.experiments.results.parquet import read_columns
 
-        return self.of_choice(read_columns(self.directory, name, ["design", "profile", *columns]))
+        return self.select(read_columns(self.directory, name, ["design", "profile", *columns]))
 
     def runs(self, *columns: str) -> pd.DataFrame:
-        """The finished runs; replication, status, horizon_s and the ``columns``."""
+        """Return the finished runs, with replication, status, horizon_s and the given columns."""
         runs = self.table("runs", ["replication", "status", "horizon_s", *columns])
         finished = runs[runs["status"] == "ok"].reset_index(drop=True)
         if finished.empty:
-            raise NotDrawable(f"{self.directory}: no run of that finished")
+            raise NotDrawable(f"{self.directory}: no selected run finished")
         return finished
 
     @cached_property
     def sample(self) -> str:
-        """What was simulated, in words."""
+        """A description of the sample, for subtitles."""
         from sengu.experiments.figures.labels import sample_of_runs
 
         return sample_of_runs(self.runs(), self.seed)
@@ -115,18 +115,18 @@ class StoredStudy:
 
     @property
     def chosen_summaries(self) -> list[DesignSummary]:
-        """Those of the chosen designs under the chosen profile."""
+        """The summaries of the selected designs under the selected profile."""
         choice = self.choice
         return [
-            one
-            for one in self.summaries
-            if (not choice.designs or one.design in choice.designs)
-            and choice.profile in (None, one.profile)
+            summary
+            for summary in self.summaries
+            if (not choice.designs or summary.design in choice.designs)
+            and choice.profile in (None, summary.profile)
         ]
 
     @cached_property
     def stopping(self) -> Stopping | None:
-        """How the study has ended, if it was to know something."""
+        """The outcome of the study's stopping rule, if it has one."""
         from sengu.experiments.study.storage import stopping_in
 
         return stopping_in(self.directory)
@@ -137,11 +137,11 @@ class StoredStudy:
         order = self.choice.designs
         finished = [summary for summary in self.chosen_summaries if summary.numbers]
         if not finished:
-            raise NotDrawable(f"{self.directory}: no run of that finished")
+            raise NotDrawable(f"{self.directory}: no selected run finished")
         return sorted(finished, key=lambda summary: order.index(summary.design) if order else 0)
 
     def one_profile(self) -> str:
-        """The profile, if there is one only."""
+        """Return the selected or only profile; raise NotDrawable if there are several."""
         names = list(dict.fromkeys(str(point["profile"]) for point in self.document["points"]))
         if self.choice.profile is not None:
             return self.choice.profile
@@ -151,9 +151,9 @@ class StoredStudy:
 
 
 def parts_of(study: StoredStudy) -> tuple[By, pd.DataFrame]:
-    """How the downtime was chosen to be cut, and the parts for `plot_waterfall`.
+    """Return the selected breakdown of the downtime, and its parts for `plot_waterfall`.
 
-    Raises NotDrawable for a study without the table.
+    Raises NotDrawable if the study lacks the table.
     """
     by = cast("By", study.choice.by or "cause")
     from sengu.experiments.results.downtime_breakdown import downtime_by_cause, downtime_by_stage
@@ -161,13 +161,13 @@ def parts_of(study: StoredStudy) -> tuple[By, pd.DataFrame]:
 
     measure = downtime_by_stage if by == "stage" else downtime_by_cause
     try:
-        return by, study.of_choice(measure(study.directory, study.summaries))
+        return by, study.select(measure(study.directory, study.summaries))
     except ResultsError as error:
         raise NotDrawable(str(error)) from None
 
 
 def hosts_of(document: Mapping[str, Any]) -> dict[str, int]:
-    """How many hosts each design of a study has, from its ``spec.json``."""
+    """Return the number of hosts of each design, from a study's ``spec.json``."""
     designs = document["designs"]
     return {
         str(point["design"]): len(designs[point["design-spec"]]["hosts"])

@@ -18,12 +18,12 @@ from sengu.experiments.simulation.timeline.states import STATES
 from sengu.models.base.system import Look
 
 FONT: Final = "DejaVu Sans"
-"""matplotlib brings it along, so that every machine draws the same picture."""
+"""This font ships with matplotlib, so figures look the same on every machine."""
 
 RC: dict[str, object] = {
     # All other sizes are relative to "font.size", which `house_style` sets.
     "font.family": FONT,
-    # Two dollar signs in a name are no formula.
+    # Do not treat dollar signs in a name as TeX.
     "text.parse_math": False,
     "axes.titlesize": "large",
     "axes.titleweight": "bold",
@@ -40,7 +40,7 @@ RC: dict[str, object] = {
     "grid.linewidth": 0.6,
     "hatch.linewidth": 1.1,
     "svg.fonttype": "none",
-    # Element names in an SVG are hashed with this; a fixed one makes equal figures equal files.
+    # A fixed salt makes the element ids in an SVG reproducible.
     "svg.hashsalt": "sengu",
 }
 
@@ -65,7 +65,7 @@ class Style:
 
 NOMINAL = Style(palette.HEALTHY)
 UNKNOWN = Style(palette.WHITE, "--")
-"""For a state without an entry below."""
+"""The style of a state that has no entry below."""
 
 PALETTE: dict[Look, Style] = {
     "nominal": NOMINAL,
@@ -87,7 +87,7 @@ LOOKS: dict[str, dict[str, Style]] = {
     kind: {state: PALETTE[name] for state, name in states.items()}
     for kind, states in STATES.items()
 }
-"""How each state of a timeline is drawn, by the kind of its lane."""
+"""The style of each timeline state, by lane kind."""
 
 LineStyle = str | tuple[int, tuple[int, ...]]
 
@@ -98,13 +98,13 @@ _LINES: Final[tuple[LineStyle, ...]] = (
 
 
 def series(number: int) -> tuple[str, LineStyle]:
-    """Colour and line style of the first (0), second, ... design: no two of 64 share both."""
+    """Return the colour and line style of the design with this index; 64 pairs are distinct."""
     turn, place = divmod(number, len(palette.DESIGNS))
     return palette.DESIGNS[place], _LINES[(place + turn) % len(_LINES)]
 
 
 def harm_colour(metric: str) -> str:
-    """The colour of a number of a summary, by its name; neutral for those that are no harm."""
+    """Return the colour of a summary metric; metrics that measure no harm are neutral."""
     harms = {
         "split_brain": palette.SPLIT_BRAIN,
         "writes_lost": palette.LOST_WRITES,
@@ -114,19 +114,19 @@ def harm_colour(metric: str) -> str:
 
 
 def look(kind: str, state: str) -> Style:
-    """The look of a state in a lane of that kind; `UNKNOWN` for one that has none."""
+    """Return the style of a state in a lane of this kind, or `UNKNOWN`."""
     return LOOKS.get(kind, {}).get(state, UNKNOWN)
 
 
 @contextmanager
 def house_style(points: float = SLIDE_POINTS) -> Iterator[None]:
-    """Everything drawn inside has the house style; what the caller had set comes back after.
+    """Apply sengu's matplotlib style inside the block, and restore the caller's afterwards.
 
-    ``points``: the size of letters, as `size.em` finds it for axes.
+    ``points`` is the font size, as returned by `size.em`.
     """
     import matplotlib
 
     with matplotlib.rc_context(RC | {"font.size": points}), warnings.catch_warnings():  # type: ignore[arg-type]
-        # `fonts.use_system_fonts` says it once, when the picture is written.
+        # `fonts.use_system_fonts` warns once, when the figure is saved.
         warnings.filterwarnings("ignore", r"Glyph .* missing from")
         yield

@@ -1,6 +1,6 @@
-"""A table as a picture: numbers, and small below each what else is known of it.
+"""Draw a table as a figure, with each estimate above its confidence interval.
 
-Columns are as wide as their texts, so that none lies on another however long they are.
+Column widths follow the text, so cells never overlap.
 """
 
 from __future__ import annotations
@@ -13,10 +13,10 @@ from sengu.experiments.figures.labels import (
     LARGE,
     QUIET,
     SPACE,
-    in_lines,
-    make_high,
-    settle,
+    apply_layout,
+    ensure_height,
     text_width_px,
+    wrap_text,
 )
 from sengu.experiments.figures.size import SMALL, dpi_of, em
 
@@ -25,20 +25,20 @@ if TYPE_CHECKING:
 
 NUMBER: Final = 1.7
 LINE: Final = 1.2
-AROUND: Final = 0.9
-"""The heights of a number, of a line below it, and of what is free around both, in ems."""
+PADDING: Final = 0.9
+"""The heights of an estimate, of a line below it, and of a row's padding, in ems."""
 
 NAMES_SHARE: Final = 0.28
-"""What names may take of the width; longer ones have several lines."""
+"""The maximum share of the width for row names; longer names are wrapped."""
 
-_IN_TWO: Final = re.compile(r" (?=to |in )|(?<=,) ")
-"""Where what stands below a number is broken if there is little room."""
+_WRAP_POINTS: Final = re.compile(r" (?=to |in )|(?<=,) ")
+"""Matches the positions at which an interval may be wrapped in a narrow figure."""
 
 Lines = Sequence[str]
 
 
 class Column(NamedTuple):
-    """A heading, and the cells below it: a number, and what is known of it."""
+    """A column heading and its cells, each an estimate with its interval."""
 
     heading: str
     cells: Sequence[tuple[str, str]]
@@ -47,14 +47,14 @@ class Column(NamedTuple):
 def write_table(
     ax: Axes, names: Sequence[str], columns: Sequence[Column], *, grow: bool = False
 ) -> None:
-    """Write a row for each name on axes that are switched off, after `head` and `foot`.
+    """Draw one row for each name on hidden axes. Call this after the heading and footnote are set.
 
-    ``grow``: make the figure as high as the table.
+    With ``grow``, the figure is resized to the height of the table.
     """
-    settle(ax)
+    apply_layout(ax)
     em_px = em(ax) * dpi_of(ax) / 72
     width_px = float(ax.bbox.width)
-    labels = [in_lines(name, NAMES_SHARE * width_px, ax, weight="bold") for name in names]
+    labels = [wrap_text(name, NAMES_SHARE * width_px, ax, weight="bold") for name in names]
     label_px = max(text_width_px(line, ax, 1.0, "bold") for lines in labels for line in lines)
     for in_two in (False, True):
         cells = [[_lines(*cell, in_two=in_two) for cell in column.cells] for column in columns]
@@ -66,32 +66,34 @@ def write_table(
         if free >= SPACE * em_px * len(columns):
             break
     gap = min(max(SPACE * em_px, free / len(columns)), 12 * em_px)
-    ends = [label_px + sum(widths[: at + 1]) + gap * (at + 1) for at in range(len(columns))]
+    ends = [
+        label_px + sum(widths[: index + 1]) + gap * (index + 1) for index in range(len(columns))
+    ]
     rows = list(zip(labels, zip(*cells, strict=True), strict=True))
-    heads = max(column.heading.count("\n") + 1 for column in columns) * LINE + AROUND / 2
-    heights = [NUMBER + LINE * (max(map(len, (name, *row))) - 1) + AROUND for name, row in rows]
+    heads = max(column.heading.count("\n") + 1 for column in columns) * LINE + PADDING / 2
+    heights = [NUMBER + LINE * (max(map(len, (name, *row))) - 1) + PADDING for name, row in rows]
     if grow:
-        make_high(ax, heads + sum(heights), exactly=True)
-    # A slide keeps its height: spread the rows over it.
+        ensure_height(ax, heads + sum(heights), exactly=True)
+    # A slide has a fixed height, so distribute the rows over it.
     spare = min(3.0, max(0.0, (ax.bbox.height / em_px - heads - sum(heights)) / len(heights)))
-    # From here on, places are ems from the upper left corner.
+    # From here on, coordinates are ems from the upper left corner.
     ax.set_xlim(0, width_px / em_px)
     ax.set_ylim(float(ax.bbox.height) / em_px, 0)
     for column, end in zip(columns, ends, strict=True):
-        ax.text(end / em_px, heads - AROUND / 2, column.heading, ha="right", va="bottom",
+        ax.text(end / em_px, heads - PADDING / 2, column.heading, ha="right", va="bottom",
                 fontsize="small", weight="bold")  # fmt: skip
     top = heads
     for (name, row), height in zip(rows, heights, strict=True):
         ax.axhline(top, color="#D0D0D0", linewidth=0.8)
         top += spare / 2
-        ax.text(0, top + AROUND / 2 + NUMBER - 1.0, "\n".join(name), va="top", weight="bold")
+        ax.text(0, top + PADDING / 2 + NUMBER - 1.0, "\n".join(name), va="top", weight="bold")
         for lines, end in zip(row, ends, strict=True):
-            _write(ax, lines, end / em_px, top + AROUND / 2 + NUMBER - 0.25)
+            _write(ax, lines, end / em_px, top + PADDING / 2 + NUMBER - 0.25)
         top += height + spare / 2
 
 
-def _lines(number: str, known: str, *, in_two: bool) -> Lines:
-    return [number, *(_IN_TWO.sub("\n", known) if in_two else known).split("\n")]
+def _lines(number: str, interval: str, *, in_two: bool) -> Lines:
+    return [number, *(_WRAP_POINTS.sub("\n", interval) if in_two else interval).split("\n")]
 
 
 def _width_px(lines: Lines, ax: Axes) -> float:
@@ -102,13 +104,13 @@ def _width_px(lines: Lines, ax: Axes) -> float:
 
 
 def _size(number: str) -> float:
-    """Numbers are large, and words in their place are not."""
+    """Return the font scale of a cell: numbers are large, and words are not."""
     return LARGE if number[:1].isdigit() else 1.0
 
 
 def _write(ax: Axes, lines: Lines, right: float, base: float) -> None:
-    """The lines of a cell, the first of them on the line at ``base``."""
-    for at, line in enumerate(lines):
-        ax.text(right, base + LINE * at, line, ha="right", va="baseline",
-                fontsize=em(ax) * (SMALL if at else _size(line)),
-                color=QUIET if at else "black")  # fmt: skip
+    """Draw the lines of a cell, the first on the baseline ``base``."""
+    for index, line in enumerate(lines):
+        ax.text(right, base + LINE * index, line, ha="right", va="baseline",
+                fontsize=em(ax) * (SMALL if index else _size(line)),
+                color=QUIET if index else "black")  # fmt: skip

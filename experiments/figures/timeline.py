@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.labels import (
-    foot,
-    head,
+    apply_layout,
+    ensure_height,
     legend_below,
-    make_high,
-    settle,
+    set_footnote,
+    set_heading,
     space_px,
     text_width_px,
 )
@@ -40,17 +40,17 @@ if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.axes import Axes
 
-MOST_ROWS: Final = 8
+MAX_ROWS: Final = 8
 
 _UNITS: Final = ((2 * 86_400, 86_400, "days"), (3 * 3600, 3600, "h"), (600, 60, "min"), (0, 1, "s"))
-"""From which span of time, in s, the axis has which unit."""
+"""For each minimum time span in seconds: the size and name of the axis unit."""
 
 _LINE_EMS: Final = 1.3 * SMALL
 _LANE_LINES: Final = 1.5
-_MOST_LANE_LINES: Final = 3.2
-"""The least and the greatest height of a bar and its gap, in lines of labels."""
-_MOST_LEVELS: Final = 9
-"""Lines of labels above a bar: a Sentinel failover logs nine events."""
+_MAX_LANE_LINES: Final = 3.2
+"""The minimum and maximum height of a bar and its gap, in lines of labels."""
+_MAX_LEVELS: Final = 9
+"""The maximum number of label lines above a bar; a Sentinel failover logs nine events."""
 
 _HARMS: Final = ("down", "split-brain", "degraded")
 _STATE_WORDS: Final = {
@@ -80,28 +80,28 @@ def plot_timeline(
     origin_s: float | None = None,
     title: str = "",
     subtitle: str = "",
-    rows: int = MOST_ROWS,
+    rows: int = MAX_ROWS,
     grow: bool = False,
 ) -> Axes:
     """Draw the lanes, with the users on top and the length of each outage on its bar.
 
     Args:
-        intervals: lane, kind (a key of `style.LOOKS`), state, start_s, end_s.
-        marks: lane, time_s, label (such as `+switch-master`); may be empty.
-        ax: where to draw; returned.
-        origin_s: the time of the fault, which the axis calls 0; by default the first start_s.
+        intervals: the columns lane, kind (a key of `style.LOOKS`), state, start_s and end_s.
+        marks: the columns lane, time_s and label (such as `+switch-master`); may be empty.
+        ax: the axes to draw on; returned.
+        origin_s: the time of the fault, shown as 0; by default the first start_s.
         title: the finding.
-        subtitle: which incident it is.
-        rows: the most lanes to show. A note counts the lanes and marks that are left out.
+        subtitle: a description of the incident.
+        rows: the maximum number of lanes. A footnote counts the omitted ones.
         grow: enlarge the figure if the lanes need it.
 
     Raises:
-        NotDrawable: without intervals, or for a mark on a lane that has none.
+        NotDrawable: if there are no intervals, or a mark is on a lane without any.
     """
     if intervals.empty:
         raise NotDrawable("no intervals to draw")
-    if strangers := sorted(set(marks["lane"]) - set(intervals["lane"])):
-        raise NotDrawable(f"marks on lanes without intervals: {', '.join(strangers)}")
+    if unknown := sorted(set(marks["lane"]) - set(intervals["lane"])):
+        raise NotDrawable(f"marks on lanes without intervals: {', '.join(unknown)}")
     start_s, end_s = float(intervals["start_s"].min()), float(intervals["end_s"].max())
     origin_s = start_s if origin_s is None else origin_s
     unit_s, unit = next((size, name) for least, size, name in _UNITS if end_s - start_s >= least)
@@ -119,13 +119,17 @@ def plot_timeline(
         ax.grid(True, axis="x")
         ax.set_yticks(range(len(lanes)), names)
         _add_legend(ax, lanes)
-        head(ax, title, subtitle)
+        set_heading(ax, title, subtitle)
         left_out = intervals["lane"].nunique() - len(lanes)
-        more = f"{pluralise(left_out, 'more row')} not shown. " * (left_out > 0)
-        foot(ax, more + "Log events are labelled where there is room." * (not marks.empty))
+        omitted = f"{pluralise(left_out, 'more row')} not shown. " * (left_out > 0)
+        set_footnote(
+            ax, omitted + "Log events are labelled where there is room." * (not marks.empty)
+        )
         if grow:
-            make_high(ax, _LINE_EMS * (1 + sum(_LANE_LINES + bool(lane.marks) for lane in lanes)))
-        settle(ax)
+            ensure_height(
+                ax, _LINE_EMS * (1 + sum(_LANE_LINES + bool(lane.marks) for lane in lanes))
+            )
+        apply_layout(ax)
         ax.set_yticks(_draw_lanes(ax, lanes, unit_s), names)
     return ax
 
@@ -133,11 +137,13 @@ def plot_timeline(
 def _lane(
     name: str, intervals: pd.DataFrame, marks: pd.DataFrame, origin_s: float, unit_s: float
 ) -> _Lane:
-    rows, own = intervals[intervals["lane"] == name], marks[marks["lane"] == name]
+    rows, lane_marks = intervals[intervals["lane"] == name], marks[marks["lane"] == name]
     starts, ends = ((rows[column] - origin_s) / unit_s for column in ("start_s", "end_s"))
-    times = (own["time_s"] - origin_s) / unit_s
+    times = (lane_marks["time_s"] - origin_s) / unit_s
     bars = [*zip(rows["state"], starts, ends, strict=True)]
-    return _Lane(name, str(rows["kind"].iloc[0]), bars, [*zip(times, own["label"], strict=True)])
+    return _Lane(
+        name, str(rows["kind"].iloc[0]), bars, [*zip(times, lane_marks["label"], strict=True)]
+    )
 
 
 def _draw_lanes(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> list[float]:
@@ -147,14 +153,14 @@ def _draw_lanes(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> list[float]:
     """
     height = ax.bbox.height * 72 / dpi_of(ax) / (_LINE_EMS * em(ax))
     ax.set_ylim(height, 0)
-    for levels in range(_MOST_LEVELS, -1, -1):
+    for levels in range(_MAX_LEVELS, -1, -1):
         labels = [place_labels(lane.marks, ax, levels) for lane in lanes]
         lines = [max((label.level + 1 for label in own), default=0) for own in labels]
-        # One line is kept free below the users, for the length of a short outage.
+        # One line below the users is reserved for the lengths of short outages.
         lane_lines = (height - sum(lines) - 1) / len(lanes)
         if lane_lines >= _LANE_LINES - 1e-6:
             break
-    thickness = 0.8 * min(lane_lines, _MOST_LANE_LINES)
+    thickness = 0.8 * min(lane_lines, _MAX_LANE_LINES)
     middles, y = [], 0.0
     for lane, own, above in zip(lanes, labels, lines, strict=True):
         middles.append(y + above + lane_lines / 2)
@@ -215,7 +221,7 @@ def _draw_marks(ax: Axes, labels: Sequence[Label], bar_top: float) -> None:
 
 
 def _add_legend(ax: Axes, lanes: Sequence[_Lane]) -> None:
-    """Name each colour that is drawn by its meaning, which is the same in every figure."""
+    """Add a legend of the colours in use; each has the same meaning in every figure."""
     from matplotlib.patches import Patch
 
     styles = [look(lane.kind, state) for lane in lanes for state, _, _ in lane.bars]
@@ -229,17 +235,17 @@ def _add_legend(ax: Axes, lanes: Sequence[_Lane]) -> None:
     legend_below(ax, handles, columns=len(handles))
 
 
-def drawn(
-    timeline: Timeline, place: Place, *, title: str = "", subtitle: str = "", rows: int = MOST_ROWS
+def draw_timeline(
+    timeline: Timeline, place: Place, *, title: str = "", subtitle: str = "", rows: int = MAX_ROWS
 ) -> Axes:
-    """`plot_timeline` for a `Timeline` and a `Place`."""
+    """Draw a `Timeline` at a `Place`; see `plot_timeline`."""
     return plot_timeline(timeline.intervals, timeline.marks, place.axes(), title=title,
                          origin_s=timeline.origin_s, subtitle=subtitle, rows=rows,
                          grow=place.grows)  # fmt: skip
 
 
 def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
-    """``users down for 34 s, split brain for 5 min and 1,000 writes lost``."""
+    """Describe the harm: ``users down for 34 s, split brain for 5 min and 1,000 writes lost``."""
     harms = {
         f"users down for {format_elapsed(down_s)}": down_s > 0,
         f"split brain for {format_elapsed(split_brain_s)}": split_brain_s > 0,
@@ -250,7 +256,7 @@ def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
     return join_words([harm for harm, occurs in harms.items() if occurs]) or "users stay served"
 
 
-def draw_trial(order: TrialConfig, place: Place, rows: int = MOST_ROWS) -> Picture:
+def draw_trial(order: TrialConfig, place: Place, rows: int = MAX_ROWS) -> Picture:
     """Run a trial and draw it. The title is its harm, the subtitle its faults."""
     trial, timeline = trial_timeline(order)
     seconds, lost = trial.class_seconds(), sum(harm.lost for harm in harm_of(trial))
@@ -258,12 +264,12 @@ def draw_trial(order: TrialConfig, place: Place, rows: int = MOST_ROWS) -> Pictu
     if trial.world.service.second in ("down", "split-brain"):
         title += "; not over when the trial ends"
     from_fault = Timeline(timeline.intervals, timeline.marks, to_seconds(trial.fault_ns))
-    ax = drawn(from_fault, place, title=title, subtitle=title_of(order), rows=rows)
+    ax = draw_timeline(from_fault, place, title=title, subtitle=title_of(order), rows=rows)
     return picture_on(ax, title_of(order))
 
 
 def title_of(order: TrialConfig) -> str:
-    """The design and the faults of a trial, in the syntax of ``--fault``."""
+    """Describe the design and the faults of a trial, in the syntax of ``--fault``."""
     faults = "; ".join(
         f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
         + (f" for {format_duration(fault.lasts_ns)}" if fault.lasts_ns else "")

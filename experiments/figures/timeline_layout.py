@@ -17,10 +17,10 @@ if TYPE_CHECKING:
 USERS_KIND: Final = "class"
 
 _SERVER_KINDS: Final = ("process", "postgresql", "galera", "group-replication")
-_MOST_SERVERS: Final = 6
-"""So many data servers go before any other lane: they show who was master."""
-_MOST_REPEATED: Final = 4
-"""A mark that a lane has more often than this is drawn once, with its count."""
+_MAX_SERVERS: Final = 6
+"""This many data servers take priority over other lanes, because they show who was master."""
+_MAX_REPEATS: Final = 4
+"""A mark that occurs more often than this in one lane is drawn once, with its count."""
 
 
 class Label(NamedTuple):
@@ -32,11 +32,11 @@ class Label(NamedTuple):
     is_flipped: bool
 
 
-def select_lanes(intervals: pd.DataFrame, marks: pd.DataFrame, most: int) -> list[str]:
-    """The ``most`` lanes that explain most: users on top, the others in their given order.
+def select_lanes(intervals: pd.DataFrame, marks: pd.DataFrame, limit: int) -> list[str]:
+    """Select the ``limit`` most informative lanes: users first, the others in their given order.
 
-    Data servers and the first faulty host have priority. Then each kind of lane takes a turn, with
-    the lanes that spent the longest time in trouble first.
+    Data servers and the first faulty host have priority. The remaining lane kinds are then served
+    round-robin, starting with the lanes that were unhealthy the longest.
     """
     marked = Counter(marks["lane"])
     dead = intervals["lane"][(intervals["kind"] == "host") & (intervals["state"] == "down")]
@@ -47,7 +47,7 @@ def select_lanes(intervals: pd.DataFrame, marks: pd.DataFrame, most: int) -> lis
         looks = rows["state"].map(dict(STATES.get(kind, {})))
         trouble_s = float((rows["end_s"] - rows["start_s"])[~looks.isin(CALM)].sum())
         is_quiet = rows["state"].nunique() == 1 and not trouble_s and not marked[name]
-        # That a monitor or a client dies with its host explains nothing.
+        # A monitor or client that dies with its host adds no information.
         is_quiet |= kind not in _SERVER_KINDS and str(name).endswith(on_dead_host)
         lanes.append((is_quiet, -trouble_s, -marked[name], kind, str(name)))
     turns: Counter[str] = Counter()
@@ -56,13 +56,13 @@ def select_lanes(intervals: pd.DataFrame, marks: pd.DataFrame, most: int) -> lis
         turns[kind] += 1
         if kind == USERS_KIND:
             rank[name] = -2
-        elif kind in _SERVER_KINDS and turns[kind] <= _MOST_SERVERS:
+        elif kind in _SERVER_KINDS and turns[kind] <= _MAX_SERVERS:
             rank[name] = 0
         elif kind == "host" and turns[kind] == 1 and not is_quiet:
             rank[name] = -1
         else:
             rank[name] = turns[kind] + len(lanes) * is_quiet
-    chosen = sorted(rank, key=rank.__getitem__)[:most]
+    chosen = sorted(rank, key=rank.__getitem__)[:limit]
     return sorted((name for *_, name in lanes if name in chosen), key=lambda name: rank[name] > -2)
 
 
@@ -73,7 +73,7 @@ def merge_repeats(marks: pd.DataFrame) -> pd.DataFrame:
     ordered = marks.sort_values("time_s", kind="stable")
     same = ordered.groupby(["lane", "label"], sort=False)
     count = same["time_s"].transform("size")
-    often = count > _MOST_REPEATED
+    often = count > _MAX_REPEATS
     label = ordered["label"].astype(str)
     counted = label + ", " + count.astype(str) + " times"
     return ordered.assign(label=label.where(~often, counted))[~often | (same.cumcount() == 0)]

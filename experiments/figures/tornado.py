@@ -7,7 +7,13 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
-from sengu.experiments.figures.labels import broken, foot, head, make_high, tick_text
+from sengu.experiments.figures.labels import (
+    ensure_height,
+    set_footnote,
+    set_heading,
+    tick_text,
+    wrap_name,
+)
 from sengu.experiments.figures.palette import MUTED
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
@@ -19,53 +25,54 @@ if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.axes import Axes
 
-MOST_BARS: Final = 12
+MAX_BARS: Final = 12
 BAR: Final = 0.62
 ROW_EMS: Final = 2.6
-"""The height of a bar and of the lines of its name, by the size of letters."""
+"""The height of a row, including its wrapped name, in ems."""
 COLUMNS: Final = ("parameter", "low", "high", "at_low", "at_high", "base", "metric")
-"""Text: what is varied and its two values; then the metric at these, and with neither changed."""
+"""The required columns: the parameter, its two values, and the metric at each and at baseline."""
 
 
 def plot_tornado(
     sensitivity: pd.DataFrame, ax: Axes, *, sample: str = "", grow: bool = False
 ) -> Axes:
-    """Draws a bar a parameter from the metric at its low value to that at its high one.
+    """Draw one bar for each parameter, spanning the metric at its low and high values.
 
-    The widest is on top; beyond the twelfth they are left out, and counted. Where the table has
-    at_low_low, at_low_high, at_high_low and at_high_high, thin lines are these 95 % intervals. The
-    title says which value matters if the table has the differences, too (`as_frame`).
+    The widest bar is on top. Parameters beyond `MAX_BARS` are omitted and counted. If the table has
+    at_low_low, at_low_high, at_high_low and at_high_high, these 95 % intervals are drawn as
+    whiskers. If it also has the differences (`as_frame`), the title names the most important
+    parameter.
 
     Args:
-        sensitivity: the columns of `COLUMNS`; metric is one name for all rows.
-        ax: where to draw; returned.
-        sample: what was simulated, in words, for under the title.
-        grow: make the figure as high as the bars need.
+        sensitivity: a table with the columns `COLUMNS` and a single metric.
+        ax: the axes to draw on; returned.
+        sample: the subtitle, which describes the sample.
+        grow: enlarge the figure if the bars need it.
 
     Raises:
-        NotDrawable: without rows, or for a missing column.
+        NotDrawable: if there are no rows, or a column is missing.
     """
-    lacking = [column for column in COLUMNS if column not in sensitivity.columns]
-    if lacking:
-        raise NotDrawable(f"the table of sensitivities lacks {', '.join(lacking)}")
+    missing = [column for column in COLUMNS if column not in sensitivity.columns]
+    if missing:
+        raise NotDrawable(f"the table of sensitivities lacks {', '.join(missing)}")
     if sensitivity.empty:
         raise NotDrawable("no parameter was varied")
-    table = by_width(sensitivity)
-    shown = table.head(MOST_BARS)
+    table = sort_by_width(sensitivity)
+    shown = table.head(MAX_BARS)
     metric = str(table["metric"].iloc[0])
     base = float(table["base"].iloc[0])
     with house_style(em(ax)):
-        _limits(ax, shown, base)
-        for row, one in enumerate(shown.to_dict("records")):
+        _set_limits(ax, shown, base)
+        for row, effect in enumerate(shown.to_dict("records")):
             for end in ("low", "high"):
-                _half(ax, row, base, one, end)
+                _draw_half(ax, row, base, effect, end)
         ax.axvline(base, color="black", linewidth=1.6, gid="base")
         ax.annotate(f"baseline: {formatter_of(metric)(base)}", (base, 1), xytext=(0, 4),
                     xycoords=("data", "axes fraction"), textcoords="offset points", ha="center",
                     va="bottom", fontsize="small")  # fmt: skip
         ax.set_yticks(
             range(len(shown)),
-            [broken(short_path(str(name)), ax, 34) for name in shown["parameter"]],
+            [wrap_name(short_path(str(name)), ax, 34) for name in shown["parameter"]],
         )
         ax.set_ylim(len(shown) - 0.4, -0.6)
         ax.tick_params(axis="y", length=0, labelsize=em(ax))
@@ -73,22 +80,22 @@ def plot_tornado(
         ax.set_xlabel(metric_title(metric))
         ax.xaxis.set_major_formatter(lambda value, _: tick_text(value) if value >= 0 else "")
         ax.grid(True, axis="x")
-        head(ax, tornado_title(table, metric), sample)
-        foot(ax, _note(table))
+        set_heading(ax, tornado_title(table, metric), sample)
+        set_footnote(ax, _note(table))
         if grow:
-            make_high(ax, ROW_EMS * len(shown))
+            ensure_height(ax, ROW_EMS * len(shown))
     return ax
 
 
-def by_width(sensitivity: pd.DataFrame) -> pd.DataFrame:
-    """The rows, the one with the widest bar (its reach from the base included) first."""
+def sort_by_width(sensitivity: pd.DataFrame) -> pd.DataFrame:
+    """Sort the rows by the width of their bars, including the baseline, widest first."""
     ends = sensitivity[["at_low", "at_high", "base"]].astype(float)
     width = ends.max(axis=1) - ends.min(axis=1)
     order = width.sort_values(ascending=False, kind="stable").index
     return sensitivity.loc[order].reset_index(drop=True)
 
 
-def _limits(ax: Axes, shown: pd.DataFrame, base: float) -> None:
+def _set_limits(ax: Axes, shown: pd.DataFrame, base: float) -> None:
     names = [f"at_{end}{bound}" for end in ("low", "high") for bound in ("", "_low", "_high")]
     bounds = shown[[name for name in names if name in shown.columns]].to_numpy(dtype=float)
     low, high = min(base, float(np.nanmin(bounds))), max(base, float(np.nanmax(bounds)))
@@ -96,41 +103,45 @@ def _limits(ax: Axes, shown: pd.DataFrame, base: float) -> None:
     ax.set_xlim(low - room, high + room)
 
 
-def _half(ax: Axes, row: int, base: float, one: Mapping[Hashable, object], end: str) -> None:
-    """The part of a bar that one end of the parameter makes, with that end's value beside it."""
-    value = float(str(one[f"at_{end}"]))
-    other = float(str(one["at_high" if end == "low" else "at_low"]))
-    # Where both ends lead the same way, each has half of the height.
+def _draw_half(
+    ax: Axes, row: int, base: float, effect: Mapping[Hashable, object], end: str
+) -> None:
+    """Draw the half of a bar that belongs to one end of the range, labelled with that value."""
+    value = float(str(effect[f"at_{end}"]))
+    other = float(str(effect["at_high" if end == "low" else "at_low"]))
+    # If both ends move the metric in the same direction, each gets half the height.
     same_side = (value - base) * (other - base) > 0
     height = BAR / 2 if same_side else BAR
     middle = row + (0.0 if not same_side else -BAR / 4 if end == "low" else BAR / 4)
-    colour = harm_colour(str(one["metric"])) if value > base else MUTED
-    ax.barh(middle, value - base, height, left=base, color=colour, gid=f"{one['parameter']}/{end}")
+    colour = harm_colour(str(effect["metric"])) if value > base else MUTED
+    ax.barh(
+        middle, value - base, height, left=base, color=colour, gid=f"{effect['parameter']}/{end}"
+    )
     far = value
     left = value < base or (value == base and end == "low")
-    bounds = [one.get(f"at_{end}_{bound}") for bound in ("low", "high")]
+    bounds = [effect.get(f"at_{end}_{bound}") for bound in ("low", "high")]
     if all(isinstance(bound, float) and bound == bound for bound in bounds):  # noqa: PLR0124
         ends = [float(str(bound)) for bound in bounds]
         middle += 0.0 if same_side else -0.14 if end == "low" else 0.14
         ax.plot(ends, [middle, middle], color="black", linewidth=1.2, marker="|", markersize=8,
-                gid=f"{one['parameter']}/{end}/interval")  # fmt: skip
+                gid=f"{effect['parameter']}/{end}/interval")  # fmt: skip
         far = min(ends) if left else max(ends)
-    ax.annotate(str(one[end]), (far, middle), xytext=(-7 if left else 7, 0),
+    ax.annotate(str(effect[end]), (far, middle), xytext=(-7 if left else 7, 0),
                 textcoords="offset points", ha="right" if left else "left", va="center",
                 fontsize="small")  # fmt: skip
 
 
 def tornado_title(table: pd.DataFrame, metric: str) -> str:
-    """The value that surely matters most, or one that surely matters, and from what to what."""
+    """Return a title that names the most important significant parameter and its effect."""
     effects = {
-        str(one["parameter"]): _effect(one)
-        for one in table.to_dict("records")
+        str(record["parameter"]): _effect(record)
+        for record in table.to_dict("records")
         if "low_less_base" in table.columns
     }
     name = metric_name(metric)
     if not effects:
         return f"{capital(name)}, with each parameter low and high"
-    # The widest bar may be luck: name the widest one that is significant.
+    # The widest bar may be noise, so name the widest significant one.
     first = next((parameter for parameter, (least, _) in effects.items() if least), "")
     others = [parameter for parameter in effects if parameter != first]
     if not first:
@@ -145,27 +156,29 @@ def tornado_title(table: pd.DataFrame, metric: str) -> str:
 
 
 def short_path(path: str) -> str:
-    """A parameter's name for an audience: ``MTBF of vpn-flap`` for a fault of the profile."""
+    """Return a readable parameter name, such as ``MTBF of vpn-flap``."""
     path = path.removeprefix("profile.").removeprefix("faults.").removesuffix(".mean")
     return f"MTBF of {path.removesuffix('.every')}" if path.endswith(".every") else path
 
 
-def _effect(one: Mapping[Hashable, object]) -> tuple[float, float]:
-    """How much either end changes at least, and at most; 0 at least if all may be chance."""
-    least, most = 0.0, 0.0
+def _effect(record: Mapping[Hashable, object]) -> tuple[float, float]:
+    """Return lower and upper bounds on a parameter's effect; the lower is 0 if not significant."""
+    lower, upper = 0.0, 0.0
     for end in ("low", "high"):
-        bounds = np.array([one[f"{end}_less_base_{side}"] for side in ("low", "high")], dtype=float)
+        bounds = np.array(
+            [record[f"{end}_less_base_{side}"] for side in ("low", "high")], dtype=float
+        )
         if not np.isfinite(bounds).all():
-            # No difference in any year has no bounds.
+            # A difference that is zero in every year has no bounds.
             continue
         sizes = sorted(map(abs, bounds))
-        least = max(least, sizes[0] if bounds[0] > 0 or bounds[1] < 0 else 0.0)
-        most = max(most, sizes[1])
-    return least, most
+        lower = max(lower, sizes[0] if bounds[0] > 0 or bounds[1] < 0 else 0.0)
+        upper = max(upper, sizes[1])
+    return lower, upper
 
 
 def _note(table: pd.DataFrame) -> str:
-    more = len(table) - MOST_BARS
-    left_out = f" {more} more parameters change it less." if more > 0 else ""
+    omitted = len(table) - MAX_BARS
+    left_out = f" {omitted} more parameters change it less." if omitted > 0 else ""
     lines = " Thin lines: 95 % CI." if "at_low_low" in table.columns else ""
     return f"Each bar sets one parameter to the value at its end; grey is better.{lines}{left_out}"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, Literal
 
 from sengu.experiments.figures.bars import Bar, draw_bars, frame_bars
-from sengu.experiments.figures.labels import foot, head, point_names
+from sengu.experiments.figures.labels import point_names, set_footnote, set_heading
 from sengu.experiments.figures.palette import DOWN, INK, MUTED
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
@@ -56,8 +56,8 @@ def plot_waterfall(
     rows = dict(zip(names, zip(*steps, strict=True), strict=True))
     with house_style(em(ax)):
         frame_bars(ax, rows, [*points], DOWNTIME.title)
-        head(ax, _title(points), sample)
-        foot(ax, "Yearly means; the bars of a design add up to its total.")
+        set_heading(ax, _title(points), sample)
+        set_footnote(ax, "Yearly means; the bars of a design add up to its total.")
         draw_bars(ax, rows, grow=grow)
     return ax
 

@@ -21,7 +21,7 @@ class Board(Answer):
         self.text, self.kept, self.variants = text, kept, variants
 
     def parts(self) -> Iterable[str]:
-        """The files with unsaved changes, if there are any."""
+        """Yield the names of the files with unsaved changes, if there are any."""
         if self.kept is None:
             yield "The board is closed. Nothing was left unsaved."
         else:

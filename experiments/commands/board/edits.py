@@ -70,12 +70,12 @@ def apply_edit(text: str, edit: Mapping[str, Any], parse: Parse = parse_design) 
 
 
 def is_movable(program: PlacedProgram, design: DesignSpec) -> bool:
-    """Whether a program can move on its own: Patroni runs wherever its databases do."""
+    """Return whether a program can move on its own; Patroni runs wherever its databases do."""
     return sum(other.place == program.place for other in design.programs()) == 1
 
 
 def _hosts_in(box: str) -> list[str]:
-    """The hosts that a box of the drawing stands for."""
+    """Return the hosts that a box of the drawing represents."""
     return [name for part in box.split(", ") for name in names_of(part)]
 
 
@@ -247,7 +247,7 @@ def _with_references(
 
 
 def _renamed(tree: Any, swap: Mapping[str, str]) -> Any:
-    """The tree with some host names replaced."""
+    """Return the tree with some host names replaced."""
     if isinstance(tree, dict):
         return {swap.get(key, key): _renamed(value, swap) for key, value in tree.items()}
     if isinstance(tree, list):
@@ -256,7 +256,7 @@ def _renamed(tree: Any, swap: Mapping[str, str]) -> Any:
 
 
 def _without(tree: Any, host: str) -> Any:
-    """The tree without the list items, keys and values that are this host."""
+    """Return the tree without the list items, keys and values that equal this host."""
     if isinstance(tree, dict):
         entries = ((key, value) for key, value in tree.items() if host not in (key, value))
         return {key: _without(value, host) for key, value in entries}

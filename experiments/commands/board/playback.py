@@ -56,7 +56,7 @@ def record_playback(
 
 
 def _steps(scenes: Sequence[Scene]) -> list[dict[str, Any]]:
-    """The most important changes in order of time, each with the frame that shows its result."""
+    """Return the most important changes in time order, each with its resulting frame."""
     ends = [
         index
         for index, scene in enumerate(scenes[1:], 1)

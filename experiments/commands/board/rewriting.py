@@ -79,9 +79,9 @@ def place_in(tree: Tree, place: Path) -> tuple[Any, str | int]:
 
 
 def _expand(document: MappingNode) -> Tree:
-    found = plain(in_full(ranges_written_out(document, DesignSpec), DesignSpec))
-    assert isinstance(found, dict)
-    return found
+    tree = plain(in_full(ranges_written_out(document, DesignSpec), DesignSpec))
+    assert isinstance(tree, dict)
+    return tree
 
 
 def _rewrite(text: str, before: Tree, now: Tree) -> str:
@@ -103,7 +103,7 @@ def _rewrite(text: str, before: Tree, now: Tree) -> str:
 
 
 def _differing_blocks(text: str, wanted: Tree) -> set[str]:
-    """The top-level blocks in which a text differs from the wanted tree."""
+    """Return the top-level blocks in which a text differs from the wanted tree."""
     try:
         actual, expected = _normalise(_expand(parse_document(text, "design"))), _normalise(wanted)
     except SpecError:
@@ -122,7 +122,7 @@ def _normalise(tree: Any) -> Any:
 
 
 def _is_numbered(tree: Any) -> bool:
-    """Whether this is an expanded list of hosts: ``{s1: a, s2: b}``."""
+    """Return whether this is an expanded list of hosts: ``{s1: a, s2: b}``."""
     return (
         isinstance(tree, dict)
         and all(key[-1:].isdecimal() and isinstance(item, str) for key, item in tree.items())
@@ -161,10 +161,10 @@ def _round_trip(text: str, change: Callable[[CommentedMap], object]) -> str:
 
 
 def _indent(text: str, begins: str) -> int:
-    """The indentation, relative to its key, of the first line that begins so."""
+    """Return the indentation, relative to its key, of the first line matching ``begins``."""
     bare = re.sub(r"(?m)(^|\s)#.*$", "", text)
-    found = re.search(rf"(?m)^( *)\S.*: *\n(?: *\n)*\1( *){begins}", bare)
-    return len(found[2]) if found else 0
+    match = re.search(rf"(?m)^( *)\S.*: *\n(?: *\n)*\1( *){begins}", bare)
+    return len(match[2]) if match else 0
 
 
 def _merge(node: Any, before: Any, now: Any, shape: Shape) -> Any:

@@ -43,7 +43,7 @@ STARTERS: Final = (
 """The shipped designs that an empty board offers."""
 
 _REVIEW_YEARS: Final = 30
-"""The least that `sengu review` simulates by default; people in a meeting are waiting."""
+"""The minimum default of `sengu review`, because people in a meeting are waiting."""
 
 
 def _open(board: BoardState, body: Body, send: Send) -> None:
@@ -95,7 +95,7 @@ def _side_effects(before: DesignSpec, now: DesignSpec) -> Iterator[str]:
 
 
 def _designs(board: BoardState, body: Body) -> list[Design]:
-    """The active design, and its baseline if the page compares them."""
+    """Return the active design, and its baseline if the page compares them."""
     return [board.design(body[key]) for key in ("text", "before") if body.get(key)]
 
 
@@ -117,8 +117,8 @@ def _remedy(board: BoardState, body: Body, send: Send) -> None:
     design, map_over = board.design(body["text"]), board.simulator.mapper(body["sent"])
     spec = design.spec
     outcomes = survey_with(map_over, spec, ordered_faults(spec), board.simulator.seeds)
-    struck = (outcome for outcome in outcomes if outcome.fault == body["fault"])
-    findings = [*filter(None, (finding_of(outcome, spec, body["harm"]) for outcome in struck))]
+    matching = (outcome for outcome in outcomes if outcome.fault == body["fault"])
+    findings = [*filter(None, (finding_of(outcome, spec, body["harm"]) for outcome in matching))]
     for finding in with_remedies(findings, design, outcomes, map_over):
         if finding.remedy is not None:
             send({"text": finding.remedy.text, "settings": finding.remedy.change.settings})
@@ -156,8 +156,8 @@ def _review(board: BoardState, body: Body, send: Send) -> None:
 
 
 def _render_review(design: Design, profile: Profile, **options: Any) -> str:
-    with TemporaryDirectory() as folder, warnings.catch_warnings(action="ignore"):
-        out = Path(folder) / "review.html"
+    with TemporaryDirectory() as directory, warnings.catch_warnings(action="ignore"):
+        out = Path(directory) / "review.html"
         return review(design, profile, years=_REVIEW_YEARS, out=out, **options).read_text("utf-8")
 
 

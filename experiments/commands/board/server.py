@@ -57,7 +57,7 @@ _CONTENT_POLICY: Final = (
 
 
 def open_board(
-    given: Sequence[DesignLike],
+    sources: Sequence[DesignLike],
     profile: ProfileLike | None,
     settings: Sequence[str],
     prices: Prices,
@@ -65,14 +65,14 @@ def open_board(
     """Load the design; no file, a new file name or an empty file give an empty board."""
     for_design, for_profile = split_overrides(settings)
     new_board = partial(BoardState, profile=profile, settings=for_profile, prices=prices)
-    if not given or (len(given) == 1 and _is_new_file(given[0])):
+    if not sources or (len(sources) == 1 and _is_new_file(sources[0])):
         if for_design:
             raise ArgumentError("settings", "needs a design to change")
         if profile is not None:
             Profile.of(profile, for_profile)
-        file = Path(str(given[0])) if given else NEW_FILE
-        return new_board(file.stem, "", file, is_own=bool(given))
-    design = DesignInput.of(given).design
+        file = Path(str(sources[0])) if sources else NEW_FILE
+        return new_board(file.stem, "", file, is_own=bool(sources))
+    design = DesignInput.of(sources).design
     Design.of(design, for_design)  # Its errors name the option, and not a line.
     text = with_settings(design.text, for_design) if for_design else design.text
     is_own = is_path(design.word) and Path(design.word).is_file()
@@ -82,7 +82,9 @@ def open_board(
 
 
 def _is_new_file(source: DesignLike) -> bool:
-    """Whether it names a YAML file that is empty, or missing from an existing folder."""
+    """Return whether the source is a YAML file that is empty, or missing from an existing
+    directory.
+    """
     if not isinstance(source, str | Path) or not str(source).endswith((".yaml", ".yml")):
         return False
     path = Path(source)
@@ -232,7 +234,9 @@ def _parse_object(content: bytes) -> dict[str, Any] | None:
 
 @cache
 def _page_files() -> dict[str, str]:
-    """The files of the client by name; nothing else is served."""
-    folder = files("sengu.experiments.commands.board") / "page"
-    own = (file for file in folder.iterdir() if file.name.endswith((*_CONTENT_TYPES,)))
-    return {file.name: file.read_text("utf-8") for file in own} | {"palette.css": css_variables()}
+    """Return the client's files by name; nothing else is served."""
+    directory = files("sengu.experiments.commands.board") / "page"
+    served = (file for file in directory.iterdir() if file.name.endswith((*_CONTENT_TYPES,)))
+    return {file.name: file.read_text("utf-8") for file in served} | {
+        "palette.css": css_variables()
+    }

@@ -48,7 +48,7 @@ class OutdatedError(Exception):
 
 
 def fingerprint(design: DesignSpec) -> str:
-    """The parts of a design that affect a simulation, as JSON."""
+    """Return the parts of a design that affect a simulation, as JSON."""
     prose = dict.fromkeys(("title", "description", "provenance"), True)
     return design.model_dump_json(exclude={**prose, "network": {"sites": True}})
 

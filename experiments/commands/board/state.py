@@ -65,7 +65,7 @@ class BoardState:
         return self.parse(text)[0]
 
     def site_kind(self, design: Design) -> str | None:
-        """The kind of the sites, a key of `KINDS`; None if the user chose a profile.
+        """Return the kind of the sites, a key of `KINDS`; None if the user chose a profile.
 
         It is inferred from the original, so that a new site called "office" changes no rate.
         """
@@ -74,7 +74,7 @@ class BoardState:
         return design.spec.network.sites or sites_of(self.design(self.original).spec).kind
 
     def profile_of(self, design: Design) -> Profile:
-        """The fault profile of a design."""
+        """Return the fault profile of a design."""
         kind = self.site_kind(design)
         return self._load_profile(kind and KINDS[kind].profile)
 
@@ -103,7 +103,7 @@ class BoardState:
         return {"saved": str(self.file)}
 
     def diff(self, old: str, new: str) -> str:
-        """The unified diff between two versions of the file."""
+        """Return the unified diff between two versions of the file."""
         name, ending = self.file.name, "\n\\ No newline at end of file\n"
         lines = unified_diff([*StringIO(old)], [*StringIO(new)], name, name)
         return "".join(line if line.endswith("\n") else line + ending for line in lines)

@@ -100,7 +100,7 @@ def _ideas(design: DesignSpec) -> Iterator[Json]:
 
 
 def _groups(design: DesignSpec) -> list[Json]:
-    """The groups to which a program can be added, each with its name, place and hosts."""
+    """Return the groups to which a program can be added, each with its name, place and hosts."""
     groups: dict[str, Json] = {}
     for program in (program for program in design.programs() if program.text):
         system, (*place, last) = program.system, program.place

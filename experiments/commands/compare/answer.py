@@ -20,11 +20,11 @@ from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.assumed_rates import rates_of
 from sengu.experiments.study.analysis.comparison_table import (
     confidences_of,
-    decisions_in_words,
-    flips_in_words,
+    describe_decisions,
+    describe_flips,
+    describe_typical_years,
     rankings_to_json,
     render_rankings,
-    typical_years,
 )
 from sengu.experiments.study.analysis.paired_comparison import NEEDED, Ranking, rankings
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend_by_years
@@ -106,7 +106,7 @@ class Comparison(Answer):
         found = rankings(runs, summaries, confidences_of(stored.stopping))
         if any(len(one.standings) < 2 for one in found):
             raise ValueError("a comparison needs two designs")
-        decisions = decisions_in_words(found, stored.stopping) if stored.stopping else ()
+        decisions = describe_decisions(found, stored.stopping) if stored.stopping else ()
         ranges = [one.range_told for one in summaries if one.range_told]
         hosts = hosts_of(read_document(stored.directory))
         made = cls(found, hosts, decisions, notes, ranges, rates_of(stored), faults)
@@ -180,11 +180,13 @@ class Comparison(Answer):
             if profile in self.recommendations:
                 under = f"Under {profile}. " * (len(self.recommendations) > 1)
                 advice = f"{under}{self.recommendations[profile].text}{self._hosts_needed}"
-                yield from format_paragraph([advice, *typical_years(self.rankings, profile)])
+                yield from format_paragraph(
+                    [advice, *describe_typical_years(self.rankings, profile)]
+                )
             yield from format_paragraph(rates)
             rates = ()
             yield render_rankings(self.rankings, profile, self._under(profile))
-        if words := flips_in_words(self.rankings):
+        if words := describe_flips(self.rankings):
             yield words
         yield from self.ranges
         yield from format_notes(self.notes)

@@ -1,6 +1,6 @@
-"""Durability guarantees of each design, and the write latency that they cost.
+"""The durability guarantees of each design, and their cost in write latency.
 
-Years tell how many acknowledged writes were lost, and not that all of them took longer.
+Simulated years count lost writes, but do not show that every write has become slower.
 """
 
 from __future__ import annotations
@@ -18,34 +18,37 @@ if TYPE_CHECKING:
 
 
 def describe_commit_latency(designs: Mapping[str, DesignSpec]) -> Iterator[str]:
-    """Yield who waits for a replica at each write while another design does not; then a limit."""
-    could = {name: _could_wait_ns(design) for name, design in designs.items()}
+    """Yield a sentence for each design that waits for a replica on commit while another does not.
+
+    Also yield the limitation of Patroni's non-strict synchronous mode.
+    """
+    optional_waits = {name: _optional_waits_ns(design) for name, design in designs.items()}
     for name, design in designs.items():
         longer_ns = [
             slower_ns
-            for other, paths in could.items()
+            for other, paths in optional_waits.items()
             for path, slower_ns in paths.items()
-            if path not in could[name] and path.split(".")[1] in design.stores
+            if path not in optional_waits[name] and path.split(".")[1] in design.stores
         ]
         if longer_ns:
-            said = f"{short_number(max(longer_ns) / NS_PER_S * 1000)} ms"
-            yield f"Each write takes {said} longer with {QUOTED.format(name)}."
+            latency = f"{short_number(max(longer_ns) / NS_PER_S * 1000)} ms"
+            yield f"Each write takes {latency} longer with {QUOTED.format(name)}."
     for name, design in designs.items():
-        for of in design.patroni.values():
-            if of.synchronous_mode and not of.synchronous_mode_strict:
+        for patroni in design.patroni.values():
+            if patroni.synchronous_mode and not patroni.synchronous_mode_strict:
                 yield (
-                    f"While no standby is there, {QUOTED.format(name)} goes on and acknowledges "
-                    "writes that one server has alone; only synchronous-mode-strict forbids that."
+                    f"While no replica is available, {QUOTED.format(name)} acknowledges writes "
+                    "that only one server has; synchronous-mode-strict prevents that."
                 )
                 break
 
 
-def _could_wait_ns(design: DesignSpec) -> dict[str, int]:
-    """By how much each write would take longer, by the settings with which it would wait."""
+def _optional_waits_ns(design: DesignSpec) -> dict[str, int]:
+    """Return the latency that each synchronous-commit setting would add, by the setting's path."""
     return {
-        one.settings[0].partition("=")[0]: one.slower_ns
+        change.settings[0].partition("=")[0]: change.slower_ns
         for system in SYSTEMS
         for proposed in system.changes
-        for one in proposed(design, system)
-        if one.slower_ns
+        for change in proposed(design, system)
+        if change.slower_ns
     }

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.figures.labels import foot, head, make_high
+from sengu.experiments.figures.labels import ensure_height, set_footnote, set_heading
 from sengu.experiments.figures.palette import (
     AT_RISK,
     DEGRADED,
@@ -93,10 +93,10 @@ def plot_faults(
         for row, group in enumerate(shown):
             for column, field in enumerate(fields(group[0])):
                 _draw(ax, row, column, field)
-        head(ax, headline(findings, design))
-        foot(ax, _note(len(groups) - len(shown)))
+        set_heading(ax, headline(findings, design))
+        set_footnote(ax, _note(len(groups) - len(shown)))
         if grow:
-            make_high(ax, ROW_EMS * len(shown), exactly=True)
+            ensure_height(ax, ROW_EMS * len(shown), exactly=True)
     return ax
 
 

@@ -8,7 +8,7 @@ from sengu.experiments.commands.incidents.listing import IncidentError
 from sengu.experiments.commands.incidents.stored_run import NotReproduced, order_of, simulated_anew
 from sengu.experiments.figures.picture import NotDrawable, Place
 from sengu.experiments.figures.stored_study import StoredStudy
-from sengu.experiments.figures.timeline import MOST_ROWS, drawn, harm_title
+from sengu.experiments.figures.timeline import MAX_ROWS, draw_timeline, harm_title
 from sengu.experiments.results.metrics import HARM
 from sengu.experiments.results.wording import cause_words
 from sengu.experiments.simulation.timeline.timeline import Timeline, tables_of
@@ -76,7 +76,7 @@ def draw_incident(
     lanes = Timeline(intervals, marks, float(incident["start_s"]))
     subtitle = f"Incident {incident['id']}{', simulated anew: not as it is stored' * differs}"
     title = incident_title(incident)
-    return drawn(lanes, place, title=title, subtitle=subtitle, rows=rows or MOST_ROWS)
+    return draw_timeline(lanes, place, title=title, subtitle=subtitle, rows=rows or MAX_ROWS)
 
 
 def without_the_dead(intervals: pd.DataFrame) -> pd.DataFrame:

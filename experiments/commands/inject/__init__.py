@@ -1,1 +1,1 @@
-"""Faults at stated times, and what follows, event by event or trial by trial."""
+"""Inject faults at given times, and report the result of each trial."""

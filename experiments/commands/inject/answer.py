@@ -51,16 +51,16 @@ if TYPE_CHECKING:
 
     from sengu.experiments.figures.picture import Picture
 
-MOST_TRIALS = 1_000_000
+MAX_TRIALS = 1_000_000
 
 _SCREEN = 20
 """Chosen: after so many events the answer is out of sight, and is told again."""
 
-_SHARES = 50
-"""Into so many parts the trials are shared among processes."""
+_BATCHES = 50
+"""The number of batches into which the trials are split for the workers."""
 
 AFTER_NS = 300 * NS_PER_S
-"""How long a trial goes on after its last fault, unless said otherwise; as in `sengu inject`."""
+"""The default time for which a trial continues after its last fault."""
 
 
 def ordered_trials(
@@ -73,30 +73,30 @@ def ordered_trials(
     settings: Sequence[str] = (),
     profile: ProfileLike | None = None,
 ) -> tuple[Design, list[TrialConfig]]:
-    """The design, and the trials, none of which has run; arguments and errors are `inject`'s."""
+    """Return the design and its planned trials. Arguments and errors are those of `inject`."""
     for_design, for_profile = split_overrides(settings)
     if for_profile and profile is None:
-        raise ArgumentError("profile", "needed to change a value of it")
-    chosen = Design.of(into, for_design)
+        raise ArgumentError("profile", "is required to override a profile setting")
+    design = Design.of(into, for_design)
     people = None if profile is None else Profile.of(profile, for_profile).spec.people
     try:
-        script = parse_script(chosen.spec, tuple(str(one) for one in as_list(faults)))
+        script = parse_script(design.spec, tuple(str(fault) for fault in as_list(faults)))
     except ValueError as error:
         raise ArgumentError("", str(error)) from None
     if not script:
-        raise ArgumentError("faults", "there are none")
+        raise ArgumentError("faults", "at least one is required")
     until_ns = AFTER_NS + max(
-        fault.at_ns + (fault.lasts_ns or 0) + runs_on_ns(chosen.spec, fault) for fault in script
+        fault.at_ns + (fault.lasts_ns or 0) + runs_on_ns(design.spec, fault) for fault in script
     )
     if until is not None:
         until_ns = read_duration("until", until)
         last_ns = max(fault.at_ns for fault in script)
         if until_ns <= last_ns:
-            raise ArgumentError("until", f"there is a fault at {format_duration(last_ns)}")
-    number = read_integer("trials", trials, 1, MOST_TRIALS)
+            raise ArgumentError("until", f"must be after the fault at {format_duration(last_ns)}")
+    number = read_integer("trials", trials, 1, MAX_TRIALS)
     first = read_integer("seed", seed)
-    order = TrialConfig(chosen.spec, script, until_ns, first, people=people)
-    return chosen, [replace(order, replication=one) for one in range(number)]
+    order = TrialConfig(design.spec, script, until_ns, first, people=people)
+    return design, [replace(order, replication=replication) for replication in range(number)]
 
 
 def read_form(text: str) -> Form:
@@ -104,34 +104,32 @@ def read_form(text: str) -> Form:
     return read_choice("form", text, FORMS)
 
 
-def _outcomes(orders: Iterable[tuple[int, TrialConfig]]) -> dict[int, Milestones]:
-    """Run some trials, and return the row of each by its number."""
-    found = {}
+def _run_batch(orders: Iterable[tuple[int, TrialConfig]]) -> dict[int, Milestones]:
+    """Run a batch of trials, and return their rows by trial number."""
+    rows = {}
     for number, order in orders:
-        found[number] = outcome(run_trial(order))
+        rows[number] = outcome(run_trial(order))
         collect_after_run()
-    return found
+    return rows
 
 
-def _watched(order: TrialConfig) -> tuple[Trial, AffectedApplications]:
-    """A trial that is over, with all that happened in it."""
-    struck = AffectedApplications()
-    return run_trial(order, struck.attach), struck
+def _run_observed(order: TrialConfig) -> tuple[Trial, AffectedApplications]:
+    """Run a trial and return it with the applications that it affected."""
+    affected = AffectedApplications()
+    return run_trial(order, affected.attach), affected
 
 
 def _events(trial: Trial) -> list[Record]:
-    """The events from the start of the script on."""
-    return [one for one in trial.world.trace.records if one.time_ns >= trial.start_ns]
+    """Return the events since the start of the script."""
+    return [record for record in trial.world.trace.records if record.time_ns >= trial.start_ns]
 
 
 class Trials(Answer):
     """Trials of a design under the same faults.
 
-    The command prints every event of a single one.
-
     Attributes:
-        design: what was struck.
-        rows: of each trial, how long users were down, and its milestones.
+        design: the design under test.
+        rows: the downtime and the milestones of each trial.
     """
 
     def __init__(
@@ -145,50 +143,51 @@ class Trials(Answer):
     ) -> None:
         self.design, self._form = chosen, form
         self._orders = tuple(orders)
-        self._seen: tuple[Trial, AffectedApplications] | None = None
+        self._observed: tuple[Trial, AffectedApplications] | None = None
         if len(orders) == 1 and is_command_line():
-            self._seen = _watched(orders[0])
-            self.rows: list[Milestones] = [outcome(self._seen[0])]
+            self._observed = _run_observed(orders[0])
+            self.rows: list[Milestones] = [outcome(self._observed[0])]
             return
-        numbered, found = list(enumerate(orders)), dict[int, Milestones]()
+        numbered, rows = list(enumerate(orders)), dict[int, Milestones]()
         with (
             show_progress(0, silent=silent) as progress,
             worker_map(workers, short=True) as map_over,
         ):
             finished = progress.finished_of(len(orders))
-            works = [numbered[first::_SHARES] for first in range(min(_SHARES, len(orders)))]
-            for some in map_over(_outcomes, works):
-                found |= some
-                finished(len(some))
-        self.rows = [found[number] for number in range(len(orders))]
+            batches = [numbered[first::_BATCHES] for first in range(min(_BATCHES, len(orders)))]
+            for batch_rows in map_over(_run_batch, batches):
+                rows |= batch_rows
+                finished(len(batch_rows))
+        self.rows = [rows[number] for number in range(len(orders))]
 
     @cached_property
     def milestones(self) -> pd.DataFrame:
-        """The rows as a data frame, a row a trial.
+        """The rows as a data frame, one for each trial.
 
-        s since the first fault, counts and writes as they are. The columns are those of the
-        measured trials of Redis.
+        Times are seconds since the first fault. ``unserved_s`` is the downtime; ``down_s`` is the
+        part of it outside a split brain. The Redis columns match those of the measured failovers.
         """
         import pandas as pd
 
         return pd.DataFrame(self.rows)
 
     def trace(self, trial: int = 0) -> pd.DataFrame:
-        """The events of a trial, a row each: time_s (of the script), entity, event, words.
+        """Return a trial's events, with the columns time_s (in the script), entity, event and
+        words.
 
-        Raises ValueError for a trial that there is not.
+        Raises ValueError if there is no such trial.
         """
         import pandas as pd
 
-        done = run_trial(self._order(trial))
+        result = run_trial(self._order(trial))
         rows = [
             (
-                done.since_start_s(record.time_ns),
+                result.since_start_s(record.time_ns),
                 record.entity,
                 record.event,
                 " ".join(f"{name}={value}" for name, value in record.fields),
             )
-            for record in _events(done)
+            for record in _events(result)
         ]
         return pd.DataFrame(rows, columns=["time_s", "entity", "event", "words"])
 
@@ -200,21 +199,21 @@ class Trials(Answer):
         size: str | tuple[float, float] = "slide",
         rows: int | None = None,
     ) -> Picture:
-        """A trial as a picture of lanes; raises ValueError for one that there is not.
+        """Draw the timeline of a trial; raise ValueError if there is no such trial.
 
-        ``ax``, ``size`` and ``rows`` are those of :meth:`sengu.Results.figure`.
+        ``ax``, ``size`` and ``rows`` are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.figures.picture import place_of
-        from sengu.experiments.figures.timeline import MOST_ROWS, draw_trial
+        from sengu.experiments.figures.timeline import MAX_ROWS, draw_trial
 
-        rows = MOST_ROWS if rows is None else read_integer("rows", rows, 1, 1000)
+        rows = MAX_ROWS if rows is None else read_integer("rows", rows, 1, 1000)
         return draw_trial(self._order(trial), place_of(ax, size), rows)
 
     def logs(self, directory: Path | str, trial: int = 0) -> list[Path]:
-        """Write the simulated logs of a trial, one folder for each host, and return the files.
+        """Write the simulated logs of a trial, one directory for each host, and return the files.
 
-        They are dated last night, among routine lines. `sengu.explain` reads them, so they can
-        serve as a drill. Logs from an earlier call are replaced; raises ArgumentError if the
+        They are dated last night and mixed with routine lines. `sengu.explain` reads them, so they
+        can serve as a drill. Logs from an earlier call are replaced; raises ArgumentError if the
         directory holds anything else.
         """
         from sengu.experiments.api.outputs import generate_folder
@@ -236,7 +235,7 @@ class Trials(Answer):
     def printed(self) -> Iterable[Table | str]:
         if len(self.rows) > 1:
             return self.parts()
-        trial, struck = self._seen or _watched(self._orders[0])
+        trial, struck = self._observed or _run_observed(self._orders[0])
         harm = harm_of(trial)
         since = (one._replace(time_ns=one.time_ns - trial.start_ns) for one in _events(trial))
         ended = f"{describe_classes(trial, harm, struck.names)}; {describe_lost_writes(harm)}"
@@ -246,27 +245,27 @@ class Trials(Answer):
         return [Verbatim("\n".join(log))]
 
     def json(self) -> object:
-        """The rows; of a single trial its events and what came of them."""
+        """Return the rows or, for a single trial, its events and outcome."""
         if len(self.rows) > 1:
             return self.rows
-        trial, _ = self._seen or _watched(self._orders[0])
+        trial, _ = self._observed or _run_observed(self._orders[0])
         return {
             "events": as_events(_events(trial), trial.start_ns),
             "seconds": trial.class_seconds(),
             "writes_lost": trial.writes_lost,
-            "stores": {one.store: one.row for one in harm_of(trial)},
+            "stores": {harm.store: harm.row for harm in harm_of(trial)},
             "milestones": self.rows[0],
         }
 
     def csv(self) -> str:
-        """The rows as the text of a file."""
+        """Return the rows as CSV."""
         return csv_of(self.rows)
 
     def remarks(self) -> Iterator[str]:
-        """Notes on settings that are not simulated and, for one trial, on likely mistakes."""
-        said = dict.fromkeys(self.design.spec.stated)
-        of_trial = remarks_on(self._seen[0]) if self._seen else ()
-        return (f"note: {text}" for text in (*said, *of_trial))
+        """Return notes on unsimulated settings and, for one trial, on likely mistakes."""
+        design_notes = dict.fromkeys(self.design.spec.stated)
+        trial_notes = remarks_on(self._observed[0]) if self._observed else ()
+        return (f"note: {text}" for text in (*design_notes, *trial_notes))
 
     def __repr__(self) -> str:
         return f"<{len(self.rows)} trials of {self.design.name}>"

@@ -1,8 +1,8 @@
-"""The measuring instruments of the real set-up: what they add to the moment that they measure.
+"""Model the polling delays of the instruments that measured real Redis failovers.
 
-Source: ``tests/fidelity/data/redis-real``, README "Set-up", and the columns named below. Nothing
-of this is part of a model; simulated milestones pass through it only to be compared with measured
-ones, and every delay is keyed to the trial.
+Source: ``tests/fidelity/data/redis-real``, README "Set-up", and the columns named below. This is
+not part of any model: the delays are added to simulated milestones only to make them comparable
+with measured ones. Their random numbers are keyed to the trial.
 """
 
 from __future__ import annotations
@@ -14,26 +14,28 @@ from typing import Final
 from sengu.sim.engine import Kernel
 
 ADDRESS_POLL_S: Final = 0.05
-"""get-master-addr-by-name is polled each 50 ms at all live Sentinels in one go (Set-up)."""
+"""get-master-addr-by-name is polled every 50 ms at all live Sentinels at once (Set-up)."""
 
 WRITE_POLL_S: Final = 0.02
-"""SET is polled each 20 ms at every replica (Set-up)."""
+"""SET is polled every 20 ms at each replica (Set-up)."""
 
-# The promotion kills the poll's connection: one poll finds it closed, the next reconnects, and in
-# 3 of 4 cases one more goes by. Measured (new_master_first_write - slaveof_noone_sent of
-# C1_crash_da5): quartiles 0.042, 0.049, 0.054 s, extremes 0.024 and 0.063.
+# The promotion closes the poller's connection. One poll detects that, the next reconnects, and 3 of
+# 4 trials need a third. Measured (new_master_first_write - slaveof_noone_sent of C1_crash_da5):
+# quartiles 0.042, 0.049, 0.054 s, extremes 0.024 and 0.063.
 _WRITE_LATE_S: Final = 0.002
 _P_ONE_POLL_MORE: Final = 0.75
 
 
 @dataclass(frozen=True)
 class Setup:
-    """The measuring set-up of one configuration.
+    """The measurement setup of one configuration.
 
-    ``role_poll_s``: how often the old master is asked for its ROLE. Not stated, but the readings
-    lie 0.05 to 0.10 s after +convert-to-slave in C1 and C7 (the conversion kills the connection,
-    which costs one poll) and 0.02 to 0.04 s after it in C6. ``writer_stops_s``: when the writer
-    was stopped if no failover had come, s since the fault (``w_last_ack``).
+    Attributes:
+        role_poll_s: the interval at which the old master's ROLE is polled. It is inferred: the
+            readings follow +convert-to-slave by 0.05 to 0.10 s in C1 and C7 (the conversion closes
+            the connection, which costs one poll), and by 0.02 to 0.04 s in C6.
+        writer_stops_s: the time after the fault at which the writer was stopped if no failover
+            had occurred (``w_last_ack``).
     """
 
     role_poll_s: float = 0.05
@@ -41,11 +43,11 @@ class Setup:
 
 
 AS_USUAL: Final = Setup()
-"""The set-up of most configurations."""
+"""The setup of most configurations."""
 
 
 class Instruments:
-    """The instruments of one trial; times in s since its first fault."""
+    """The instruments of one trial. Times are seconds since its first fault."""
 
     def __init__(self, kernel: Kernel, setup: Setup) -> None:
         self.setup = setup
@@ -65,9 +67,9 @@ class Instruments:
         return promoted_s + self._write_s
 
     def role_read(self, changed_s: float, *, killed: bool = False) -> float:
-        """Return when the poll of the old master reads a change of role or link.
+        """Return when the poll of the old master observes a change of role or link.
 
-        ``killed``: the change has closed the poll's connection, which costs one poll.
+        ``killed`` means that the change closed the poller's connection, which costs one poll.
         """
         period_s = self.setup.role_poll_s
         return _next_poll(changed_s, self._role_phase_s, period_s) + killed * period_s

@@ -1,6 +1,6 @@
-"""The milestones of a trial: one row of what happened when, in s since the first fault.
+"""The milestones of a trial: one row of event times, in seconds since the first fault.
 
-What did not happen has no column.
+An event that did not occur has no column.
 """
 
 from __future__ import annotations
@@ -21,23 +21,25 @@ from sengu.sim.clock import NS_PER_S
 _Columns = Callable[[Trial, EventLog, Setup], Milestones]
 
 _MEASURED: Final[Mapping[type[Store], _Columns]] = {RedisStore: redis_milestones}
-"""The kinds of store of which real failovers were measured, with the columns of those tables."""
+"""The store types whose real failovers were measured, with the builders of their columns."""
 
-_LOGGED: Final = {column: event for one in SYSTEMS for column, event in one.milestones.items()}
+_LOGGED: Final = {
+    column: event for system in SYSTEMS for column, event in system.milestones.items()
+}
 
 
 def milestones(trial: Trial, setup: Setup = AS_USUAL) -> Milestones:
-    """Return the row of a trial, as the instruments of ``setup`` would have read it.
+    """Return a trial's row as the instruments of ``setup`` would have measured it.
 
-    The measured columns are those of the first Redis group. Columns that begin with ``db_`` are of
-    the first store of another kind. A design without data stores has none.
+    The measured columns describe the first Redis group, and those that begin with ``db_`` the first
+    store of any other type. A design without data stores has no milestones.
     """
     log = EventLog(trial.world.trace.records, trial.fault_ns)
     stores = trial.world.stores.values()
-    measured = next((_MEASURED[type(one)] for one in stores if type(one) in _MEASURED), None)
+    measured = next((_MEASURED[type(store)] for store in stores if type(store) in _MEASURED), None)
     row = measured(trial, log, setup) if measured is not None else {}
-    store = next((one for one in stores if type(one) not in _MEASURED), None)
-    return row | _of_store(trial, log, store) if store is not None else row
+    store = next((other for other in stores if type(other) not in _MEASURED), None)
+    return row | _store_milestones(trial, log, store) if store is not None else row
 
 
 def outcome(trial: Trial) -> Milestones:
@@ -58,7 +60,7 @@ def outcome(trial: Trial) -> Milestones:
     return row | milestones(trial)
 
 
-def _of_store(trial: Trial, log: EventLog, store: Store) -> Milestones:
+def _store_milestones(trial: Trial, log: EventLog, store: Store) -> Milestones:
     row: Milestones = {
         column: event.at_s for column, name in _LOGGED.items() if (event := log.first(name))
     }
@@ -76,6 +78,8 @@ def _of_store(trial: Trial, log: EventLog, store: Store) -> Milestones:
         if served_ns is not None:
             row["db_first_write"] = (served_ns - trial.fault_ns) / NS_PER_S
     row["db_failover"] = int(new is not None)
-    row["db_final_master"] = next((one for one in store.servers if store.promoted(one)), "")
+    row["db_final_master"] = next(
+        (server for server in store.servers if store.promoted(server)), ""
+    )
     row["db_lost"] = store.lost
     return row

@@ -1,4 +1,4 @@
-"""`sengu.inject` and ``sengu inject``: faults at stated times, and what follows."""
+"""`sengu.inject` and ``sengu inject``: inject faults at given times."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ if TYPE_CHECKING:
         ),
         FileOption(
             "--logs DIR",
-            "Write the first trial's simulated logs into a new or empty folder.",
+            "Write the first trial's simulated logs into a new or empty directory.",
             "logs",
             Output.GENERATED_FOLDER,
         ),
@@ -54,11 +54,11 @@ def inject(
     settings: Sequence[str] = (),
     form: str = "syslog",
 ) -> Trials:
-    """Inject faults at stated times, and see second by second what follows.
+    """Inject faults at given times, and show what happens second by second.
 
-    Nothing else fails. With ``--repeat`` the same faults hit at other phases of all timers. It
-    prints the downtime of the median and of the worst trial, and the time of each milestone:
-    detection, promotion, the first write on the new master, and so on.
+    Nothing else fails. With ``--repeat``, the same faults occur at different phases of all timers.
+    The output is then the median and worst downtime, and the time of each milestone, such as
+    detection, promotion and the first write on the new master.
 
     Args:
         into: the design: a name from ``sengu list``, or a YAML file.
@@ -75,7 +75,7 @@ def inject(
         settings: overrides, each as ``path=value``.
         form: the format of ``--logs``: syslog, journal, docker, kubectl or cri.
 
-    Raises SpecError for a design or profile that is invalid, ValueError for any other argument.
+    Raises SpecError for an invalid design or profile, and ValueError for any other argument.
     """
     from sengu.experiments.api.arguments import read_workers
     from sengu.experiments.commands.inject.answer import Trials, ordered_trials, read_form

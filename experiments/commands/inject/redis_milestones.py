@@ -1,7 +1,8 @@
-"""The milestones of a Redis group, in the columns in which real failovers were measured.
+"""The milestones of a Redis group, in the same columns as the measurements of real failovers.
 
-Names and meanings are those of ``tests/fidelity/data/redis-real`` (README "Columns"): seconds
-since the first fault, absent if it did not happen. ``S1_...`` is the process ``s1@...``.
+Names and meanings follow ``tests/fidelity/data/redis-real`` (README "Columns"). Values are seconds
+since the first fault, and absent if the event did not occur. ``S1_...`` refers to process
+``s1@...``.
 """
 
 from __future__ import annotations
@@ -15,8 +16,8 @@ from sengu.models.sentinel.sentinel import Sentinel
 from sengu.models.sentinel.sentinels import Sentinels
 from sengu.sim.clock import NS_PER_S
 
-# Column -> the real log's event; "_first" and "_last" where more than one Sentinel may log it.
-# SLAVEOF NO ONE is sent at the tick that goes on to wait for the promotion.
+# Maps each column to its event in the real log. "_first" and "_last" are used where several
+# Sentinels may log it. SLAVEOF NO ONE is sent in the tick that starts waiting for the promotion.
 _ONCE: Final = {
     "elected": "+elected-leader",
     "selected_slave": "+selected-slave",
@@ -39,7 +40,7 @@ _HOST_FAULTS: Final = ("down", "hang", "isolate")
 
 
 def redis_milestones(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
-    """Return the measured columns, as the instruments of ``setup`` would have read them."""
+    """Return the measured columns as the instruments of ``setup`` would have recorded them."""
     instruments = Instruments(trial.world.kernel, setup)
     row = _detection(trial, log) | _sentinel_columns(trial, log)
     row |= _visible_addresses(trial, log, instruments)
@@ -51,7 +52,7 @@ def redis_milestones(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
 def sentinels_of(trial: Trial) -> tuple[Sentinel, ...]:
     """Return the Sentinels of the trial's store."""
     managers = trial.world.managers.values()
-    return next((one.programs for one in managers if isinstance(one, Sentinels)), ())
+    return next((manager.programs for manager in managers if isinstance(manager, Sentinels)), ())
 
 
 def _detection(trial: Trial, log: EventLog) -> Milestones:
@@ -69,15 +70,17 @@ def _detection(trial: Trial, log: EventLog) -> Milestones:
 
 
 def _sentinels(trial: Trial) -> dict[str, str]:
-    """Return the columns' prefixes (``S1``) of the Sentinel processes (``s1@a``)."""
-    return {one.name: one.name.partition("@")[0].upper() for one in sentinels_of(trial)}
+    """Map each Sentinel process (``s1@a``) to its column prefix (``S1``)."""
+    return {
+        sentinel.name: sentinel.name.partition("@")[0].upper() for sentinel in sentinels_of(trial)
+    }
 
 
 def _sentinel_columns(trial: Trial, log: EventLog) -> Milestones:
     row: Milestones = {}
     master = trial.old_master
     for process, prefix in _sentinels(trial).items():
-        found = {
+        events = {
             column: log.first(name, entity=process) for column, name in _BY_SENTINEL.items()
         } | {
             "sdown": log.first("+sdown", entity=process, role="master", name=master),
@@ -85,45 +88,46 @@ def _sentinel_columns(trial: Trial, log: EventLog) -> Milestones:
             "sdown_replica": log.first("+sdown", entity=process, role="slave"),
             "sdown_sentinel": log.first("+sdown", entity=process, role="sentinel"),
         }
-        row |= {f"{prefix}_{column}": event.at_s for column, event in found.items() if event}
+        row |= {f"{prefix}_{column}": event.at_s for column, event in events.items() if event}
     return row
 
 
 def _visible_addresses(trial: Trial, log: EventLog, instruments: Instruments) -> Milestones:
-    """The new address: at the leader from +promoted-slave on, at the others from +switch-master.
+    """Return when each Sentinel reports the new address.
 
-    First and last leave out the Sentinels of a host that was struck: the polls did not reach them.
+    The leader does so from +promoted-slave, the others from +switch-master. First and last exclude
+    Sentinels on a failed host, which the polls did not reach.
     """
     row: Milestones = {}
-    struck = {fault.target for fault in trial.config.faults if fault.kind in _HOST_FAULTS}
-    in_touch = []
+    failed_hosts = {fault.target for fault in trial.config.faults if fault.kind in _HOST_FAULTS}
+    reachable = []
     for process, prefix in _sentinels(trial).items():
         promoted = log.first("+promoted-slave", entity=process)
         switched = log.first("+switch-master", entity=process)
         changed = min((event.at_s for event in (promoted, switched) if event), default=None)
         if changed is not None:
             row[f"{prefix}_addr_visible"] = read = instruments.address_read(changed)
-            if process.partition("@")[2] not in struck:
-                in_touch.append(read)
-    if in_touch:
-        row["addr_visible_first"], row["addr_visible_last"] = min(in_touch), max(in_touch)
+            if process.partition("@")[2] not in failed_hosts:
+                reachable.append(read)
+    if reachable:
+        row["addr_visible_first"], row["addr_visible_last"] = min(reachable), max(reachable)
     return row
 
 
 def _two_masters(
     trial: Trial, log: EventLog, instruments: Instruments, known: Milestones
 ) -> Milestones:
-    """The new master's first write; the old one's return, demotion and link."""
+    """Return the new master's first write, and the old master's restart, demotion and resync."""
     row: Milestones = {}
     old = trial.old_master
     if "slaveof_noone_sent" in known:
-        begun = [
+        accepting_ns = [
             at_ns
             for address, meter in trial.servers.items()
             if address != old and (at_ns := meter.accepts_from(trial.fault_ns)) is not None
         ]
-        if begun:
-            writable_s = (min(begun) - trial.fault_ns) / NS_PER_S
+        if accepting_ns:
+            writable_s = (min(accepting_ns) - trial.fault_ns) / NS_PER_S
             row["new_master_first_write"] = instruments.first_write(writable_s)
     demotion = log.first("role", entity=old, role="slave")
     if demotion is None:
@@ -151,11 +155,11 @@ def _two_masters(
 
 
 def _writes(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
-    """Acknowledged writes: of the writer on the old master, and of one that follows its restart.
+    """Count acknowledged and lost writes, before the fault, after it and after a restart.
 
-    What is lost was acknowledged last: by the old master after its restart (``ret_lost``), else
-    after the fault, and only then before it. A restart without a failover is the exception: it
-    loses what was there before.
+    The most recently acknowledged writes are lost first: those after the restart (``ret_lost``),
+    then those after the fault, then those before it. The exception is a restart without a failover,
+    which loses the earlier writes.
     """
     meter = trial.servers[trial.old_master]
     back = log.first("started", entity=trial.old_master)
@@ -191,11 +195,13 @@ def _counts(trial: Trial, log: EventLog) -> Milestones:
         "final_master": _final_master(trial),
     }
     if tries:
-        # Whoever tries has just logged the epoch that it opened.
-        epochs = [log.all("+new-epoch", entity=one.entity) for one in tries]
+        # A Sentinel logs its new epoch immediately before +try-failover.
+        epochs = [log.all("+new-epoch", entity=attempt.entity) for attempt in tries]
         opened = [
-            max((e for e in own if e.at_s <= one.at_s), key=lambda e: e.at_s).words["epoch"]
-            for one, own in zip(tries, epochs, strict=True)
+            max((e for e in own_epochs if e.at_s <= attempt.at_s), key=lambda e: e.at_s).words[
+                "epoch"
+            ]
+            for attempt, own_epochs in zip(tries, epochs, strict=True)
         ]
         row["n_candidates_first_epoch"] = opened.count(opened[0])
         failed = log.first("-failover-abort-not-elected")
@@ -207,6 +213,6 @@ def _counts(trial: Trial, log: EventLog) -> Milestones:
 
 
 def _final_master(trial: Trial) -> str:
-    """Return the address that most of the running Sentinels give at the end."""
-    running = [one.answer for one in sentinels_of(trial) if one.process.running]
+    """Return the master address that most running Sentinels report at the end."""
+    running = [sentinel.answer for sentinel in sentinels_of(trial) if sentinel.process.running]
     return max(sorted(set(running)), key=running.count, default="")

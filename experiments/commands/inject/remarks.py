@@ -1,7 +1,7 @@
-"""Warnings about a trial: faults without effect, lagging replicas, an unfinished recovery.
+"""Warnings about a trial: faults without effect, diverged replicas, an unfinished recovery.
 
-Whether anything follows from a fault is not guessed at. Every draw belongs to a named thing, so the
-same trial without the fault has the same trace unless something followed from it.
+A fault's effect is tested, not guessed. Random numbers are keyed by entity, so the same trial
+without the fault has an identical trace if and only if the fault had no effect.
 """
 
 from __future__ import annotations
@@ -20,78 +20,82 @@ from sengu.sim.clock import NS_PER_S, format_duration
 from sengu.sim.trace import Record
 
 _FAULTS = "faults"
-"""Who logs that a fault begins and ends."""
+"""The entity that logs the beginning and end of a fault."""
 _HOUR_NS = 3600 * NS_PER_S
 
 
 def remarks_on(trial: Trial) -> Iterator[str]:
-    """Remarks on the faults of a trial that is over, in their order, and on its end.
+    """Yield remarks on each fault of a finished trial, and on its final state.
 
-    Runs trials of its own.
+    This runs additional trials.
     """
-    for place, fault in enumerate(trial.config.faults):
-        said = f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
+    for index, fault in enumerate(trial.config.faults):
+        label = f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
         if fault.kind == "kill" and trial.world.processes[fault.target].stays_dead:
-            yield f"{said}: it stays dead from then on, as no restart is set for it"
+            yield f"{label}: the process stays down, because it has no restart setting"
         program = trial.world.processes[fault.target].program if fault.kind == "restart" else None
         if isinstance(program, OrderlyProgram):
-            yield f"{said}: it is killed; to stop it as systemctl does: down {fault.target}"
-        if _nothing_follows(trial, place, fault):
-            yield f"{said}: nothing follows from it in this trial; {_why_nothing(trial, fault)}"
+            yield f"{label}: this kills the process; for a clean stop, use: down {fault.target}"
+        if _has_no_effect(trial, index, fault):
+            yield f"{label}: no effect in this trial; {_explain_no_effect(trial, fault)}"
     for manager in trial.world.managers.values():
-        store, how = manager.store, "(pg_rewind, or pg_basebackup)"
+        store, procedure = manager.store, "(pg_rewind, or pg_basebackup)"
         if isinstance(manager, PatroniCluster):
-            how = "(patronictl reinit); with use-pg-rewind Patroni mends it"
+            procedure = "(patronictl reinit); with use-pg-rewind Patroni does this itself"
         for address in store.left_behind if isinstance(store, PostgresqlStore) else ():
             yield (
-                f"{address} gets no more writes: its log has something that the new primary lacks. "
-                f"Somebody must copy the data anew {how}"
+                f"{address} no longer replicates: its WAL has diverged from the new primary's. "
+                f"An operator must rebuild it {procedure}"
             )
     if reasons := still_failing(trial.world):
         instances: dict[str, list[str]] = {}
         for path, reason in reasons.items():
             instances.setdefault(reason, []).append(path)
-        said = "; ".join(f"{', '.join(paths)}: {reason}" for reason, paths in instances.items())
+        label = "; ".join(f"{', '.join(paths)}: {reason}" for reason, paths in instances.items())
         yield (
-            f"it is not over when the trial ends: {trial.world.service.second} ({said}). "
-            f"{_what_ends_it(trial)}"
+            f"not recovered when the trial ends: {trial.world.service.second} ({label}). "
+            f"{_describe_outlook(trial)}"
         )
 
 
-def _what_ends_it(trial: Trial) -> str:
-    """Look further, to see whether time does."""
+def _describe_outlook(trial: Trial) -> str:
+    """Run a longer trial, and say whether the design recovers by itself."""
     until_ns = trial.config.until_ns
     longer_ns = _HOUR_NS if until_ns < _HOUR_NS else 10 * until_ns
     later = run_trial(replace(trial.config, until_ns=longer_ns)).world
     if not still_failing(later):
         return f"To see more: --until {format_duration(longer_ns)}"
-    gone = sorted({fault.target for fault in later.board.faults})
-    stays = f"it stays so until {join_words(gone)} {'are' if gone[1:] else 'is'} back"
+    targets = sorted({fault.target for fault in later.board.faults})
+    outlook = f"this lasts until {join_words(targets)} {'are' if targets[1:] else 'is'} back"
     if trial.config.people is not None:
-        return f"Operators cannot help: {stays}" if gone else "The profile's operators do not help"
-    stays = stays if gone else "it stays so until somebody acts"
-    return f"Nobody is on call in a trial: {stays}. To have operators: --profile evidence-2026"
+        return (
+            f"Operators cannot help: {outlook}"
+            if targets
+            else "The profile's operators do not help"
+        )
+    outlook = outlook if targets else "this lasts until an operator acts"
+    return f"No operator is on call: {outlook}. To add one: --profile evidence-2026"
 
 
-def _why_nothing(trial: Trial, fault: FaultCommand) -> str:
-    """Because the target is gone for good by then, or by chance."""
-    for one in trial.config.faults:
-        same = one.target in (fault.target, fault.target.rpartition("@")[2])
-        if same and one.lasts_ns is None and one.at_ns < fault.at_ns:
-            before = f"{one.kind} {one.target} at {format_duration(one.at_ns)}"
-            lasts = format_duration(fault.at_ns - one.at_ns)
+def _explain_no_effect(trial: Trial, fault: FaultCommand) -> str:
+    """Explain a fault without effect: its target is already down permanently, or it is chance."""
+    for earlier in trial.config.faults:
+        same = earlier.target in (fault.target, fault.target.rpartition("@")[2])
+        if same and earlier.lasts_ns is None and earlier.at_ns < fault.at_ns:
+            before = f"{earlier.kind} {earlier.target} at {format_duration(earlier.at_ns)}"
+            lasts = format_duration(fault.at_ns - earlier.at_ns)
             return f"{before} has no end. To end it then: {before} for {lasts}"
-    return "it may at another moment of the timers' cycles: --repeat 100"
+    return "to try other phases of the timers: --repeat 100"
 
 
-def _nothing_follows(trial: Trial, place: int, fault: FaultCommand) -> bool:
-    at_ns, told = trial.start_ns + fault.at_ns, _logged_events(trial)
-    if any(one.time_ns == at_ns and one.entity == fault.target for one in told):
+def _has_no_effect(trial: Trial, index: int, fault: FaultCommand) -> bool:
+    at_ns, events = trial.start_ns + fault.at_ns, _logged_events(trial)
+    if any(event.time_ns == at_ns and event.entity == fault.target for event in events):
         return False
-    others = trial.config.faults[:place] + trial.config.faults[place + 1 :]
-    return _logged_events(run_trial(replace(trial.config, faults=others))) == told
+    others = trial.config.faults[:index] + trial.config.faults[index + 1 :]
+    return _logged_events(run_trial(replace(trial.config, faults=others))) == events
 
 
 def _logged_events(trial: Trial) -> list[Record]:
-    """The events that the systems log, without the faults themselves."""
+    """Return the events that the systems log, excluding the faults themselves."""
     return [record for record in trial.world.trace.records if record.entity != _FAULTS]

@@ -1,1 +1,1 @@
-"""A figure of a study that was kept, as a file."""
+"""Plot a stored study to a file."""

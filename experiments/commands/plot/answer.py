@@ -1,4 +1,4 @@
-"""A figure is drawn and written, if what was asked for fits its kind."""
+"""Validate the options of `sengu plot`, draw the figure and save it."""
 
 from __future__ import annotations
 
@@ -16,20 +16,22 @@ from sengu.models.base.spec.quantities import did_you_mean
 
 
 class Plotted(Answer):
-    """The files that have the figure."""
+    """The files to which the figure was saved."""
 
     def __init__(self, places: Sequence[Path]) -> None:
         self.places = places
 
     def parts(self) -> Iterable[str]:
-        return (Verbatim(f"wrote {one}") for one in self.places)
+        return (Verbatim(f"wrote {path}") for path in self.places)
 
     def json(self) -> object:
         return {"written": [*map(str, self.places)]}
 
 
-def plotted(kind: str, directory: Path, choice: Choice, size: str, out: Sequence[Path]) -> Plotted:
-    """Draw a figure of a finished study, to each file of ``out``."""
+def plot_study(
+    kind: str, directory: Path, choice: Choice, size: str, out: Sequence[Path]
+) -> Plotted:
+    """Draw a figure of a finished study, and save it to each path in ``out``."""
     if kind not in KINDS:
         hint = did_you_mean(kind, list(KINDS)) or f"; there are {', '.join(KINDS)}"
         raise NotDrawable(f"there is no figure '{kind[:60]}'{hint}")

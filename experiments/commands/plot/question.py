@@ -84,10 +84,10 @@ def plot(
         rows: for timeline, the most rows to show; by default eight.
     """
     from sengu.experiments.api.arguments import read_integer, read_long_split_brain
-    from sengu.experiments.commands.plot.answer import plotted
+    from sengu.experiments.commands.plot.answer import plot_study
     from sengu.experiments.figures.stored_study import Choice
 
     threshold_s = read_long_split_brain(long_split_brain)
     rows = None if rows is None else read_integer("rows", rows, 1, 1000)
     choice = Choice(tuple(designs), profile, by, metric, incident, threshold_s, rows)
-    return plotted(kind, directory, choice, size, [*map(Path, out or [f"{kind}.png"])])
+    return plot_study(kind, directory, choice, size, [*map(Path, out or [f"{kind}.png"])])

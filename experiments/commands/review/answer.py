@@ -34,7 +34,7 @@ class Page(Answer):
         self.ending = next((status for status in failures if status.exit_code), self.results.ending)
 
     def parts(self) -> Iterable[Table | str]:
-        """The verdicts on the SLO and on ``--decide``, the assumed rates, and the file."""
+        """Yield the SLO and ``--decide`` verdicts, the assumed rates, and the file name."""
         review = self._review
         verdicts = [*(slo.text for slo in self.results.promised), *self.results.decisions]
         yield from format_paragraph(verdicts)
@@ -42,7 +42,7 @@ class Page(Answer):
         yield f"{self.place}: {pluralise(len(review.designs), 'design')}, {review.years} years each"
 
     def json(self) -> object:
-        """The file and the results."""
+        """Return the file name and the results."""
         return {"page": str(self.place), "results": self.results.json()}
 
 

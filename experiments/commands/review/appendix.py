@@ -32,7 +32,7 @@ class Image(NamedTuple):
 
 
 def metrics_table(review: Review) -> Markup:
-    """All metrics, as `sengu run --all` prints them."""
+    """Render all metrics, as `sengu run --all` prints them."""
     return Markup(render_html(render_summary(review.all_summaries)))
 
 
@@ -45,12 +45,12 @@ def definitions(review: Review) -> Iterator[tuple[str, str]]:
 
 
 def comparison_tables(review: Review) -> Markup:
-    """The paired differences, as `sengu compare` prints them; empty for one design."""
+    """Render the paired differences, as `sengu compare` prints them; empty for one design."""
     return Markup(review.results.compare()._repr_html_() if review.recommendations else "")
 
 
 def downtime_figures(review: Review) -> Iterator[Image]:
-    """Downtime by cause, by stage and by year, and the comparison of several designs."""
+    """Yield the downtime by cause, by stage and by year, and the comparison of several designs."""
     for profile in review.profiles:
         for by in ("cause", "stage"):
             yield from _draw(review, "waterfall", profile=profile, by=by)
@@ -59,14 +59,14 @@ def downtime_figures(review: Review) -> Iterator[Image]:
 
 
 def incident_figures(review: Review) -> Iterator[Image]:
-    """Timelines of the incidents with most downtime, and of the longest split brain."""
+    """Yield timelines of the incidents with the most downtime, and of the longest split brain."""
     count = review.plan.incidents
     for point in review.plan.study.points if count else ():
         chosen: dict[str, None] = {}
-        for column, most in ((DOWNTIME.column, count), (SPLIT_BRAIN.column, 1)):
+        for column, limit in ((DOWNTIME.column, count), (SPLIT_BRAIN.column, 1)):
             where: dict[str, Any] = {"design": point.design_name, "profile": point.profile_name}
             with suppress(IncidentError):  # there was no incident
-                rows = worst_incidents(review.stored.directory, column, most, **where)
+                rows = worst_incidents(review.stored.directory, column, limit, **where)
                 chosen |= dict.fromkeys(rows[rows[column] > 0]["id"])
         for incident in chosen:
             yield from _draw(review, "timeline", incident=incident)

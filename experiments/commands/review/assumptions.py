@@ -1,4 +1,4 @@
-"""What a review rests on: guesses about the design, failure rates, and operators."""
+"""The assumptions of a review: guesses about the design, failure rates, and operators."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _ASSUMED: Final = re.compile(r"\bassum", re.IGNORECASE)
 _CITED: Final = re.compile(
     r"\(\d{4}\)|\b\d{4} to \d{4}\b|://|\b[\w-]+\.md\b|\bslide|\bmeasured\b", re.IGNORECASE
 )
-"""A source with its years, as in "Dean (2008)", an address, a file, the talk, or a measurement."""
+"""Matches a citation: a year as in "Dean (2008)", a URL, a file, the talk, or a measurement."""
 
 _EFFECTS: Final = {
     "kill": "crashes",
@@ -54,7 +54,7 @@ class Assumption(NamedTuple):
 
     @property
     def status(self) -> str:
-        """Whether anybody has measured it."""
+        """Whether the entry is measured or assumed."""
         return source_status(self.source)
 
 
@@ -88,7 +88,7 @@ def caveats(review: Review) -> Iterator[tuple[str, str]]:
 
 
 def _provenance(review: Review, name: str) -> Iterator[tuple[str, str]]:
-    """What was guessed and left out when the design was drafted from configuration files."""
+    """Yield what was guessed or omitted when the design was drafted from configuration files."""
     design = review.designs[name].spec
     if design.provenance is None:
         return
@@ -109,7 +109,7 @@ def _provenance(review: Review, name: str) -> Iterator[tuple[str, str]]:
 
 
 def main_cause(summary: DesignSummary, profile: ProfileSpec) -> str:
-    """The profile's entry that causes most downtime, with its share and its rate; may be empty."""
+    """Describe the profile entry that causes the most downtime, with its share and rate, or ""."""
     minutes = {cause: value.estimate for cause, value in summary.unserved_minutes_by_cause.items()}
     entries = [entry for entry in profile_entries(profile) if minutes.get(entry.name)]
     if not entries:
@@ -123,7 +123,7 @@ def main_cause(summary: DesignSummary, profile: ProfileSpec) -> str:
 def profile_entries(profile: ProfileSpec, review: Review | None = None) -> Iterator[Assumption]:
     """Yield the faults, planned work and operators of a profile.
 
-    With a ``review``, faults that strike nothing in its designs are left out.
+    With a ``review``, faults that affect nothing in its designs are omitted.
     """
     for name, fault in profile.faults.items():
         if review is None or any(targets_of(fault, d.spec) for d in review.designs.values()):
@@ -137,7 +137,7 @@ def profile_entries(profile: ProfileSpec, review: Review | None = None) -> Itera
 
 
 def operator_tasks(people: PeopleSpec) -> dict[str, Law]:
-    """The tasks of operators, each with the distribution of its duration."""
+    """Return the operators' tasks, each with the distribution of its duration."""
     return {
         "acknowledge a page": people.acknowledge,
         "fix a machine": people.fix,
@@ -147,7 +147,7 @@ def operator_tasks(people: PeopleSpec) -> dict[str, Law]:
 
 
 def _describe_fault(fault: FaultSpec) -> str:
-    """Such as "each host hangs twice a year, typically for 5 s"."""
+    """Describe a fault, such as "each host hangs twice a year, typically for 5 s"."""
     target = STRUCK[fault.on] if isinstance(fault.on, str) else join_words([*fault.on], "or")
     effect = _EFFECTS.get(fault.fault, f"has the fault {fault.fault}")
     if fault.every is None:
@@ -160,5 +160,5 @@ def _describe_fault(fault: FaultSpec) -> str:
 
 
 def _typical(law: Law) -> str:
-    """The median of a distribution that has one as a parameter, or else its mean."""
+    """Format the median of a distribution that has one as a parameter, or else its mean."""
     return format_seconds(getattr(law, "median_s", law.mean_s))

@@ -20,12 +20,12 @@ Path = tuple[str, ...]
 
 
 def describe_differences(first: DesignSpec, other: DesignSpec) -> str:
-    """The differences of ``other`` in a sentence; empty if there are none, or too many."""
-    found = differences(first, other)
-    if not 0 < len(found) <= MAX_DIFFERENCES:
+    """Describe how ``other`` differs in one sentence; empty if it does not, or in too many ways."""
+    changes = differences(first, other)
+    if not 0 < len(changes) <= MAX_DIFFERENCES:
         return ""
-    *some, last = found
-    return f"{', '.join(some)}, and {last}" if some else last
+    *leading, last = changes
+    return f"{', '.join(leading)}, and {last}" if leading else last
 
 
 def differences(first: DesignSpec, other: DesignSpec) -> list[str]:
@@ -34,7 +34,7 @@ def differences(first: DesignSpec, other: DesignSpec) -> list[str]:
 
 
 def _hosts(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
-    """Hosts that were added, moved or removed."""
+    """Yield the hosts that were added, moved or removed."""
     sites = len(first.sites)
     seen = {*first.sites}
     servers = _count(first)
@@ -60,12 +60,12 @@ def _hosts(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
 
 
 def _programs(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
-    """Changes in the number or placement of programs, on the hosts of both designs."""
+    """Yield changes in the number or placement of programs on the hosts that both designs have."""
     before, now = _places(first), _places(other)
     both = {*first.hosts} & {*other.hosts}
     for system in {**before, **now}:
         old, new = (
-            [host for host in found.get(system, []) if host in both] for found in (before, now)
+            [host for host in places.get(system, []) if host in both] for places in (before, now)
         )
         if len(old) != len(new):
             words = system.singular if len(new) == 1 else system.plural
@@ -75,11 +75,11 @@ def _programs(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
 
 
 def _places(design: DesignSpec) -> dict[System, list[str]]:
-    found: dict[System, list[str]] = {}
+    hosts: dict[System, list[str]] = {}
     for program in design.programs():
         if program.text:
-            found.setdefault(program.system, []).append(program.host)
-    return found
+            hosts.setdefault(program.system, []).append(program.host)
+    return hosts
 
 
 def _count(design: DesignSpec) -> dict[System, int]:
@@ -91,7 +91,7 @@ def _ordinal(number: int) -> str:
 
 
 def _values(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
-    """Changed options of programs and of the network."""
+    """Yield the changed options of programs and of the network."""
     placed = {tuple(map(str, program.place)) for program in (*first.programs(), *other.programs())}
     for path, old, new in _changes(resolved_tree(first), resolved_tree(other)):
         is_text = path[0] in ("title", "description", "provenance")

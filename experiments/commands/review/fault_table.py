@@ -44,7 +44,7 @@ def fault_rows(outcomes: Sequence[FaultOutcome], design: DesignSpec) -> Iterator
 
 
 def _describe(group: Sequence[FaultOutcome], design: DesignSpec) -> str:
-    """Faults of one kind in a sentence, such as "Host a or b dies"."""
+    """Describe a group of faults in a sentence, such as "Host a or b dies"."""
     clauses = [clause_of(outcome.fault, design) for outcome in group]
     targets: dict[str, list[str]] = {}
     for template, target in clauses:

@@ -45,7 +45,7 @@ _HELPERS: Final = {
 
 
 def render_page(review: Review) -> str:
-    """The whole document. Equal reviews give equal bytes, except for the date."""
+    """Render the whole document. Equal reviews give identical bytes, except for the date."""
     template = environment("sengu.experiments.commands.review").get_template("page.html")
     return template.render(
         _HELPERS,
@@ -59,7 +59,7 @@ def render_page(review: Review) -> str:
 
 
 def _today() -> str:
-    """The date, or that of SOURCE_DATE_EPOCH for a reproducible page.
+    """Return the date, or that of SOURCE_DATE_EPOCH for a reproducible page.
 
     https://reproducible-builds.org/specs/source-date-epoch/
     """

@@ -32,12 +32,12 @@ if TYPE_CHECKING:
     from sengu.experiments.study.plan import Study
 
 _DEFAULT_RUNS: Final = 240
-"""The runs of all designs and profiles together: two minutes on two cores for the largest."""
+"""The default total of runs over all designs and profiles: two minutes on two cores at most."""
 
 
 @dataclass(frozen=True)
 class PagePlan:
-    """Everything that is known of a page before anything is simulated.
+    """The plan of a review page, made before anything is simulated.
 
     Attributes:
         study: the main study.
@@ -127,12 +127,12 @@ def page_plan(
 
 
 def _costs(prices: Prices) -> list[str]:
-    given = {"host": prices.host, "minute": prices.minute}
-    return [f"--{name}-costs={prices.typed(price)}" for name, price in given.items() if price]
+    by_name = {"host": prices.host, "minute": prices.minute}
+    return [f"--{name}-costs={prices.typed(price)}" for name, price in by_name.items() if price]
 
 
 def _read_ranges(varied: Varied) -> dict[str, Sequence[str]]:
-    """The two values of each varied path."""
+    """Return the low and high value of each varied path."""
     variations = read_variations(varied, "sensitivity") if varied else ()
     for variation in variations:
         if len(variation.values) != 2:
@@ -157,5 +157,5 @@ def _decision_options(decide: str | None, worth: float, max_years: int | None) -
 
 
 def _argument(source: DesignLike | ProfileLike) -> str:
-    """The command-line argument for a design or profile."""
+    """Return the command-line argument for a design or profile."""
     return str(source) if isinstance(source, (str, Path)) else getattr(source, "name", "a-dict")

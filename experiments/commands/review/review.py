@@ -101,8 +101,10 @@ class Review:
         return self.stored.summaries()
 
     def summaries(self, design: str) -> list[DesignSummary]:
-        """A design's summary under each profile in which a run has finished."""
-        return [found for found in self.all_summaries if found.design == design and found.runs]
+        """Return a design's summary under each profile in which a run has finished."""
+        return [
+            summary for summary in self.all_summaries if summary.design == design and summary.runs
+        ]
 
 
 def run_review(
@@ -156,7 +158,7 @@ def _review_design(plan: PagePlan, name: str, execution: Execution) -> DesignRev
 
 
 def _recommend(stored: StudyResult) -> dict[str, Recommendation]:
-    """The recommendation under each profile in which several designs have finished runs."""
+    """Return the recommendation under each profile in which several designs have finished runs."""
     by_profile: dict[str, list[DesignSummary]] = {}
     for summary in stored.summaries():
         if summary.runs:

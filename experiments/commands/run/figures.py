@@ -143,11 +143,11 @@ def _heat(study: StoredStudy, place: Place) -> Axes:
 def _pareto(study: StoredStudy, place: Place) -> Axes:
     from sengu.experiments.figures.pareto import plot_pareto
     from sengu.experiments.figures.stored_study import hosts_of
-    from sengu.experiments.study.analysis.pareto import TRADED, trades_known
+    from sengu.experiments.study.analysis.pareto import TRADED, compare_trade_offs
 
     hosts = hosts_of(study.document)
     runs = study.runs(*(metric.column for metric in TRADED))
-    known = trades_known(runs, study.chosen_summaries, hosts)
+    known = compare_trade_offs(runs, study.chosen_summaries, hosts)
     return plot_pareto(study.finished_summaries, hosts, place.axes(), known, seed=study.seed)
 
 

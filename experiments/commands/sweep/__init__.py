@@ -1,1 +1,1 @@
-"""Several values of a setting, every combination in the same years."""
+"""Sweep parameters: simulate every combination of values with common random numbers."""

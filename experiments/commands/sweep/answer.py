@@ -21,7 +21,7 @@ from sengu.experiments.results.summary_table import to_json
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.analysis.assumed_rates import points_of
 from sengu.experiments.study.analysis.loads import differ, read_balances, render_balances
-from sengu.experiments.study.analysis.no_effect import idle_values
+from sengu.experiments.study.analysis.no_effect import describe_ineffective
 from sengu.experiments.study.analysis.stages import stuck_clients
 from sengu.experiments.study.analysis.sweep import combinations, label, render_sweep
 from sengu.experiments.study.analysis.sweep_conclusion import CONCLUDED, PAIRED_BY, conclude
@@ -99,7 +99,7 @@ class Sweep(Results):
         title = f"{self.base} under {summaries[0].profile}, {pluralise(runs, 'run')} a point"
         yield render_sweep(summaries, title)
         balances = read_balances(self.directory, summaries)
-        idle = idle_values(summaries, self.paths, points[0]) if points else []
+        idle = describe_ineffective(summaries, self.paths, points[0]) if points else []
         if differ(balances):
             yield from render_balances(balances, points)
         if self.conclusion:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.commands.tune.choices import BEST, TODAY
 from sengu.experiments.commands.tune.measuring import Measured
-from sengu.experiments.figures.labels import foot, head, log_ticks, settle
+from sengu.experiments.figures.labels import apply_layout, log_ticks, set_footnote, set_heading
 from sengu.experiments.figures.palette import DESIGNS, INK, MUTED, WHITE
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import house_style
@@ -47,9 +47,9 @@ def plot_choices(
         ax.set_ylabel("needless failovers a year")
         log_ticks(ax.xaxis, unit_s=1)
         ax.grid(True)
-        head(ax, title)
-        foot(ax, "Better is left and down. Dots: what else was tried, measured roughly.")
-        settle(ax)
+        set_heading(ax, title)
+        set_footnote(ax, "Better is left and down. Dots: what else was tried, measured roughly.")
+        apply_layout(ax)
         _name(ax, choices)
     return ax
 

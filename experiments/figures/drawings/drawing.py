@@ -45,7 +45,7 @@ _SERVICE: Final = {
 
 
 class Drawing(NamedTuple):
-    """A design laid out for drawing. ``assumed``: the boxes of hosts that sengu made up."""
+    """A design laid out for drawing. ``assumed`` holds the boxes of hosts that sengu assumed."""
 
     design: DesignSpec
     topology: Topology
@@ -104,7 +104,7 @@ def draw(design: DesignSpec, *, small: bool = False) -> Drawing:
 
 
 def scene_at_rest(topology: Topology) -> Scene:
-    """The roles and the replication that the design file gives."""
+    """Return the scene with the roles and replication stated in the design file."""
     return Scene(
         processes={
             address_of(server): ProcessState(MASTER, "leading")
@@ -118,7 +118,7 @@ def scene_at_rest(topology: Topology) -> Scene:
 
 
 def service_status(scene: Scene) -> ProcessState:
-    """The text and look of the strip that says what users get."""
+    """Return the text and look of the status strip, which shows the state of the service."""
     status = _SERVICE[scene.service]
     split = [store for store, masters in scene.masters.items() if len(masters) > 1]
     if split and len(scene.masters) > 1:
@@ -127,7 +127,7 @@ def service_status(scene: Scene) -> ProcessState:
 
 
 def drawn_hosts(drawing: Drawing, scene: Scene) -> Iterator[DrawnHost]:
-    """The hosts and their programs in a scene."""
+    """Yield the hosts and their programs in a scene."""
     for name, box in drawing.layout.hosts.items():
         programs = []
         for program in drawing.topology.programs[name]:
@@ -144,7 +144,7 @@ def drawn_hosts(drawing: Drawing, scene: Scene) -> Iterator[DrawnHost]:
 
 
 def drawn_arrows(drawing: Drawing, scene: Scene) -> Iterator[Arrow]:
-    """The arrows of a scene, the least important first so that they lie underneath."""
+    """Yield the arrows of a scene, least important first, so that those are drawn underneath."""
     topology, flowing = drawing.topology, scene.replication
     connected = {*flowing, *((target, source) for source, target in flowing)}
     fed = {target for _, target in flowing}
@@ -168,7 +168,7 @@ def drawn_arrows(drawing: Drawing, scene: Scene) -> Iterator[Arrow]:
 def _arrow(drawing: Drawing, kind: ArrowKind, pair: Pair, source: str, target: str) -> Arrow:
     layout = drawing.layout
     start, end = layout.hosts[source], layout.hosts[target]
-    # An end that is no drawn program is at the host's name.
+    # An endpoint that is not a drawn program attaches to the host's name.
     y1, y2 = (
         layout.programs.get(address, box).y + 9
         for address, box in zip(pair, (start, end), strict=True)
@@ -195,11 +195,13 @@ def _arrow(drawing: Drawing, kind: ArrowKind, pair: Pair, source: str, target: s
 
 
 def describe(drawing: Drawing, scene: Scene) -> str:
-    """The drawing as text, for screen readers."""
+    """Describe the drawing as text, for screen readers."""
     site_of = {host: site for site, hosts in drawing.topology.sites.items() for host in hosts}
     sentences = [f"{a} and {b} are partitioned." for a, b in sorted(scene.broken_links)]
     for host in drawn_hosts(drawing, scene):
-        runs = "; ".join(f"{found.name} {found.badge.lower()}".strip() for found in host.programs)
+        runs = "; ".join(
+            f"{program.name} {program.badge.lower()}".strip() for program in host.programs
+        )
         state = f" is {host.state}" if host.state else ""
         sentences.append(f"{host.name} at {site_of[host.name]}{state}: {runs or 'no program'}.")
     return " ".join(sentences)

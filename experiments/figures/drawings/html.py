@@ -22,7 +22,7 @@ _PACKAGE: Final = "sengu.experiments.figures.drawings"
 
 @cache
 def environment(*packages: str) -> Environment:
-    """The Jinja environment for the ``templates/`` of this package and of the given ones."""
+    """Return the Jinja environment for the ``templates/`` of this package and the given ones."""
     jinja = Environment(
         loader=ChoiceLoader([PackageLoader(package) for package in (*packages, _PACKAGE)]),
         autoescape=True,
@@ -58,7 +58,7 @@ def svg(drawing: shapes.Drawing, scene: Scene | None = None) -> Markup:
 
 
 def drawing_html(name: str, design: DesignSpec) -> str:
-    """The drawing of a design with its title and legend, for a notebook."""
+    """Render a design's drawing with its title and legend, for a notebook."""
     return environment().get_template("drawing.html").render(name=name, drawing=shapes.draw(design))
 
 

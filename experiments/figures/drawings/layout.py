@@ -25,7 +25,7 @@ CHIP: Final = 17
 BADGE: Final = 72
 """The width of the label that gives a server's role."""
 STATUS: Final = 30
-"""The height of the strip below the sites, which says what users get."""
+"""The height of the status strip below the sites."""
 LETTER: Final = 7.2
 """The approximate width of a 13 px letter."""
 BOLD_LETTER: Final = 8.6
@@ -81,12 +81,12 @@ class Layout(NamedTuple):
 
 
 def text_length(text: str) -> int:
-    """The width of a text in Latin letters; a CJK character counts as two."""
+    """Return the width of a text in Latin letters; a CJK character counts as two."""
     return sum(2 if east_asian_width(letter) in "WF" else 1 for letter in text)
 
 
 def program_name(program: PlacedProgram) -> str:
-    """The label of a program, without a server's initial role: its badge has the current one."""
+    """Return a program's label without its initial role, since the badge shows the current one."""
     return program.text.partition(", ")[0] if program.system.stores_data else program.text
 
 
@@ -143,7 +143,7 @@ def _host_width(topology: Topology, spacing: Spacing) -> int:
 def _slots(
     programs: Sequence[PlacedProgram], width: int, spacing: Spacing
 ) -> Iterator[tuple[str, Box]]:
-    """The box of each program, relative to its host: first the rows, then the chips."""
+    """Yield the box of each program relative to its host: first the rows, then the chips."""
     rows = [program for program in programs if spacing.named or program.system.stores_data]
     for number, program in enumerate(rows):
         yield address_of(program), Box(6, HOST_HEAD + ROW * number, width - 12, CHIP)
@@ -169,7 +169,7 @@ def _columns(topology: Topology) -> dict[str, int]:
 
 
 def _tops(topology: Topology, columns: dict[str, int], heights: dict[str, int]) -> dict[str, int]:
-    """The upper edge of each host. The servers of a store start level; other hosts go below."""
+    """Return the upper edge of each host. A store's servers are aligned; other hosts go below."""
     tops: dict[str, int] = {}
     free = [SITE_HEAD] * 3
     stored = topology.data_hosts
@@ -205,7 +205,7 @@ def _site_box(hosts: list[Box], column: int, bottom: int, padding: int) -> Box:
 
 
 def _links(sites: dict[str, Box]) -> Iterator[tuple[tuple[str, str], Box]]:
-    """Links span the gap between two sites: above the arrows, or below those to a middle site."""
+    """Yield the link between each two sites: above the arrows, or below those to a middle site."""
     for pair in combinations(sites, 2):
         left, right = sorted(sites[site] for site in pair)
         start = left.x + left.width

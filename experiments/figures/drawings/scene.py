@@ -128,8 +128,8 @@ def key_scenes(
 ) -> tuple[Scene, Scene, Scene]:
     """Pick the scenes before, during and after a failure; ``end_s`` is the end of the trial.
 
-    "After" is the last. "During" shows the ``harm`` unless "after" does. Among the candidates it
-    shows the fault itself if any does, then the worst that users get, and is then the longest.
+    "After" is the last scene. "During" shows the ``harm`` unless "after" already does. Ties are
+    broken by whether the fault is visible, then by the severity for users, then by duration.
     """
     ends_s = [*(scene.at_s for scene in scenes[1:]), end_s]
 
@@ -146,7 +146,7 @@ def key_scenes(
 
 
 def _infrastructure(world: World) -> Scene:
-    """A scene with the hosts and the network only."""
+    """Return a scene with only the state of the hosts and the network."""
     site_of = {name: host.site for name, host in sorted(world.service.design.hosts.items())}
     routes = set(combinations(site_of, 2))
     closed = {pair for pair in routes if not world.network.route(*pair).open}
@@ -175,7 +175,7 @@ def _infrastructure(world: World) -> Scene:
 
 
 def _process_states(world: World, lanes: Sequence[Lane]) -> Iterator[tuple[str, ProcessState]]:
-    """Later states of one address override earlier ones."""
+    """Yield the state of each process; later entries for an address override earlier ones."""
     # An operator may start a monitor during the run, so managers are asked each time.
     monitors = (lane for manager in world.managers.values() for lane in manager.lanes)
     for lane in (*lanes, *monitors):

@@ -47,14 +47,16 @@ class Topology(NamedTuple):
 
 
 def address_of(program: PlacedProgram) -> str:
-    """The name of a program's process in a simulation, such as ``redis@a``."""
+    """Return the name of a program's process in a simulation, such as ``redis@a``."""
     return f"{program.process}@{program.host}"
 
 
 def topology_of(design: DesignSpec) -> Topology:
-    """Collect what a drawing shows of a design."""
+    """Collect the parts of a design that a drawing shows."""
     drawn = [program for program in design.programs() if program.text]
-    on_host = {host: [found for found in drawn if found.host == host] for host in design.hosts}
+    on_host = {
+        host: [program for program in drawn if program.host == host] for host in design.hosts
+    }
     members = dict(_boxes(design, on_host))
     sites: dict[str, list[str]] = {}
     programs = {}
@@ -92,7 +94,9 @@ def topology_of(design: DesignSpec) -> Topology:
 def _boxes(
     design: DesignSpec, on_host: dict[str, list[PlacedProgram]]
 ) -> Iterator[tuple[str, list[str]]]:
-    """Each box with its hosts: those of a site that run only the same applications share one."""
+    """Yield each box with its hosts. Hosts of one site that run only the same applications share
+    one.
+    """
     identical: dict[object, list[str]] = {}
     for name, host in design.hosts.items():
         own = on_host[name]
@@ -114,7 +118,7 @@ def _replication(servers: list[PlacedProgram]) -> list[tuple[str, str]]:
 
 
 def undrawn_parts(design: DesignSpec) -> Iterator[str]:
-    """Describe what a drawing leaves out: what runs on every host, and who calls whom."""
+    """Describe what a drawing omits, such as programs that run on every host."""
     if design.consul is not None:
         yield "a Consul agent on every host"
         for name, service in design.consul.services.items():

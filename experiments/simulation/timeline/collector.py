@@ -1,4 +1,4 @@
-"""Collects the intervals of a world's lanes while it runs: a meter a lane, attached beforehand."""
+"""Record the state of each timeline lane while a world runs, with one meter for each lane."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from sengu.sim.watch import Watch
 
 
 class Collector:
-    """Collector of a timeline's states during a run.
+    """A recorder of lane states. Create it before the run starts.
 
-    ``bars`` holds, lane by lane from top to bottom, the intervals (state, start ns, end ns).
+    `bars` returns the intervals of a lane as (state, start_ns, end_ns).
     """
 
     def __init__(self, world: World) -> None:
@@ -29,41 +29,47 @@ class Collector:
         self._lower = [lane.name for lane in lower]
         self._monitors: dict[str, list[str]] = {name: [] for name in world.stores}
         for lane in (*upper, *lower):
-            self._follow(lane)
+            self._add_lane(lane)
         for manager in world.managers.values():
-            self._meet_monitors(manager)
-            # An operator may set up another one during the run.
+            self._add_monitors(manager)
+            # An operator may start another monitor during the run.
             path = f"timeline/monitors/{manager.store.name}"
             names = partial(_monitors, manager)
-            Watch(world.kernel, path, names, partial(self._joined, manager), initial=names())
+            Watch(
+                world.kernel,
+                path,
+                names,
+                partial(self._on_monitors_changed, manager),
+                initial=names(),
+            )
 
-    def _joined(self, manager: Manager, names: tuple[str, ...]) -> None:
-        self._meet_monitors(manager)
+    def _on_monitors_changed(self, manager: Manager, names: tuple[str, ...]) -> None:
+        self._add_monitors(manager)
 
-    def _meet_monitors(self, manager: Manager) -> None:
+    def _add_monitors(self, manager: Manager) -> None:
         for lane in manager.lanes:
             if lane.name not in self.kinds:
                 self._monitors[manager.store.name].append(lane.name)
-                self._follow(lane)
+                self._add_lane(lane)
 
-    def _follow(self, lane: Lane) -> None:
+    def _add_lane(self, lane: Lane) -> None:
         self.kinds[lane.name] = lane.kind
         self.groups[lane.name] = lane.group or lane.name
         self._bars[lane.name] = []
         path = f"timeline/{lane.name}"
-        # The first reading is taken when the kernel next settles: at this very instant.
+        # The first reading is taken when the kernel next settles, at the same simulated time.
         meter = StateMeter(self.world.kernel, path, lane.read, initial="")
-        meter.listen(partial(self._held, lane.name))
+        meter.listen(partial(self._record, lane.name))
         self._meters.append(meter)
 
-    def _held(self, lane: str, state: str, start_ns: int, end_ns: int) -> None:
+    def _record(self, lane: str, state: str, start_ns: int, end_ns: int) -> None:
         bars = self._bars[lane]
         if bars and bars[-1][0] == state and bars[-1][2] == start_ns:
             start_ns = bars.pop()[1]
         bars.append((state, start_ns, end_ns))
 
     def close(self) -> None:
-        """Finish the intervals that are open now."""
+        """Close the intervals that are still open."""
         for meter in self._meters:
             meter.close()
 

@@ -1,6 +1,6 @@
-"""The lanes of a world's timeline, from hosts to users, and how each is read.
+"""The lanes of a world's timeline, from hosts to users, and the functions that read their states.
 
-The lanes of servers and monitors are those that their systems define (``models/*/system.py``).
+The lanes of servers and monitors are defined by their systems (``models/*/system.py``).
 """
 
 from __future__ import annotations
@@ -30,19 +30,19 @@ def host_lane(name: str) -> str:
 
 
 def name_lane(published: PublishedName) -> str:
-    """Return the lane of a published name: without the domain, which all have in common."""
+    """Return the lane name of a published DNS name, without the common domain."""
     return NAME_PREFIX + published.name.partition(".service.")[0].partition(".node.")[0]
 
 
 def load_lane(instance: Application) -> str:
-    """Return the name of the lane of what the callers of an instance send it."""
+    """Return the name of the lane that shows an instance's incoming load."""
     return f"load on {instance.process.path}"
 
 
 def upper_lanes(world: World) -> list[Lane]:
     """Return the lanes above the monitors: machines, and the servers of all stores."""
     hosts = [
-        Lane(host_lane(name), "host", _host(world, host))
+        Lane(host_lane(name), "host", _host_reader(world, host))
         for name, host in world.hosts.items()
         if name != PUBLIC
     ]
@@ -50,41 +50,46 @@ def upper_lanes(world: World) -> list[Lane]:
 
 
 def lower_lanes(world: World) -> list[Lane]:
-    """Return the lanes below the monitors: clusters, names, load, and what users get."""
+    """Return the lanes below the monitors: clusters, names, load, applications and users."""
     service = world.service
     lanes = world.cluster_lanes
     instances = [
-        one
+        instance
         for group in world.applications.values()
-        for one in sorted(group, key=lambda instance: by_number(instance.process.path))
+        for instance in sorted(group, key=lambda instance: by_number(instance.process.path))
     ]
     if world.names is not None and (host := names_host(world)):
-        lanes.append(Lane(NAMES_PREFIX + host, "names", _names(world.names, host)))
+        lanes.append(Lane(NAMES_PREFIX + host, "names", _names_reader(world.names, host)))
     for front in reversed(world.fronts.values()):
         lanes += front.lanes
     lanes += [
-        Lane(one.process.path, "script", partial(_script, one))
-        for _, one in sorted(world.scripts.items())
+        Lane(script.process.path, "script", partial(_script_state, script))
+        for _, script in sorted(world.scripts.items())
     ]
     lanes += [
-        Lane(load_lane(one), "load", partial(_load, one), f"load on {one.name}")
-        for one in instances
-        if one.callers
+        Lane(
+            load_lane(instance), "load", partial(_load_state, instance), f"load on {instance.name}"
+        )
+        for instance in instances
+        if instance.callers
     ]
-    lanes += [Lane(name_lane(one), "name", partial(_state_of, one)) for one in service.published]
-    lanes += [Lane(one.process.path, "application", _application(world, one)) for one in instances]
+    lanes += [Lane(name_lane(name), "name", partial(_state_of, name)) for name in service.published]
+    lanes += [
+        Lane(instance.process.path, "application", _application_reader(world, instance))
+        for instance in instances
+    ]
     return [*lanes, Lane(CLASS_LANE, "class", lambda: service.second)]
 
 
 def names_host(world: World) -> str:
-    """Return the first host of an application that has a hosts file of Consul's names, or ""."""
+    """Return the first application host whose hosts file is rendered from Consul, or ""."""
     if world.names is None:
         return ""
-    hosts = (one.process.host.name for one in world.instances)
+    hosts = (instance.process.host.name for instance in world.instances)
     return next((host for host in hosts if host in world.names.templates), "")
 
 
-def _host(world: World, host: Host) -> Callable[[], str]:
+def _host_reader(world: World, host: Host) -> Callable[[], str]:
     others = [name for name in world.hosts if name not in (host.name, PUBLIC)]
     routes = [world.network.route(host.name, other) for other in others]
 
@@ -101,8 +106,8 @@ def _host(world: World, host: Host) -> Callable[[], str]:
     return condition
 
 
-def _names(names: Names, host: str) -> Callable[[], str]:
-    """Whether the hosts file says what Consul says, and dnsmasq is there to be asked."""
+def _names_reader(names: Names, host: str) -> Callable[[], str]:
+    """Return a reader for whether dnsmasq runs and the hosts file matches Consul's catalogue."""
     template, dnsmasq, file = names.templates[host], names.dnsmasqs[host], names.files[host]
 
     def condition() -> str:
@@ -113,14 +118,14 @@ def _names(names: Names, host: str) -> Callable[[], str]:
     return condition
 
 
-def _script(script: Script) -> str:
+def _script_state(script: Script) -> str:
     if script.over and not script.process.alive:
         return "has ended"
     return script.process.halt or "runs"
 
 
-def _load(instance: Application) -> str:
-    """How much of its callers' requests an instance gets."""
+def _load_state(instance: Application) -> str:
+    """Classify the share of its callers' requests that an instance receives."""
     if instance.overloaded:
         return "overloaded"
     if not instance.load_per_s:
@@ -129,7 +134,7 @@ def _load(instance: Application) -> str:
     return "all" if instance.load_per_s > 0.999 * offered_per_s else "some"
 
 
-def _application(world: World, instance: Application) -> Callable[[], str]:
+def _application_reader(world: World, instance: Application) -> Callable[[], str]:
     down_below = world.service.design.applications[instance.name].down_below
 
     def condition() -> str:
@@ -137,7 +142,7 @@ def _application(world: World, instance: Application) -> Callable[[], str]:
             return "failing"
         if instance.success_share < 1.0:
             return "some fail"
-        # Writes that reach a master which has been replaced will be lost.
+        # Writes to a master that has been replaced will be lost.
         stale = any(
             pool.writes_to is not None and world.managers[pool.store].superseded(pool.writes_to)
             for pool in instance.pools

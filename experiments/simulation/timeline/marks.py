@@ -20,21 +20,23 @@ from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.system import Fields
 from sengu.sim.trace import Record
 
-_OF_SWAPS: Final = frozenset(
+_SWAP_EVENTS: Final = frozenset(
     {"swap-begins", "swap-done", "swap-goes-wrong", "swap-given-up", "swap-skipped", "swap-back"}
 )
-_LABELS: Final = {event: label for one in SYSTEMS for event, label in one.marks.items()}
-"""An event that several systems log means the same in all of them."""
-_OF_MEMBERS: Final = {"EventMemberFailed": "failed", "EventMemberJoin": "joined"}
+_LABELS: Final = {event: label for system in SYSTEMS for event, label in system.marks.items()}
+"""An event that several systems log has the same label in all of them."""
+_MEMBER_EVENTS: Final = {"EventMemberFailed": "failed", "EventMemberJoin": "joined"}
 
 
 @dataclass(frozen=True)
 class Places:
-    """Maps the entities of the trace to lanes.
+    """Maps trace entities to lanes.
 
-    ``of_checks``: by (host, check), the name that it publishes or the backend that it judges;
-    ``of_nodes``: by external node, the name that it is; ``of_files``: by the consul-template that
-    writes it; ``of_stores``: by store, its first server.
+    Attributes:
+        of_checks: by (host, check), the lane of the published name or the checked backend.
+        of_nodes: by external node, the lane of its name.
+        of_files: by consul-template process, the lane of the file that it renders.
+        of_stores: by store, the lane of its first server.
     """
 
     targets: TargetNames
@@ -46,24 +48,25 @@ class Places:
 
     @classmethod
     def in_world(cls, world: World) -> Places:
-        """Return the places of a world's events."""
+        """Build the mapping for a world."""
         host = names_host(world)
         return cls(
             targets=world.targets.names,
-            of_checks=_of_checks(world),
+            of_checks=_check_lanes(world),
             of_nodes={
-                one.name.partition(".node.")[0]: name_lane(one) for one in world.service.published
+                name.name.partition(".node.")[0]: name_lane(name)
+                for name in world.service.published
             },
             of_files={f"consul-template@{host}": NAMES_PREFIX + host} if host else {},
             of_stores={name: min(store.servers) for name, store in world.stores.items()},
         )
 
     def has_lane(self, target: str) -> bool:
-        """Whether the lane of a fault's target is its own: that of a path is a host's."""
+        """Return whether a fault's target has its own lane; a link borrows that of a host."""
         return target in self.targets.processes or target in self.targets.site_of
 
     def of_target(self, target: str) -> str:
-        """Return the lane that shows a fault's target; that of a site or pair is its first host."""
+        """Return the lane that shows a fault's target; a site or link uses its first host."""
         if target in self.targets.processes:
             return target
         if target in self.targets.site_of:
@@ -75,7 +78,7 @@ class Places:
         return host_lane(min(self.targets.hosts_of(ends[0]), default=""))
 
 
-def _of_checks(world: World) -> dict[tuple[str, str], str]:
+def _check_lanes(world: World) -> dict[tuple[str, str], str]:
     consul = world.service.design.consul
     places: dict[tuple[str, str], str] = {}
     for service in consul.services.values() if consul is not None else ():
@@ -86,13 +89,15 @@ def _of_checks(world: World) -> dict[tuple[str, str], str]:
                         host = address.partition("@")[2]
                         places[host, service.check.check_id] = name_lane(name)
         elif service.http_check is not None:
-            for one in world.applications[service.of]:
-                places[one.process.host.name, service.http_check.check_id] = load_lane(one)
+            for instance in world.applications[service.of]:
+                places[instance.process.host.name, service.http_check.check_id] = load_lane(
+                    instance
+                )
     return places
 
 
 class MarkedEvent(NamedTuple):
-    """An event to be marked: its lane, its time in ns, and what is written beside it."""
+    """A marked event: its lane, its time and its label."""
 
     lane: str
     time_ns: int
@@ -103,20 +108,20 @@ def marks_of(
     records: Iterable[Record], lanes: Collection[str], places: Places
 ) -> list[MarkedEvent]:
     """Return the marks of a trace that fall on one of the ``lanes``."""
-    found = []
+    marks = []
     for record in records:
-        words = dict(record.fields)
+        fields = dict(record.fields)
         if label := _LABELS.get(record.event):
-            place: Place = record.entity, label(record.event, words)
+            place: Place = record.entity, label(record.event, fields)
         else:
             read = _READERS.get(record.event)
-            place = read(record, words, places) if read is not None else None
+            place = read(record, fields, places) if read is not None else None
         if place is not None and place[0] in lanes and place[1]:
-            found.append(MarkedEvent(place[0], record.time_ns, place[1]))
-    return found
+            marks.append(MarkedEvent(place[0], record.time_ns, place[1]))
+    return marks
 
 
-# Each reader returns the lane and the label of a record, None if it is not to be marked.
+# Each reader returns a record's lane and label, or None if the record gets no mark.
 Place = tuple[str, str] | None
 
 
@@ -126,9 +131,9 @@ def _fault(record: Record, words: Fields, places: Places) -> Place:
     if kind in ("kill", "kill-backend"):
         label = kind if begins else ""
     else:
-        # The lane is that of one end: which path it is must be said.
-        what = kind if places.has_lane(target) else f"{kind} {target}"
-        label = f"{what} begins" if begins else f"{what} ends"
+        # The lane belongs to one end of the link, so the label must name the link.
+        subject = kind if places.has_lane(target) else f"{kind} {target}"
+        label = f"{subject} begins" if begins else f"{subject} ends"
     return places.of_target(target), label
 
 
@@ -137,9 +142,9 @@ def _synced(record: Record, words: Fields, places: Places) -> Place:
         return None
     host = record.entity.partition("@")[2]
     lane = places.of_checks.get((host, str(words["check"])), "")
-    # Which backend it is stands beside its lane.
-    said = str(words["status"])
-    return lane, said if lane.startswith("load on ") else f"{host} {said}"
+    # A load lane is already named after its backend.
+    status = str(words["status"])
+    return lane, status if lane.startswith("load on ") else f"{host} {status}"
 
 
 def _node(record: Record, words: Fields, places: Places) -> Place:
@@ -156,14 +161,14 @@ def _leader(record: Record, words: Fields, places: Places) -> Place:
 
 
 def _member(record: Record, words: Fields, places: Places) -> Place:
-    return places.consul, f"{words['node']} {_OF_MEMBERS[record.event]}"
+    return places.consul, f"{words['node']} {_MEMBER_EVENTS[record.event]}"
 
 
 def _swap(record: Record, words: Fields, places: Places) -> Place:
     return places.of_stores.get(record.entity.rpartition("/")[2], ""), record.event
 
 
-def _hand(record: Record, words: Fields, places: Places) -> Place:
+def _manual_action(record: Record, words: Fields, places: Places) -> Place:
     return str(words["server"]), record.event
 
 
@@ -176,7 +181,7 @@ def _job(record: Record, words: Fields, places: Places) -> Place:
     return CLASS_LANE, "operator paged" if record.event == "page" else "operator's fix done"
 
 
-def _in_vain(record: Record, words: Fields, places: Places) -> Place:
+def _no_fix(record: Record, words: Fields, places: Places) -> Place:
     return CLASS_LANE, "operator finds no fix"
 
 
@@ -189,8 +194,8 @@ def _moved(record: Record, words: Fields, places: Places) -> Place:
 
 
 _READERS: Final[dict[str, Callable[[Record, Fields, Places], Place]]] = {
-    **dict.fromkeys(_OF_SWAPS, _swap),
-    **dict.fromkeys(_OF_MEMBERS, _member),
+    **dict.fromkeys(_SWAP_EVENTS, _swap),
+    **dict.fromkeys(_MEMBER_EVENTS, _member),
     "fault-begin": _fault,
     "fault-end": _fault,
     "synced": _synced,
@@ -198,12 +203,12 @@ _READERS: Final[dict[str, Callable[[Record, Fields, Places], Place]]] = {
     "deregister-node": _node,
     "rendered": _rendered,
     "leader-lost": _leader,
-    "promotes": _hand,
-    "rejoins": _hand,
+    "promotes": _manual_action,
+    "rejoins": _manual_action,
     "restores": _restored,
     "page": _job,
     "fixed": _job,
-    "nothing-helps": _in_vain,
+    "nothing-helps": _no_fix,
     "reconnects": _reconnected,
     "sentinel-moved": _moved,
 }

@@ -15,15 +15,15 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.timeline.marks import MarkedEvent
     from sengu.models.application.application import Application
 
-MOST_LANES: Final = 12
-"""With more lanes than this, those in which nothing happens are left out."""
+MAX_LANES: Final = 12
+"""With more lanes than this, uneventful ones are omitted."""
 
-FAR_TOO_MANY: Final = 14
-"""With more lanes than this, a cut is shown at the host that is marked with it and at no other."""
+MAX_LANES_WITH_PARTITIONS: Final = 14
+"""With more lanes than this, a partition is shown only at the host that carries its mark."""
 
 
 class Row(NamedTuple):
-    """A bar: its lane, the lane's kind, its state, from when to when (ns)."""
+    """One interval of a lane in one state."""
 
     lane: str
     kind: str
@@ -33,7 +33,7 @@ class Row(NamedTuple):
 
 
 def rows_between(collector: Collector, start_ns: int, end_ns: int) -> dict[str, list[Row]]:
-    """Return the bars of each lane between two times, the lanes from the top."""
+    """Return the bars of each lane, clipped to a time range, with the lanes in drawing order."""
     return {
         lane: [
             Row(lane, collector.kinds[lane], state, max(start, start_ns), min(end, end_ns))
@@ -47,27 +47,27 @@ def rows_between(collector: Collector, start_ns: int, end_ns: int) -> dict[str, 
 def shown_rows(
     rows: Mapping[str, list[Row]], groups: Mapping[str, str], marked: Collection[str]
 ) -> list[Row]:
-    """Return the bars of the lanes to show, from the top; ``marked`` have marks.
+    """Return the bars of the lanes to show, in drawing order. ``marked`` are the lanes with marks.
 
-    All lanes, or where there are too many those in which something is; of hosts that fare alike
-    then the first. Lanes of one group are shown together or not at all.
+    If there are too many lanes, uneventful ones are dropped, and then hosts that duplicate an
+    earlier host. The lanes of one group are shown together or not at all.
     """
     lanes = list(rows)
-    if len(lanes) > MOST_LANES:
+    if len(lanes) > MAX_LANES:
         eventful = {
             groups.get(lane, lane) for lane in lanes if lane in marked or _is_eventful(rows[lane])
         }
         lanes = [lane for lane in lanes if groups.get(lane, lane) in eventful]
-    if len(lanes) > MOST_LANES:
-        lanes = _hosts_joined(lanes, rows, marked)
-    if len(lanes) > FAR_TOO_MANY:
-        lanes = [lane for lane in lanes if lane in marked or not _is_at_a_path(rows[lane])]
+    if len(lanes) > MAX_LANES:
+        lanes = _drop_duplicate_hosts(lanes, rows, marked)
+    if len(lanes) > MAX_LANES_WITH_PARTITIONS:
+        lanes = [lane for lane in lanes if lane in marked or not _is_only_partitioned(rows[lane])]
     return [row for lane in lanes for row in rows[lane]]
 
 
 def _is_eventful(rows: Sequence[Row]) -> bool:
     looks = [STATES[row.kind].get(row.state) for row in rows]
-    is_calm = all(one in CALM for one in looks)
+    is_calm = all(look in CALM for look in looks)
     return (
         any(row.kind == "class" for row in rows)
         or len({row.state for row in rows}) > 1
@@ -75,32 +75,32 @@ def _is_eventful(rows: Sequence[Row]) -> bool:
     )
 
 
-def _hosts_joined(
+def _drop_duplicate_hosts(
     lanes: Sequence[str], rows: Mapping[str, list[Row]], marked: Collection[str]
 ) -> list[str]:
-    """Return the lanes without those of unmarked hosts that fare as an earlier host does."""
+    """Drop the lanes of unmarked hosts whose history equals that of an earlier host."""
     seen: set[tuple[object, ...]] = set()
-    kept = []
+    distinct = []
     for lane in lanes:
         shape = tuple((row.state, row.start_ns, row.end_ns) for row in rows[lane])
         if rows[lane] and rows[lane][0].kind == "host":
             if shape in seen and lane not in marked:
                 continue
             seen.add(shape)
-        kept.append(lane)
-    return kept
+        distinct.append(lane)
+    return distinct
 
 
-def _is_at_a_path(rows: Sequence[Row]) -> bool:
-    """Whether this is a host that is well and only out of somebody's sight at times."""
+def _is_only_partitioned(rows: Sequence[Row]) -> bool:
+    """Return whether this is a healthy host that is at most partitioned from some others."""
     return all(row.kind == "host" and row.state in ("up", "cut") for row in rows)
 
 
-FEWEST: Final = 3
-"""Instances that share a lane: two are distinguished at a glance."""
+MIN_MERGED: Final = 3
+"""The minimum number of instances that are merged into one lane."""
 
-ALIKE_NS: Final = NS_PER_S
-"""Changes of state as near as this are the same change: clients try again at their own moments."""
+TOLERANCE_NS: Final = NS_PER_S
+"""State changes within this tolerance count as simultaneous; clients retry at different times."""
 
 
 def with_shared_lanes(
@@ -108,40 +108,45 @@ def with_shared_lanes(
     marks: Iterable[MarkedEvent],
     applications: Mapping[str, Sequence[Application]],
 ) -> tuple[dict[str, list[Row]], list[MarkedEvent]]:
-    """The lanes and marks, with one lane for instances of an application that fare alike.
+    """Merge the lanes of an application's instances that have the same history.
 
-    Of marks that say the same of several instances in the same moment, the first one stays.
+    Of simultaneous identical marks on merged lanes, only the first is kept.
     """
     marks = [*marks]
-    said = {lane: {mark.label for mark in marks if mark.lane == lane} for lane in rows}
+    labels = {lane: {mark.label for mark in marks if mark.lane == lane} for lane in rows}
     shared: dict[str, str] = {}
     for name, instances in applications.items():
-        for group in _alike([one.process.path for one in instances], rows, said):
-            if len(group) >= FEWEST:
+        for group in _group_equal([instance.process.path for instance in instances], rows, labels):
+            if len(group) >= MIN_MERGED:
                 hosts = together(lane.partition("@")[2] for lane in group)
                 shared |= dict.fromkeys(group, f"{name} on {hosts}")
-    joined: dict[str, list[Row]] = {}
-    for lane, own in rows.items():
-        known = shared.get(lane, lane)
-        joined.setdefault(known, [row._replace(lane=known) for row in own])
-    told: dict[object, MarkedEvent] = {}
+    merged: dict[str, list[Row]] = {}
+    for lane, lane_rows in rows.items():
+        merged_lane = shared.get(lane, lane)
+        merged.setdefault(merged_lane, [row._replace(lane=merged_lane) for row in lane_rows])
+    unique: dict[object, MarkedEvent] = {}
     for mark in marks:
-        known = shared.get(mark.lane, mark.lane)
-        moment = mark.time_ns // ALIKE_NS if known != mark.lane else (mark.time_ns, len(told))
-        told.setdefault((known, mark.label, moment), mark._replace(lane=known))
-    return joined, [*told.values()]
+        merged_lane = shared.get(mark.lane, mark.lane)
+        moment = (
+            mark.time_ns // TOLERANCE_NS
+            if merged_lane != mark.lane
+            else (mark.time_ns, len(unique))
+        )
+        unique.setdefault((merged_lane, mark.label, moment), mark._replace(lane=merged_lane))
+    return merged, [*unique.values()]
 
 
-def _alike(
-    lanes: Iterable[str], rows: Mapping[str, list[Row]], said: Mapping[str, set[str]]
+def _group_equal(
+    lanes: Iterable[str], rows: Mapping[str, list[Row]], labels: Mapping[str, set[str]]
 ) -> list[list[str]]:
-    """The lanes in groups of those that fare alike, and of which the same is said."""
+    """Group the lanes that have the same history and the same marks."""
     groups: list[list[str]] = []
     for lane in lanes:
         same = (
-            one
-            for one in groups
-            if said[one[0]] == said[lane] and _fare_alike(rows[one[0]], rows[lane])
+            candidate
+            for candidate in groups
+            if labels[candidate[0]] == labels[lane]
+            and _is_same_history(rows[candidate[0]], rows[lane])
         )
         if (group := next(same, None)) is None:
             groups.append([lane])
@@ -150,8 +155,8 @@ def _alike(
     return groups
 
 
-def _fare_alike(first: Sequence[Row], other: Sequence[Row]) -> bool:
-    return [one.state for one in first] == [one.state for one in other] and all(
-        abs(one.start_ns - another.start_ns) <= ALIKE_NS
-        for one, another in zip(first, other, strict=True)
+def _is_same_history(first: Sequence[Row], other: Sequence[Row]) -> bool:
+    return [row.state for row in first] == [row.state for row in other] and all(
+        abs(row.start_ns - other_row.start_ns) <= TOLERANCE_NS
+        for row, other_row in zip(first, other, strict=True)
     )

@@ -1,6 +1,6 @@
-"""The states that the lanes of a timeline may show, and how each looks.
+"""The states that timeline lanes can show, and the look of each.
 
-Those of servers and monitors are defined by their systems (``models/*/system.py``).
+The states of servers and monitors are defined by their systems (``models/*/system.py``).
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import Final
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.system import Look, States
 
-_OWN: Final[dict[str, States]] = {
+_BUILT_IN: Final[dict[str, States]] = {
     "host": {
         "up": "nominal",
         "down": "failed",
@@ -38,13 +38,13 @@ _OWN: Final[dict[str, States]] = {
 
 
 def _states() -> dict[str, dict[str, Look]]:
-    """Merge what systems of one kind of lane may show: servers of all stores share theirs."""
-    found: dict[str, dict[str, Look]] = {}
-    for lanes in (_OWN, *(system.lanes for system in SYSTEMS)):
+    """Merge the states of all systems by lane kind; several stores share one kind."""
+    states_by_kind: dict[str, dict[str, Look]] = {}
+    for lanes in (_BUILT_IN, *(system.lanes for system in SYSTEMS)):
         for kind, states in lanes.items():
-            found.setdefault(kind, {}).update(states)
-    return found
+            states_by_kind.setdefault(kind, {}).update(states)
+    return states_by_kind
 
 
 STATES: Final[Mapping[str, States]] = _states()
-"""The look of each state, by the kind of its lane."""
+"""The look of each state, by lane kind."""

@@ -1,4 +1,4 @@
-"""The tables behind the picture of an incident: intervals of states, and marks.
+"""Build the tables behind an incident's timeline: state intervals and marks.
 
 Their columns are those of :func:`sengu.experiments.figures.timeline.plot_timeline`.
 """
@@ -27,10 +27,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Timeline:
-    """The lanes and marks of an incident.
-
-    ``origin_s`` is the time that the axis calls 0.
-    """
+    """The lanes and marks of an incident. ``origin_s`` is the time shown as 0."""
 
     intervals: pd.DataFrame
     marks: pd.DataFrame
@@ -38,10 +35,11 @@ class Timeline:
 
 
 def trial_timeline(order: TrialConfig) -> tuple[Trial, Timeline]:
-    """Return a trial and its lanes: from a little before the first fault until nothing happens.
+    """Run a trial and return it with its timeline, from just before the first fault to the last
+    event.
 
-    If users lack something then, marks say for how long yet, and why. Two masters are shown to the
-    end of the trial: each second of them costs writes, though nothing seems to happen.
+    If users are still affected at the end, marks give the remaining time and the reason. A split
+    brain is shown to the end of the trial, because it loses writes even while no event occurs.
     """
     collectors: list[Collector] = []
     trial = run_trial(order, lambda trial: collectors.append(Collector(trial.world)))
@@ -61,21 +59,23 @@ def trial_timeline(order: TrialConfig) -> tuple[Trial, Timeline]:
     return trial, tables_of(collector, start_ns, end_ns, trial.start_ns, last_marks)
 
 
-def _last_marks(collector: Collector, start_ns: int, more_ns: int) -> list[MarkedEvent]:
-    """Marks where the last state of each lane begins that shows what still fails at the end."""
+def _last_marks(collector: Collector, start_ns: int, remaining_ns: int) -> list[MarkedEvent]:
+    """Return marks for whatever still fails at the end, placed where its last state begins."""
     reasons = still_failing(collector.world)
     if not reasons:
         return []
-    more = (
-        f", {format_duration(more_ns // NS_PER_S * NS_PER_S)} more" if more_ns >= NS_PER_S else ""
+    remaining = (
+        f", {format_duration(remaining_ns // NS_PER_S * NS_PER_S)} more"
+        if remaining_ns >= NS_PER_S
+        else ""
     )
     second = collector.bars(CLASS_LANE)[-1][0]
-    # That both servers are masters is what their bars say.
+    # The servers' own bars already show that both are masters.
     clients = {lane: why for lane, why in reasons.items() if collector.kinds[lane] == "application"}
-    said = {**clients, CLASS_LANE: f"{second} until the end{more} \N{RIGHTWARDS ARROW}"}
+    labels = {**clients, CLASS_LANE: f"{second} until the end{remaining} \N{RIGHTWARDS ARROW}"}
     return [
         MarkedEvent(lane, max(start_ns, collector.bars(lane)[-1][1]), label)
-        for lane, label in said.items()
+        for lane, label in labels.items()
     ]
 
 
@@ -86,15 +86,15 @@ def tables_of(
     origin_ns: int,
     more_marks: Sequence[MarkedEvent] = (),
 ) -> Timeline:
-    """The lanes that a closed collector has seen between two kernel times, ns."""
+    """Return the timeline that a closed collector recorded between two kernel times."""
     import pandas as pd
 
     world = collector.world
-    shown = [record for record in world.trace.records if start_ns <= record.time_ns <= end_ns]
-    every = rows_between(collector, start_ns, end_ns)
-    own_marks = [*marks_of(shown, collector.lanes, Places.in_world(world)), *more_marks]
-    every, marks = with_shared_lanes(every, own_marks, world.applications)
-    rows = shown_rows(every, collector.groups, {mark.lane for mark in marks})
+    records = [record for record in world.trace.records if start_ns <= record.time_ns <= end_ns]
+    all_rows = rows_between(collector, start_ns, end_ns)
+    own_marks = [*marks_of(records, collector.lanes, Places.in_world(world)), *more_marks]
+    all_rows, marks = with_shared_lanes(all_rows, own_marks, world.applications)
+    rows = shown_rows(all_rows, collector.groups, {mark.lane for mark in marks})
     lanes = {row.lane for row in rows}
     intervals = pd.DataFrame(
         [

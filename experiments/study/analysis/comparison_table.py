@@ -39,11 +39,13 @@ if TYPE_CHECKING:
 _WORTH_SAYING: Final = 2.0
 
 
-def typical_years(found: Sequence[Ranking], profile: str) -> list[str]:
-    """For means without a significant difference: the design that is better in most years."""
+def describe_typical_years(rankings: Sequence[Ranking], profile: str) -> list[str]:
+    """Describe which design is better in most years, for means that do not differ significantly."""
     open_means = [
         verdict
-        for verdict in unsure(one for one in found if one.profile == profile and one.metric in HARM)
+        for verdict in unsure(
+            ranking for ranking in rankings if ranking.profile == profile and ranking.metric in HARM
+        )
         if verdict.more.p_any_high is None
     ]
     typical = [f"{verdict.text()}." for verdict in open_means if not verdict.is_open]
@@ -53,28 +55,31 @@ def typical_years(found: Sequence[Ranking], profile: str) -> list[str]:
 def confidences_of(stopping: Stopping | None) -> dict[Metric, float]:
     """Return the confidence level of each decided metric, corrected for interim checks.
 
-    With them, `rankings` says no more than `decisions_in_words`.
+    At these levels, `rankings` and `describe_decisions` agree on what is significant.
     """
     return {stopping.decided: CONFIDENCE} if stopping and stopping.decided else {}
 
 
-def decisions_in_words(found: Sequence[Ranking], stopping: Stopping) -> list[str]:
-    """Word the decision on each pair of designs; empty if none was asked for."""
+def describe_decisions(rankings: Sequence[Ranking], stopping: Stopping) -> list[str]:
+    """Describe the decision on each pair of designs; empty if none was requested."""
     goal, look = stopping.precision, stopping.looks[-1]
     if not isinstance(goal, Decision):
         return []
     reached = {(reach.design, reach.profile): reach.share <= goal.bound for reach in look.reaches}
     pairs = [
-        (one, ranking.profile)
-        for ranking in found
+        (verdict, ranking.profile)
+        for ranking in rankings
         if ranking.metric == stopping.decided
-        for one in verdicts(ranking)
+        for verdict in verdicts(ranking)
     ]
-    # Earlier versions have decided after years that are too few to meet a rare cause.
-    decided = [reached[one.other, profile] and one.more.needed is None for one, profile in pairs]
-    # What is known comes first.
+    # Stored studies may have stopped after too few years to contain a rare cause.
+    decided = [
+        reached[verdict.other, profile] and verdict.more.needed is None
+        for verdict, profile in pairs
+    ]
+    # Decided pairs come first.
     sentences = [
-        _decided(*pair, goal.worth_share) if known else _not_decided(*pair)
+        _describe_decided(*pair, goal.worth_share) if known else _describe_undecided(*pair)
         for wanted in (True, False)
         for pair, known in zip(pairs, decided, strict=True)
         if known is wanted
@@ -85,46 +90,45 @@ def decisions_in_words(found: Sequence[Ranking], stopping: Stopping) -> list[str
         seen = f"{look.years:,} {period}s{singles if look.incidents else ''}"
         sentences.append(
             f"Stopped after {seen}: more years would not decide it."
-            if any(_rates_decide(one) for one, _ in pairs)
+            if any(_depends_on_rates(verdict) for verdict, _ in pairs)
             else f"Decided after {seen} (sequential test, error rate {100 * RISK:g} %)."
         )
     return sentences
 
 
-def _rates_decide(found: Verdict) -> bool:
-    """Whether either design may have less, depending on rates that are not well known."""
-    low, high = found.more.low or 0.0, found.more.high or 0.0
-    return UNKNOWN_RATES in found.more.method and low < 0 < high
+def _depends_on_rates(verdict: Verdict) -> bool:
+    """Return whether the sign of the difference depends on uncertain failure rates."""
+    low, high = verdict.more.low or 0.0, verdict.more.high or 0.0
+    return UNKNOWN_RATES in verdict.more.method and low < 0 < high
 
 
-def _decided(found: Verdict, profile: str, worth: float) -> str:
-    """Word the decision between a design and the best one."""
-    metric, pair, under = found.metric, f"{found.best} and {found.other}", f" under {profile}"
-    low, high = found.more.low or 0.0, found.more.high or 0.0
-    if _rates_decide(found):
+def _describe_decided(verdict: Verdict, profile: str, worth: float) -> str:
+    """Describe the decision between a design and the best one."""
+    metric, pair, under = verdict.metric, f"{verdict.best} and {verdict.other}", f" under {profile}"
+    low, high = verdict.more.low or 0.0, verdict.more.high or 0.0
+    if _depends_on_rates(verdict):
         return (
-            f"{found.best} has {metric.less} than {found.other} if things fail as often as "
-            f"{profile} says. With the uncertainty of these rates it may have up to "
+            f"{verdict.best} has {metric.less} than {verdict.other} at the failure rates of "
+            f"{profile}. Given the uncertainty of these rates, it may have up to "
             f"{metric.format(-low)} a year more."
         )
-    if high <= worth * found.best_mean:
-        what = metric.name if metric.unit else f"number of {metric.name}"
-        return (
-            f"{pair} have about the same {what}{under}: they differ by less than {100 * worth:g} %."
-        )
-    return f"{found.text(under)}."
+    if high <= worth * verdict.best_mean:
+        subject = metric.name if metric.unit else f"number of {metric.name}"
+        limit = f"they differ by less than {100 * worth:g} %"
+        return f"{pair} have about the same {subject}{under}: {limit}."
+    return f"{verdict.text(under)}."
 
 
-def _not_decided(found: Verdict, profile: str) -> str:
-    """That it is not known, and how much a design and the best one may differ."""
-    low, high, number = found.more.low or 0.0, found.more.high or 0.0, found.metric.format
-    limits = found.close
+def _describe_undecided(verdict: Verdict, profile: str) -> str:
+    """Describe an inconclusive comparison, with bounds on the difference."""
+    low, high, number = verdict.more.low or 0.0, verdict.more.high or 0.0, verdict.metric.format
+    limits = verdict.close
     if not limits and low < 0 < high:
         limits = (
-            f"{found.other} may have up to {number(-low)} a year less, or up to "
+            f"{verdict.other} may have up to {number(-low)} a year less, or up to "
             f"{number(high)} more."
         )
-    return f"{found.undecided} under {profile}. {limits}".rstrip()
+    return f"{verdict.undecided} under {profile}. {limits}".rstrip()
 
 
 def render_rankings(
@@ -209,26 +213,26 @@ def _unsure(shown: Sequence[Ranking]) -> str:
     )
 
 
-def flips_in_words(found: Sequence[Ranking]) -> str:
-    """Word how the ranking changes with the profile; empty if it does not."""
-    sentences = flips(found)
+def describe_flips(rankings: Sequence[Ranking]) -> str:
+    """Describe how the ranking changes with the profile; empty if it does not."""
+    sentences = flips(rankings)
     if not sentences:
         return ""
     return "The best design changes significantly with the profile:\n" + "\n".join(
-        f"  {one}" for one in sentences
+        f"  {sentence}" for sentence in sentences
     )
 
 
-def rankings_to_json(found: Sequence[Ranking], hosts: Mapping[str, int]) -> dict[str, object]:
-    """The rankings, and by profile the designs that none beats, fit for ``json.dumps``."""
-    profiles = dict.fromkeys(one.profile for one in found)
-    best = {profile: pareto_front(found, profile, hosts) for profile in profiles}
-    return {"rankings": _plain_rankings(found), "hosts": dict(hosts), "beaten_by_none": best}
+def rankings_to_json(rankings: Sequence[Ranking], hosts: Mapping[str, int]) -> dict[str, object]:
+    """Return the rankings and each profile's Pareto front as plain values."""
+    profiles = dict.fromkeys(ranking.profile for ranking in rankings)
+    best = {profile: pareto_front(rankings, profile, hosts) for profile in profiles}
+    return {"rankings": _plain_rankings(rankings), "hosts": dict(hosts), "beaten_by_none": best}
 
 
-def _plain_rankings(found: Sequence[Ranking]) -> list[dict[str, object]]:
-    """Programs find a ranking by its position: ``downtime_s`` opens each profile."""
-    profiles = [*dict.fromkeys(one.profile for one in found)]
+def _plain_rankings(rankings: Sequence[Ranking]) -> list[dict[str, object]]:
+    """Return the rankings as plain values. Callers index them, so ``downtime_s`` comes first."""
+    profiles = [*dict.fromkeys(ranking.profile for ranking in rankings)]
 
     def position(ranking: Ranking) -> tuple[bool, int, bool]:
         metric = ranking.metric
@@ -236,13 +240,16 @@ def _plain_rankings(found: Sequence[Ranking]) -> list[dict[str, object]]:
 
     return [
         {
-            "profile": one.profile,
-            "metric": one.metric.column,
-            "runs": one.runs,
+            "profile": ranking.profile,
+            "metric": ranking.metric.column,
+            "runs": ranking.runs,
             "standings": [
-                {**{key: plain(value) for key, value in asdict(place).items()}, "sure": place.sure}
-                for place in one.standings
+                {
+                    **{key: plain(value) for key, value in asdict(standing).items()},
+                    "sure": standing.sure,
+                }
+                for standing in ranking.standings
             ],
         }
-        for one in sorted(found, key=position)
+        for ranking in sorted(rankings, key=position)
     ]

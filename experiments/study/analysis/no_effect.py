@@ -1,4 +1,4 @@
-"""Varied values that change nothing, and the model's reason."""
+"""Detect swept parameters that have no effect, and explain why."""
 
 from __future__ import annotations
 
@@ -17,39 +17,41 @@ if TYPE_CHECKING:
     from sengu.experiments.study.plan import StudyPoint
 
 
-def idle_values(
+def describe_ineffective(
     summaries: Sequence[DesignSummary], paths: Sequence[str], point: StudyPoint
 ) -> list[str]:
-    """Return a note for each varied value with which every number is the same.
+    """Return a note for each parameter whose values all give identical results.
 
-    ``paths``: the varied keys in full, in the order of the points' names. ``point``: any of them.
+    ``paths`` are the full keys, in the order of the points' names. ``point`` is any of the points.
     """
     return [
-        f"{name} changes nothing here: every run is the same with each value. "
-        f"{_reason(path, summaries, point)}".rstrip()
+        f"{name} has no effect here: every run is identical for all values. "
+        f"{_explain(path, summaries, point)}".rstrip()
         for name, path in zip(swept_values(summaries[0].design), paths, strict=False)
         if all(len(line) > 1 and _are_equal(line) for line in lines_along(summaries, name))
     ]
 
 
 def _are_equal(summaries: Sequence[DesignSummary]) -> bool:
-    first, *others = ({**one.numbers, **one.unserved_minutes_by_cause} for one in summaries)
+    first, *others = (
+        {**summary.numbers, **summary.unserved_minutes_by_cause} for summary in summaries
+    )
     return bool(first) and all(numbers == first for numbers in others)
 
 
-def _reason(path: str, summaries: Sequence[DesignSummary], point: StudyPoint) -> str:
-    """The key's role in the model, and that no failover happened if none did."""
+def _explain(path: str, summaries: Sequence[DesignSummary], point: StudyPoint) -> str:
+    """Describe the key's role in the model, and mention if no failover occurred."""
     if path.startswith(PROFILE_PREFIX):
         for cause, fault in point.profile.faults.items():
             is_varied = f"{path}.".startswith(f"{PROFILE_PREFIX}faults.{cause}.")
             if is_varied and not targets_of(fault, point.design):
-                return f"The fault {cause} strikes {fault.on}, and the design has none."
+                return f"The fault {cause} affects {fault.on}, and the design has none."
         role = describe_key(ProfileSpec, path.removeprefix(PROFILE_PREFIX))
     else:
         role = describe_key(DesignSpec, path)
     reasons = [f"In the model: {role.removesuffix('.')}."] if role else []
     seen = {
-        kind: any(one.numbers[f"failovers_{kind}_per_year"].estimate for one in summaries)
+        kind: any(summary.numbers[f"failovers_{kind}_per_year"].estimate for summary in summaries)
         for kind in ("true", "false", "missed")
     }
     if point.design.stores and not (seen["true"] or seen["false"]):

@@ -1,11 +1,10 @@
-"""Paired comparison: designs ranked by their differences in the same years.
+"""Paired comparison: rank designs by their differences under common random numbers.
 
-Year k of two designs meets the same faults wherever they share hosts (common random numbers). So
-the difference is taken year by year. Its interval is shorter than those of the two designs would
-tell, by as much as the years have in common, and has room for a rare outage that only one of the
-designs has met (``experiments/results/statistics/differences.py``). If the profile says how surely
-it knows its rates, that is in the interval, too: the two designs are compared under the same
-unknown rates.
+Year k of two designs has the same faults wherever they share hosts, so the difference is taken year
+by year. Its interval is narrower than the two separate intervals suggest, and allows for a rare
+outage that only one design has suffered (``experiments/results/statistics/differences.py``). If the
+profile states the uncertainty of its rates, the interval includes it; both designs are compared
+under the same uncertain rates.
 """
 
 from __future__ import annotations
@@ -36,27 +35,27 @@ if TYPE_CHECKING:
 Floats = NDArray[np.float64]
 
 RANKED: Final = (*COMPARED, CLASS_DOWN)
-"""The metrics of `rankings`. Tables and sentences leave out the last; programs read it."""
+"""The metrics of `rankings`. The last one appears only in JSON and data frames."""
 
 NEEDED: Final = (
     *("design", "profile", "replication", "status", "horizon_s"),
     *(metric.column for metric in RANKED),
 )
-"""The columns of ``runs`` that rankings are made from."""
+"""The columns of ``runs`` that rankings require."""
 
 
 @dataclass(frozen=True)
 class Standing:
-    """One design by one metric under one profile.
+    """The position of one design in a ranking.
 
     Attributes:
-        rank: counts from 1.
-        value: its mean a year.
-        difference: this design's value less the best design's, in the same years, or of two means
-            that single incidents have told; None for the best itself, as what follows.
+        rank: starts at 1.
+        value: the yearly mean.
+        difference: the excess over the best design, from paired years or from two means estimated
+            from single incidents. This and the following fields are None for the best design.
         p_better: the share of years in which the best design did strictly better than this one.
-        pairing_factor: how many times smaller the variance of the difference is than with years
-            that the two do not share; None also where nothing varies.
+        pairing_factor: the variance reduction of the difference due to pairing; None if the
+            difference is constant.
         p_worse: the share of years in which the best design did strictly worse than this one.
     """
 
@@ -70,13 +69,13 @@ class Standing:
 
     @property
     def sure(self) -> bool:
-        """Whether the best design is better than this one beyond the sampling error."""
+        """Whether the best design is significantly better than this one."""
         return self.difference is not None and self.difference.surely_more
 
 
 @dataclass(frozen=True)
 class Ranking:
-    """The designs by one metric under one profile, the best first; ``runs`` pairs of runs."""
+    """The designs ranked by one metric under one profile, best first, over ``runs`` paired runs."""
 
     profile: str
     metric: Metric
@@ -94,22 +93,22 @@ def rankings(
     summaries: Sequence[DesignSummary] = (),
     confidences: Mapping[Metric, float] = MappingProxyType({}),
 ) -> list[Ranking]:
-    """Return the ranking of all designs for each profile and metric.
+    """Rank all designs for each profile and metric.
 
-    A replication counts if every design finished it. With the ``summaries`` of the study, a
-    design's own number is theirs, with its interval; the order is that of the paired years.
-    ``confidences``: of the differences, where it is not 0.95. Raises ValueError if no replication
-    was finished by all.
+    A replication counts only if every design finished it. If ``summaries`` are given, each design's
+    value and interval come from them; the order is that of the paired years. ``confidences``
+    overrides the 0.95 level of the differences. Raises ValueError if no replication was finished by
+    all designs.
     """
-    found = []
-    for profile, of_profile in tables.runs.groupby("profile", sort=False):
-        under = [one for one in summaries if one.profile == profile]
+    results = []
+    for profile, runs in tables.runs.groupby("profile", sort=False):
+        profile_summaries = [summary for summary in summaries if summary.profile == profile]
         for metric in RANKED:
-            ranking = ranking_by(of_profile, under, metric, confidences.get(metric, 0.95))
+            ranking = ranking_by(runs, profile_summaries, metric, confidences.get(metric, 0.95))
             if ranking is None:
                 raise ValueError(f"no replication under {profile} was finished by every design")
-            found.append(ranking)
-    return found
+            results.append(ranking)
+    return results
 
 
 def ranking_by(
@@ -118,9 +117,9 @@ def ranking_by(
     metric: Metric,
     confidence: float = 0.95,
 ) -> Ranking | None:
-    """One of `rankings`, from the runs and summaries under its profile.
+    """Rank the designs by one metric, given the runs and summaries of one profile.
 
-    None if no replication was finished by all.
+    Returns None if no replication was finished by all designs.
     """
     values = paired_years(runs, metric)
     if values is None:
@@ -131,9 +130,9 @@ def ranking_by(
 
 
 def paired_years(runs: pd.DataFrame, metric: Metric) -> dict[str, Floats] | None:
-    """Return each design's yearly values in the years that all have finished, if any.
+    """Return each design's yearly values in the replications that all finished, or None.
 
-    ``runs``: under one profile. The designs stand in the order of their first run.
+    ``runs`` must belong to one profile. Designs are in the order of their first run.
     """
     designs = list(dict.fromkeys(runs["design"]))
     finished = runs[runs["status"] == "ok"]
@@ -149,12 +148,12 @@ def paired_years(runs: pd.DataFrame, metric: Metric) -> dict[str, Floats] | None
 def means_of(
     values: Mapping[str, Floats], summaries: Sequence[DesignSummary], metric: Metric
 ) -> dict[str, Interval]:
-    """The mean a year of each design: that of its summary, which also knows the single outages.
+    """Return each design's yearly mean, preferring that of its summary, which uses single outages.
 
-    ``values``: as `paired_years` gives them, for what the ``summaries`` (of one profile) lack.
+    ``values``, from `paired_years`, are the fallback for metrics that the ``summaries`` lack.
     """
-    known = {one.design: one.numbers.get(metric.number) for one in summaries}
-    return {design: known.get(design) or rare_mean(found) for design, found in values.items()}
+    known = {summary.design: summary.numbers.get(metric.number) for summary in summaries}
+    return {design: known.get(design) or rare_mean(years) for design, years in values.items()}
 
 
 def difference_between(
@@ -165,10 +164,10 @@ def difference_between(
     second: str,
     confidence: float = 0.95,
 ) -> Interval | None:
-    """How much more of a metric ``first`` has than ``second`` a year, as their ranking says it.
+    """Return the yearly excess of ``first`` over ``second``, as in their ranking.
 
-    ``runs`` and ``summaries`` are those under one profile. None if there is no year that both have
-    finished.
+    ``runs`` and ``summaries`` must belong to one profile. Returns None if the two designs have no
+    finished year in common.
     """
     values = paired_years(runs[runs["design"].isin([first, second])], metric)
     if values is None or len(values) < 2:
@@ -185,23 +184,23 @@ def _difference(
     pair: tuple[str, str],
     confidence: float,
 ) -> Interval:
-    """How much more the first design of a pair has than the second."""
+    """Return the excess of the first design of a pair over the second."""
     first, second = pair
     both = means[first], means[second]
-    found = difference_of_designs(values[first], values[second], both, confidence)
-    of_design = {one.design: one for one in summaries}
-    more, less = of_design.get(first), of_design.get(second)
-    if more is None or less is None or found.p_any_high is not None:
-        return found
+    difference = difference_of_designs(values[first], values[second], both, confidence)
+    by_design = {summary.design: summary for summary in summaries}
+    more, less = by_design.get(first), by_design.get(second)
+    if more is None or less is None or difference.p_any_high is not None:
+        return difference
     parts = more.by_cause(metric.number), less.by_cause(metric.number)
     if more.unknown is None or less.unknown is None or not any(parts):
-        return found
-    # Only of the downtime is known what a cause may add that the years have hardly met.
+        return difference
+    # Only the downtime has a bound for causes that the sample barely contains.
     first_unknown, second_unknown = (
-        one if metric in (DOWNTIME, CLASS_DOWN) else replace(one, unmet=())
-        for one in (more.unknown, less.unknown)
+        unknown if metric in (DOWNTIME, CLASS_DOWN) else replace(unknown, unmet=())
+        for unknown in (more.unknown, less.unknown)
     )
-    return difference_with_unknown_rates(found, parts, (first_unknown, second_unknown))
+    return difference_with_unknown_rates(difference, parts, (first_unknown, second_unknown))
 
 
 def _standings(
@@ -211,7 +210,7 @@ def _standings(
     confidence: float,
 ) -> tuple[Standing, ...]:
     means = means_of(values, summaries, metric)
-    told = {one.design: one.told(metric.number) for one in summaries}
+    reported = {summary.design: summary.told(metric.number) for summary in summaries}
     by_incidents = any(mean.period == INCIDENT for mean in means.values())
 
     def mean_of(design: str) -> float:
@@ -219,19 +218,19 @@ def _standings(
 
     first, *others = sorted(values, key=lambda design: (mean_of(design), design))
     best = values[first]
-    standings = [Standing(first, 1, told.get(first) or means[first], None, None)]
+    standings = [Standing(first, 1, reported.get(first) or means[first], None, None)]
     for rank, design in enumerate(others, start=2):
         more = _difference(values, means, summaries, metric, (design, first), confidence)
         apart = gaps(values[design], best)
-        better, worse = (proportion(int(one.sum()), len(best)) for one in (apart > 0, apart < 0))
-        factor = None if by_incidents else _pairing(values[design], best)
-        value = told.get(design) or means[design]
+        better, worse = (proportion(int(wins.sum()), len(best)) for wins in (apart > 0, apart < 0))
+        factor = None if by_incidents else _pairing_factor(values[design], best)
+        value = reported.get(design) or means[design]
         standings.append(Standing(design, rank, value, more, better, factor, worse))
     return tuple(standings)
 
 
-def _pairing(values: Floats, best: Floats) -> float | None:
-    """Var(A) + Var(B) over Var(A - B); None if years are too few or the difference is constant."""
+def _pairing_factor(values: Floats, best: Floats) -> float | None:
+    """Return (Var A + Var B) / Var(A - B); None for a single year or a constant difference."""
     if len(values) < 2:
         return None
     paired = float(np.var(values - best, ddof=1))
@@ -239,25 +238,25 @@ def _pairing(values: Floats, best: Floats) -> float | None:
     return apart / paired if paired > 0 else None
 
 
-def flips(found: Sequence[Ranking]) -> list[str]:
-    """Return a sentence for each metric whose best design changes with the profile for sure.
+def flips(results: Sequence[Ranking]) -> list[str]:
+    """Return a sentence for each metric whose best design changes significantly with the profile.
 
-    That is, under each of two profiles its best design is better than the other's beyond the
-    sampling error. A difference that either sample leaves open is no flip.
+    This requires that under each of two profiles, its best design is significantly better than the
+    other profile's best.
     """
     sentences = []
     for metric in COMPARED:
-        of_metric = [one for one in found if one.metric == metric]
-        for one, other in combinations(of_metric, 2):
-            best, others_best = one.standings[0].design, other.standings[0].design
-            if best != others_best and _surely(one, others_best) and _surely(other, best):
+        metric_rankings = [ranking for ranking in results if ranking.metric == metric]
+        for first, second in combinations(metric_rankings, 2):
+            best, others_best = first.standings[0].design, second.standings[0].design
+            if best != others_best and _beats(first, others_best) and _beats(second, best):
                 sentences.append(
-                    f"{metric.title}: {best} under {one.profile}, "
-                    f"{others_best} under {other.profile}"
+                    f"{metric.title}: {best} under {first.profile}, "
+                    f"{others_best} under {second.profile}"
                 )
     return sentences
 
 
-def _surely(ranking: Ranking, worse: str) -> bool:
-    """Whether the best design of a ranking is better than ``worse`` for sure."""
-    return any(place.design == worse and place.sure for place in ranking.standings)
+def _beats(ranking: Ranking, worse: str) -> bool:
+    """Return whether the best design of a ranking is significantly better than ``worse``."""
+    return any(standing.design == worse and standing.sure for standing in ranking.standings)

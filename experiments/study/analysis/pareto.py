@@ -19,96 +19,96 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
 
 
-def pareto_front(found: Sequence[Ranking], profile: str, hosts: Mapping[str, int]) -> list[str]:
-    """The designs under a profile that no other one dominates.
+def pareto_front(rankings: Sequence[Ranking], profile: str, hosts: Mapping[str, int]) -> list[str]:
+    """Return the designs that no other design dominates under a profile.
 
-    By their means over the paired years, and by ``hosts``, the number of hosts of each; in the
-    order of the first ranking.
+    Dominance considers the means over the paired years and the number of ``hosts``. The order is
+    that of the first ranking.
     """
     losses: dict[str, list[float]] = {}
-    for ranking in found:
+    for ranking in rankings:
         if ranking.profile == profile and ranking.metric in HARM:
-            for place in ranking.standings:
-                losses.setdefault(place.design, []).append(place.value.estimate)
-    points = {design: (*of_design, hosts[design]) for design, of_design in losses.items()}
+            for standing in ranking.standings:
+                losses.setdefault(standing.design, []).append(standing.value.estimate)
+    points = {design: (*means, hosts[design]) for design, means in losses.items()}
     return undominated(points)
 
 
 TRADED: Final = (DOWNTIME, SPLIT_BRAIN)
-"""The harms of the picture, in the order of its axes."""
+"""The metrics of the Pareto plot, in the order of its axes."""
 
 
 class KnownTrades(NamedTuple):
     """The significant differences between designs in the metrics of `TRADED`.
 
     Attributes:
-        least: of each metric that was seen at all, the design that surely has least of it; None
-            where nobody knows. Empty under several profiles: nobody chooses between these.
-        beaten: (design, profile) of those to which another is surely preferable: it has no more
-            hosts and none of the harms more, and less of one.
+        least: for each observed metric, the significantly best design or None. Empty if there are
+            several profiles, since a profile is not a choice.
+        beaten: the (design, profile) pairs that are significantly dominated: another design has
+            no more hosts, is worse in no metric, and is better in at least one respect.
     """
 
     least: Mapping[Metric, str | None]
     beaten: frozenset[tuple[str, str]]
 
 
-def trades_known(
+def compare_trade_offs(
     runs: pd.DataFrame, summaries: Sequence[DesignSummary], hosts: Mapping[str, int]
 ) -> KnownTrades:
-    """Compare all designs with each other, year by year, under each profile.
+    """Compare all pairs of designs year by year, under each profile.
 
-    ``runs``: needs design, profile, replication, status, horizon_s and the columns of `TRADED`.
+    ``runs`` needs design, profile, replication, status, horizon_s and the columns of `TRADED`.
     """
-    profiles = dict.fromkeys(one.profile for one in summaries if one.runs)
-    under = {
-        profile: _Compared(
+    profiles = dict.fromkeys(summary.profile for summary in summaries if summary.runs)
+    by_profile = {
+        profile: _ProfileComparison(
             runs[runs["profile"] == profile],
-            [one for one in summaries if one.profile == profile and one.runs],
+            [summary for summary in summaries if summary.profile == profile and summary.runs],
             hosts,
         )
         for profile in profiles
     }
     beaten = {
         (design, profile)
-        for profile, compared in under.items()
+        for profile, compared in by_profile.items()
         for design in compared.means
         if compared.is_beaten(design)
     }
-    least = next(iter(under.values())).least() if len(under) == 1 else {}
+    least = next(iter(by_profile.values())).least() if len(by_profile) == 1 else {}
     return KnownTrades(least, frozenset(beaten))
 
 
-class _Compared:
-    """The designs under one profile. ``means``: by design, in the order of `TRADED`."""
+class _ProfileComparison:
+    """The designs under one profile. ``means`` are by design, in the order of `TRADED`."""
 
     def __init__(
         self, runs: pd.DataFrame, summaries: Sequence[DesignSummary], hosts: Mapping[str, int]
     ) -> None:
         self.runs, self.summaries, self.hosts = runs, summaries, hosts
         self.means = {
-            one.design: [one.numbers[metric.number].estimate for metric in TRADED]
-            for one in summaries
+            summary.design: [summary.numbers[metric.number].estimate for metric in TRADED]
+            for summary in summaries
         }
         points = {design: (hosts[design], *means) for design, means in self.means.items()}
         self.front = undominated(points)
 
     def surplus(self, metric: Metric, design: str, other: str) -> int:
-        """1 if the design surely has more than the other, 0 if as much, -1 if nobody knows."""
-        found = difference_between(self.runs, self.summaries, metric, design, other)
-        if found is None:
+        """Return 1 if the design is significantly worse, 0 if both are equal, -1 if undecided."""
+        difference = difference_between(self.runs, self.summaries, metric, design, other)
+        if difference is None:
             return -1
-        if found.p_any_high is not None:
+        if difference.p_any_high is not None:
             return 0
-        return 1 if found.surely_more else -1
+        return 1 if difference.surely_more else -1
 
     def least(self) -> dict[Metric, str | None]:
-        """The design that surely has least of each metric that was seen; None: nobody knows."""
+        """Return the significantly best design for each observed metric, or None if undecided."""
         runs = self.runs[self.runs["design"].isin(self.means)]
-        found = (ranking_by(runs, self.summaries, metric) for metric in TRADED)
-        return least_of(filter(None, found))
+        rankings = (ranking_by(runs, self.summaries, metric) for metric in TRADED)
+        return least_of(filter(None, rankings))
 
     def is_beaten(self, design: str) -> bool:
-        """Whether one of the front is surely preferable to the design."""
+        """Return whether a design on the front significantly dominates this one."""
         for other in self.front:
             if other != design and self.hosts[other] <= self.hosts[design]:
                 more = [self.surplus(metric, design, other) for metric in TRADED]
@@ -122,7 +122,7 @@ Name = TypeVar("Name", bound=Hashable)
 
 
 def undominated(points: Mapping[Name, Sequence[float]]) -> list[Name]:
-    """The names of the points that no other one dominates, in their order."""
+    """Return the names of the non-dominated points, in their original order."""
     return [
         name
         for name, point in points.items()
@@ -130,7 +130,7 @@ def undominated(points: Mapping[Name, Sequence[float]]) -> list[Name]:
     ]
 
 
-def _dominates(one: Sequence[float], other: Sequence[float]) -> bool:
-    """Whether ``one`` is nowhere worse than ``other``, and better somewhere."""
-    pairs = list(zip(one, other, strict=True))
+def _dominates(point: Sequence[float], other: Sequence[float]) -> bool:
+    """Return whether ``point`` is nowhere worse than ``other``, and better somewhere."""
+    pairs = list(zip(point, other, strict=True))
     return all(a <= b for a, b in pairs) and any(a < b for a, b in pairs)

@@ -1,8 +1,7 @@
-"""Sweeps: one design with some of its values varied, with common random numbers.
+"""Sweeps: one design with some parameters varied, under common random numbers.
 
-What is varied is what ``--set`` could set: ``sentinel.foo.quorum=1,2,3``, and behind ``profile.``
-values of the profile. Point k of a sweep and point 0 differ in nothing else, so their years can be
-compared one by one.
+Any path that ``--set`` accepts can be varied: ``sentinel.foo.quorum=1,2,3``, or a profile value
+with the prefix ``profile.``. The points differ in nothing else, so their years are paired.
 """
 
 from __future__ import annotations
@@ -31,33 +30,33 @@ from sengu.sim.clock import NS_PER_S, parse_duration
 if TYPE_CHECKING:
     from rich.table import Table
 
-MOST_POINTS: Final = 1000
-"""More combinations than this are a slip of the keyboard."""
+MAX_POINTS: Final = 1000
+"""More combinations than this are probably a typing mistake."""
 
-# No path of a spec has more words than this.
-_DEEPEST: Final = 11
+# The maximum number of components in a spec path.
+_MAX_DEPTH: Final = 11
 _OPENING, _CLOSING = "{[(\"'", "}])\"'"
 
 
 @dataclass(frozen=True)
 class Variation:
-    """A path, and the texts of the values that it takes in turn."""
+    """A parameter's path and the values that it takes, as text."""
 
     path: str
     values: tuple[str, ...]
 
 
 def read_variation(text: str) -> Variation:
-    """Read ``path=v1,v2,...``; commas inside brackets or quotes belong to a value.
+    """Parse ``path=v1,v2,...``; commas inside brackets or quotes belong to a value.
 
-    Raises ValueError, one line, for a text without a path or with fewer than two values.
+    Raises ValueError if the path is missing or there are fewer than two values.
     """
     path, equals, listed = text.partition("=")
     values = _split(listed)
     if not equals or not path.strip():
         raise ValueError(f"'{text[:60]}': expected path=value,value,... such as redis.foo.x=1,2")
     if len(values) < 2 or not all(values):
-        raise ValueError(f"'{text[:60]}': a value is varied over at least two; use --set for one")
+        raise ValueError(f"'{text[:60]}': expected at least two values; use --set for one")
     return Variation(path.strip(), tuple(values))
 
 
@@ -80,41 +79,43 @@ def _split(listed: str) -> list[str]:
 
 
 def combinations(variations: Sequence[Variation]) -> list[tuple[str, ...]]:
-    """Return every combination as the texts that ``--set`` would take, the last varying fastest.
+    """Return every combination as ``--set`` arguments, with the last parameter varying fastest.
 
-    Raises ValueError if there are more than :data:`MOST_POINTS`.
+    Raises ValueError if there are more than :data:`MAX_POINTS`.
     """
     count = 1
     for variation in variations:
         count *= len(variation.values)
-    if count > MOST_POINTS:
-        raise ValueError(f"{count:,} combinations; at most {MOST_POINTS:,} are run at once")
-    each = [[f"{one.path}={value}" for value in one.values] for one in variations]
-    return [tuple(chosen) for chosen in product(*each)]
+    if count > MAX_POINTS:
+        raise ValueError(f"{count:,} combinations; at most {MAX_POINTS:,} are run at once")
+    settings = [
+        [f"{variation.path}={value}" for value in variation.values] for variation in variations
+    ]
+    return [tuple(chosen) for chosen in product(*settings)]
 
 
 def label(chosen: Sequence[str]) -> str:
     """Return a point's name: the varied values, with the shortest unambiguous paths."""
-    pairs = [one.partition("=") for one in chosen]
+    pairs = [setting.partition("=") for setting in chosen]
     paths = [path.split(".") for path, _, _ in pairs]
     words = 1
-    while len({tuple(path[-words:]) for path in paths}) < len(paths) and words < _DEEPEST:
+    while len({tuple(path[-words:]) for path in paths}) < len(paths) and words < _MAX_DEPTH:
         words += 1
-    names = [_named(path, words) for path in paths]
+    names = [_shorten(path, words) for path in paths]
     return ", ".join(f"{name}={value}" for name, (_, _, value) in zip(names, pairs, strict=True))
 
 
 def swept_values(name: str) -> dict[str, str]:
-    """The values of a point of a sweep by what is varied, from its name; empty if it is none.
+    """Parse a sweep point's name into its parameter values; empty if it is not a sweep point.
 
-    `down-after-milliseconds=5s, quorum=2` is two of them.
+    For example, ``down-after-milliseconds=5s, quorum=2`` has two parameters.
     """
     pairs = [part.partition("=") for part in re.split(r", (?=[^,=\s]+=)", name)]
     return {key: value for key, equals, value in pairs} if all(p[1] for p in pairs) else {}
 
 
 def as_numbers(texts: Sequence[str]) -> Sequence[int] | Sequence[float] | None:
-    """Return the values as whole numbers, as numbers or as seconds; None if they are words."""
+    """Parse the values as integers, floats or seconds; return None if they are not numeric."""
     for read in (int, float, lambda text: parse_duration(text) / NS_PER_S):
         try:
             return [read(text) for text in texts]
@@ -124,7 +125,7 @@ def as_numbers(texts: Sequence[str]) -> Sequence[int] | Sequence[float] | None:
 
 
 def lines_along(summaries: Sequence[DesignSummary], name: str) -> list[list[DesignSummary]]:
-    """Return the points in groups that differ in the varied value ``name`` only."""
+    """Group the points into lines that differ only in the parameter ``name``."""
     lines: dict[tuple[object, ...], list[DesignSummary]] = {}
     for point in summaries:
         others = (pair for pair in swept_values(point.design).items() if pair[0] != name)
@@ -132,8 +133,8 @@ def lines_along(summaries: Sequence[DesignSummary], name: str) -> list[list[Desi
     return [*lines.values()]
 
 
-def _named(path: Sequence[str], words: int) -> str:
-    """The last words of a path; all that say something of one in the profile: the mean of what?"""
+def _shorten(path: Sequence[str], words: int) -> str:
+    """Return the last components of a path. A profile path keeps its fault's name."""
     if path[0] != "profile":
         return ".".join(path[-words:])
     return ".".join(path[2 if path[1] == "faults" else 1 :])

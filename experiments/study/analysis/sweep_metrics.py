@@ -1,4 +1,4 @@
-"""The metrics of a sweep: those of every summary, and those that stages and loads add."""
+"""The metrics of a sweep: those of every summary, plus detection time and load."""
 
 from __future__ import annotations
 
@@ -44,13 +44,13 @@ SWEPT: Final = (
     *ESTIMATED,
     *(SPLIT_BRAIN_RISK, WORST_YEAR, DETECTION_TIME, BUSIEST_SHARE, PEAK_LOAD, OVERLOAD),
 )
-"""The metrics that have a word of their own for ``--metric``."""
+"""The metrics that ``--metric`` accepts by name."""
 
 
 def with_sweep_numbers(directory: Path, summaries: Sequence[DesignSummary]) -> list[DesignSummary]:
-    """Return the summaries with detection time and load among their numbers, where there are any.
+    """Return the summaries with detection time and load metrics added, where they exist.
 
-    Of several applications that others call, each number is that of the worst.
+    If several applications are called by others, each load metric is that of the worst.
     """
     added: dict[tuple[str, str], dict[str, Interval]] = {
         point: {DETECTION_TIME.number: time} for point, time in detection_times(directory).items()
@@ -71,7 +71,7 @@ def with_sweep_numbers(directory: Path, summaries: Sequence[DesignSummary]) -> l
 
 
 def shown_value(summary: DesignSummary, metric: Metric) -> Interval | None:
-    """Return a point's value in the unit of `shown_label`: the split-brain risk in per cent."""
+    """Return a point's value in the unit of `shown_label`; the split-brain risk is in per cent."""
     value = summary.told(metric.number)
     if value is None or metric != SPLIT_BRAIN_RISK:
         return value

@@ -1,9 +1,8 @@
-"""Pairwise verdicts on designs by one metric, and their sentences.
+"""Pairwise verdicts on designs by one metric, and their wording.
 
-Terminal, review page, demo and the titles of pictures have these sentences from here, so that none
-calls chance what everybody can see. A mean difference may stay open for centuries, because a rare
-outage could turn it. Whether one design does better in an ordinary year is often plain after
-thirty.
+The terminal, the review page and figure titles all use these sentences. A difference in means can
+remain insignificant for centuries, because one rare outage could reverse it, whereas 30 years often
+show which design is better in a typical year. A verdict reports both.
 """
 
 from __future__ import annotations
@@ -18,15 +17,15 @@ from sengu.experiments.spec.phrases import join_words
 if TYPE_CHECKING:
     from sengu.experiments.study.analysis.paired_comparison import Ranking
 
-P_CHANCE: Final = 0.05
-"""Chosen: so rarely may two equal designs be distinguished."""
+SIGNIFICANCE_LEVEL: Final = 0.05
+"""Chosen: the significance level of the sign test."""
 
 _CLOSE: Final = 0.5
-"""Chosen: designs that differ by a lesser share of their mean at most are worth calling close."""
+"""Chosen: designs are called close if their difference is bounded by this share of the mean."""
 
 
 class YearsApart(NamedTuple):
-    """In how many of the same years one design had less of something than another, and more."""
+    """The counts of paired years in which one design had less, and more, than another."""
 
     less: int
     more: int
@@ -34,9 +33,9 @@ class YearsApart(NamedTuple):
 
     @property
     def by_chance(self) -> bool:
-        """Whether coins would differ as much: the two-sided sign test, of years that differ.
+        """Whether the two-sided sign test finds no significant difference.
 
-        Also if an ordinary year has no difference: then rare ones decide, and few were seen.
+        Also true if most years are ties: rare years then decide, and too few of them were observed.
         """
         from scipy.special import bdtr
 
@@ -44,19 +43,19 @@ class YearsApart(NamedTuple):
         if 2 * max(self.less, self.more) <= self.years:
             return True
         p = 2 * float(bdtr(min(self.less, self.more), differ, 0.5)) if differ else 1.0
-        return p >= P_CHANCE
+        return p >= SIGNIFICANCE_LEVEL
 
 
 class Verdict(NamedTuple):
     """The verdict on the design with the lower mean against another one.
 
     Attributes:
-        metric: by what.
-        best, other: the two designs.
-        more: how much more the other one has a year.
-        apart: how the best one did in the same years.
-        period: what a run is.
-        best_mean: what the best one has a year, if that is known.
+        metric: the metric that is compared.
+        best, other: the names of the two designs.
+        more: the yearly excess of ``other`` over ``best``.
+        apart: the counts of paired years that ``best`` won and lost.
+        period: the word for one run.
+        best_mean: the yearly mean of ``best``, if known.
     """
 
     metric: Metric
@@ -73,7 +72,7 @@ class Verdict(NamedTuple):
         return self.more.p_any_high is None and not self.more.surely_more and self.apart.by_chance
 
     def text(self, under: str = "") -> str:
-        """The sentence, without its full stop; ``under``: which profile, if that is to be said."""
+        """Return the verdict without a full stop. ``under`` optionally names the profile."""
         best, other, less = self.best, self.other, self.metric.less
         if self.more.p_any_high is not None:
             return (
@@ -89,7 +88,7 @@ class Verdict(NamedTuple):
         if fewer > more:
             return (
                 f"{best} has {less} than {other} in {fewer} of {years} {self.period}s; a rare "
-                "outage could still turn the mean"
+                "outage could still reverse the means"
             )
         return (
             f"{other} has {less} than {best} in {more} of {years} {self.period}s, but rare outages "
@@ -98,7 +97,7 @@ class Verdict(NamedTuple):
 
     @property
     def undecided(self) -> str:
-        """That nobody knows."""
+        """The sentence for a comparison that is inconclusive."""
         return (
             f"Not decided after {self.apart.years:,} {self.period}s: which of {self.best} and "
             f"{self.other} has {self.metric.less}"
@@ -106,21 +105,21 @@ class Verdict(NamedTuple):
 
     @property
     def close(self) -> str:
-        """An upper bound on the difference, as a sentence; empty if it may be large.
+        """A sentence with an upper bound on the difference; empty if the difference may be large.
 
-        Only the range of the downtime has in it what causes may do that the years hardly met. One
-        rare outage can lose more writes than all others in centuries.
+        Only the downtime interval allows for causes that the sample barely contains. For other
+        metrics, one rare outage can outweigh centuries of ordinary ones.
         """
         if self.metric != DOWNTIME:
             return ""
         low, high = self.more.low, self.more.high
         if self.more.surely_more or low is None or high is None or self.more.needed is not None:
             return ""
-        most = max(-low, high)
-        if not 0 < most < _CLOSE * self.best_mean:
+        bound = max(-low, high)
+        if not 0 < bound < _CLOSE * self.best_mean:
             return ""
         return (
-            f"{self.best} and {self.other} differ by {self.metric.format(most)} of "
+            f"{self.best} and {self.other} differ by {self.metric.format(bound)} of "
             f"{self.metric.name} a year at most."
         )
 
@@ -128,42 +127,51 @@ class Verdict(NamedTuple):
 def verdicts(ranking: Ranking, name: str = "{}") -> list[Verdict]:
     """Compare the best design with each other one; ``name`` formats a design's name."""
     best, *others = ranking.standings
-    found = []
-    for one in others:
-        assert one.difference is not None
-        less, more = (years.events or 0 if years else 0 for years in (one.p_better, one.p_worse))
-        found.append(
+    results = []
+    for standing in others:
+        assert standing.difference is not None
+        less, more = (
+            years.events or 0 if years else 0 for years in (standing.p_better, standing.p_worse)
+        )
+        results.append(
             Verdict(
                 ranking.metric,
                 name.format(best.design),
-                name.format(one.design),
-                one.difference,
+                name.format(standing.design),
+                standing.difference,
                 YearsApart(less, more, ranking.runs),
                 ranking.period,
                 best.value.estimate,
             )
         )
-    return found
+    return results
 
 
-def unsure(found: Iterable[Ranking], name: str = "{}") -> list[Verdict]:
-    """The verdicts in which the mean leaves open who has less."""
-    return [one for ranking in found for one in verdicts(ranking, name) if not one.more.surely_more]
+def unsure(rankings: Iterable[Ranking], name: str = "{}") -> list[Verdict]:
+    """Return the verdicts whose difference in means is not significant."""
+    return [
+        verdict
+        for ranking in rankings
+        for verdict in verdicts(ranking, name)
+        if not verdict.more.surely_more
+    ]
 
 
-def least_of(found: Iterable[Ranking]) -> dict[Metric, str | None]:
-    """Of each metric that was seen, the design that surely has least; None where nobody knows."""
+def least_of(rankings: Iterable[Ranking]) -> dict[Metric, str | None]:
+    """Return the significantly best design for each observed metric, or None if there is none."""
     return {
-        one.metric: one.standings[0].design if all(of.sure for of in one.standings[1:]) else None
-        for one in found
-        if any(of.value.p_any_high is None for of in one.standings)
+        ranking.metric: ranking.standings[0].design
+        if all(standing.sure for standing in ranking.standings[1:])
+        else None
+        for ranking in rankings
+        if any(standing.value.p_any_high is None for standing in ranking.standings)
     }
 
 
 def describe_minima(least: Mapping[Metric, str | None]) -> dict[str, str]:
-    """By design, its significant minima: ``the least downtime and the fewest writes lost``."""
-    found: dict[str, list[str]] = {}
+    """Describe each design's significant minima, such as ``the least downtime``."""
+    minima: dict[str, list[str]] = {}
     for metric, design in least.items():
         if design is not None:
-            found.setdefault(design, []).append(f"the {metric.least}")
-    return {design: join_words(said) for design, said in found.items()}
+            minima.setdefault(design, []).append(f"the {metric.least}")
+    return {design: join_words(phrases) for design, phrases in minima.items()}

@@ -37,13 +37,13 @@ def test_json_holds_events_and_summary(capsys: pytest.CaptureFixture[str]) -> No
     assert sum(told["seconds"].values()) == pytest.approx(80)
 
 
-NOT_OVER = "it is not over when the trial ends: down"
+NOT_OVER = "not recovered when the trial ends: down"
 
 
 @pytest.mark.parametrize(
     ("design", "faults", "remarks"),
     [
-        ("deck-redis", ["cut a01-admin01 at 1s for 2s"], ["nothing follows from it in this trial"]),
+        ("deck-redis", ["cut a01-admin01 at 1s for 2s"], ["no effect in this trial"]),
         ("deck-redis", ["loss east-west at 1s for 5min p 10%"], ["it may at another moment"]),
         ("deck-redis", ["kill redis@a01 at 1s"], [NOT_OVER]),
         (
@@ -53,7 +53,7 @@ NOT_OVER = "it is not over when the trial ends: down"
         ),
         ("deck-redis", ["cut east-west at 1s for 20s"], ["writes to redis@a01, which has been"]),
         ("deck-redis", ["cut east-west at 1s for 3s"], []),
-        ("deck-full", ["kill monitor@admin01 at 1s"], ["it stays dead from then on"]),
+        ("deck-full", ["kill monitor@admin01 at 1s"], ["the process stays down"]),
     ],
 )
 def test_a_fault_that_is_perhaps_not_meant_is_remarked_on(
@@ -81,7 +81,7 @@ def test_nobody_is_sent_in_circles(capsys: pytest.CaptureFixture[str], tmp_path:
     words = ["inject", str(design), "--fault", "down db01 at 60s", "--until", "3h"]
     assert main(words) == 0
     said = capsys.readouterr().err
-    assert "Nobody is on call in a trial: it stays so until db01 is back" in said
+    assert "No operator is on call: this lasts until db01 is back" in said
     assert "--until" not in said
     assert main([*words, "--profile", "cloud-2026", "--set", "profile.people.crew=1"]) == 0
     came = capsys.readouterr()
@@ -150,7 +150,7 @@ def test_a_picture_is_drawn(tmp_path: Path) -> None:
         (["inject", "sentinel-9-hosts", "--fault", "kill redis@a at 1s"], "sentinel-9-hosts"),
         (["inject", "sentinel-3-hosts"], "--fault"),
         ([*KILL[:4], "--until", "soon"], "--until"),
-        ([*KILL[:4], "--until", "10s"], "there is a fault at 60s"),
+        ([*KILL[:4], "--until", "10s"], "must be after the fault at 60s"),
         ([*KILL, "--set", "sentinel.foo.quorum=9"], "quorum 9"),
         ([*KILL, "--timeline", "a.gif"], ".png or .svg"),
         ([*KILL, "--csv", "/nowhere/at/all.csv"], "/nowhere/at/all.csv"),

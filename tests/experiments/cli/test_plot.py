@@ -109,8 +109,11 @@ def test_without_out_the_file_has_the_name_of_the_kind(
         (["paired", "STUDY", "--design", "deck-full"], "a difference is of two designs"),
         (["heat", "STUDY"], "a map needs a sweep over two values"),
         (["tornado", "STUDY"], "holds no sensitivities"),
-        (["nines", "STUDY", "--design", "dekc"], "no design 'dekc'; there: deck-full, deck-full-m"),
-        (["nines", "STUDY", "--profile", "x"], "no profile 'x'; there: cloud-2015"),
+        (
+            ["nines", "STUDY", "--design", "dekc"],
+            "no design 'dekc'; available: deck-full, deck-full-m",
+        ),
+        (["nines", "STUDY", "--profile", "x"], "no profile 'x'; available: cloud-2015"),
         (["timeline", "STUDY", "a/b/1/2"], "no incident 'a/b/1/2'"),
         (["ccdf", "STUDY", "a/b/1/2"], "ID is for timeline and names; it has no effect on ccdf"),
         (

@@ -19,7 +19,7 @@ from sengu.experiments.figures.ccdf import plot_downtime_distribution
 from sengu.experiments.figures.convergence import convergence_table, plot_convergence, step_sizes
 from sengu.experiments.figures.dns_names import plot_name_states
 from sengu.experiments.figures.heat import plot_heat
-from sengu.experiments.figures.labels import TITLE_LINES, fitted
+from sengu.experiments.figures.labels import TITLE_LINES, wrap_title
 from sengu.experiments.figures.load import plot_loads
 from sengu.experiments.figures.metrics_table import METRICS, metrics_table
 from sengu.experiments.figures.nines import plot_nines
@@ -628,10 +628,10 @@ def test_the_table_of_numbers_keeps_bounds_and_their_absence() -> None:
 
 def test_a_long_title_has_lines_of_about_equal_length() -> None:
     """A title would leave the slide, or leave one word alone in a line."""
-    lines = fitted("word " * 24, 84).splitlines()
+    lines = wrap_title("word " * 24, 84).splitlines()
     assert [len(line) for line in lines] == [64, 54] or max(map(len, lines)) <= 84
     assert min(map(len, lines)) > 40
-    shortened = fitted("word " * 200, 84).splitlines()
+    shortened = wrap_title("word " * 200, 84).splitlines()
     assert len(shortened) == TITLE_LINES and shortened[-1].endswith("…")
 
 

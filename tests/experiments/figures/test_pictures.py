@@ -42,7 +42,7 @@ def test_letters_that_no_font_has_are_told_once(tmp_path: Path) -> None:
         warnings.simplefilter("error")
         # A letter of a private area: no font has it, whatever is installed.
         plot_downtime_distribution(runs_of("a\U000f1234b", [1.0, 2.0]), ax)
-    with pytest.warns(UserWarning, match="no font of this system has") as told:
+    with pytest.warns(UserWarning, match="no installed font has") as told:
         save(figure, tmp_path / "picture.png")
     assert len(told) == 1
 

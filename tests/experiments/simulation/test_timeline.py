@@ -9,12 +9,12 @@ import pytest
 
 from sengu.experiments.figures.picture import Place, picture_on
 from sengu.experiments.figures.style import LOOKS
-from sengu.experiments.figures.timeline import drawn
+from sengu.experiments.figures.timeline import draw_timeline
 from sengu.experiments.simulation.recording.driven_world import RunOrder, recorded
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
 from sengu.experiments.simulation.timeline.marks import Places, marks_of
-from sengu.experiments.simulation.timeline.selection import MOST_LANES
+from sengu.experiments.simulation.timeline.selection import MAX_LANES
 from sengu.experiments.simulation.timeline.timeline import Timeline, tables_of, trial_timeline
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.simulation.world.building import build_world
@@ -120,7 +120,7 @@ def test_idle_lanes_give_way_where_there_are_many() -> None:
     lanes = set(shown.intervals["lane"])
     assert "host a01" in lanes
     assert "host consul01" not in lanes
-    assert len(lanes) <= MOST_LANES
+    assert len(lanes) <= MAX_LANES
     few = picture("sentinel-3-hosts", "hang redis@a at 60s for 6s")
     assert "host c" in set(few.intervals["lane"])
 
@@ -156,7 +156,7 @@ def test_a_window_of_a_year_is_cut_to_its_edges() -> None:
 def test_pictures_are_written(tmp_path) -> None:
     """If this fails, the demo has no picture of its worst incident."""
     again = picture("sentinel-3-hosts", "kill redis@a at 60s")
-    lanes = picture_on(drawn(again, Place(), title="again"), "again")
+    lanes = picture_on(draw_timeline(again, Place(), title="again"), "again")
     assert lanes.save(tmp_path / "a.png").read_bytes()[:4] == b"\x89PNG"
     assert "<svg" in lanes.save(tmp_path / "b.svg").read_text()
     with pytest.raises(ValueError, match=r"\.png, \.svg or \.pdf"):

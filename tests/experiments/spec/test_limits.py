@@ -11,7 +11,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.sensitivity.answer import MOST_SAMPLES
 from sengu.experiments.spec import yaml_document
 from sengu.experiments.spec.load import parse_spec
-from sengu.experiments.study.analysis.sweep import MOST_POINTS
+from sengu.experiments.study.analysis.sweep import MAX_POINTS
 from sengu.models.assembly.configs import includes, reading
 from sengu.models.assembly.configs import text as config_text
 from sengu.models.assembly.design.design import DesignSpec
@@ -36,7 +36,7 @@ PAGE = (ROOT / "docs/reference/limits.md").read_text()
         f"| {MOST_HOSTS} hosts |",
         f"| {mapping._LARGEST_TRACE_BYTES / 1e6:.0f} MB: a million",
         f"| {LONGEST_NS // YEAR_NS} years |",
-        f"| {MOST_POINTS:,} |",
+        f"| {MAX_POINTS:,} |",
         f"| {MOST_SAMPLES:,} |",
     ],
 )

@@ -14,7 +14,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.review.plan import page_plan
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.statistics.decision import distance
-from sengu.experiments.study.analysis.comparison_table import decisions_in_words
+from sengu.experiments.study.analysis.comparison_table import describe_decisions
 from sengu.experiments.study.analysis.paired_comparison import rankings
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.precision import Reach
@@ -61,7 +61,7 @@ def test_the_answer_is_a_sentence() -> None:
     rows += [run_row("better", "lab", k, 60.0 * (k % 3)) for k in range(40)]
     reach = Reach("worse", "lab", "downtime", 0.5, 40)
     stopping = Stopping(Decision("downtime"), (Look(40, (reach,)),))
-    assert decisions_in_words(rankings(tables(*rows)), stopping) == [
+    assert describe_decisions(rankings(tables(*rows)), stopping) == [
         "better has less downtime than worse under lab, by 10 min a year (95 % CI 8 to 12 min).",
         "Decided after 40 years (sequential test, error rate 5 %).",
     ]
@@ -73,7 +73,7 @@ def test_an_open_question_has_limits() -> None:
     reach = Reach("b", "lab", "downtime", 3.0, 40)
     open_ = Stopping(Decision("downtime"), (Look(40, (reach,)),), "years")
     found = rankings(tables(*(run_row(name, "lab", k, s) for name, k, s in down)))
-    (sentence,) = decisions_in_words(found, open_)
+    (sentence,) = describe_decisions(found, open_)
     known = found[0].standings[1].difference
     assert known is not None and known.low is not None and -5 < known.low < 0
     assert sentence == (

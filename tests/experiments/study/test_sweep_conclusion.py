@@ -135,14 +135,14 @@ def test_a_curve_that_cannot_be_drawn_says_why(
     [
         ("deck-mysql", "mysqlfailover.monitor.ping=1s,9s", "`pings` and `ping-wait` do"),
         ("deck-names", "names.resolver.multi=no,yes", "The first line still gets all requests"),
-        ("deck-names", "profile.faults.fault.mtbf=1d,2d", "strikes redis, and the design has none"),
+        ("deck-names", "profile.faults.fault.mtbf=1d,2d", "affects redis, and the design has none"),
     ],
 )
 def test_no_effect_has_the_reason_of_the_model(design: str, vary: str, reason: str) -> None:
     """Equal rows would read as "simulate more years"."""
     crashes = profile(fault="kill", on="redis", mtbf="1d")
     printed = words(sengu.sweep(design, crashes, [vary], years=1, **SHORT))
-    assert "changes nothing here" in printed
+    assert "has no effect here" in printed
     assert reason in printed
     assert ("no failover" in printed) == (design == "deck-mysql")
     assert "Conclusion" not in printed

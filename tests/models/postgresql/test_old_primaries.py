@@ -51,8 +51,8 @@ def test_two_servers_do_not_survive_a_second_failure_without_a_rewind() -> None:
 def test_somebody_is_told_of_a_standby_that_is_left_behind() -> None:
     """If this fails, a trial ends well, and one of three servers is out for good, unsaid."""
     told = " ".join(remarks_on(Seen(CUT_OFF, sets=(NO_REWIND,), until_s=300).trial))
-    assert "postgresql@a gets no more writes" in told and "patronictl reinit" in told
-    assert "gets no more writes" not in " ".join(remarks_on(Seen(CUT_OFF, until_s=300).trial))
+    assert "postgresql@a no longer replicates" in told and "patronictl reinit" in told
+    assert "no longer replicates" not in " ".join(remarks_on(Seen(CUT_OFF, until_s=300).trial))
 
 
 BY_HAND = """
@@ -78,7 +78,7 @@ def test_who_has_no_patroni_is_not_sent_to_it() -> None:
     old.start(standby=True, primary=new)
     trial.world.kernel.run_until(trial.end_ns + 180 * NS_PER_S)
     told = " ".join(remarks_on(trial))
-    assert "postgresql@a gets no more writes" in told and "pg_basebackup" in told
+    assert "postgresql@a no longer replicates" in told and "pg_basebackup" in told
     assert "patroni" not in told.lower()
 
 

@@ -18,9 +18,9 @@ from sengu.experiments.results.statistics.decision import CONFIDENCE, distance
 from sengu.experiments.results.statistics.interval import UNKNOWN_RATES
 from sengu.experiments.results.tables import Tables, table_from_rows
 from sengu.experiments.study.analysis.comparison_table import (
-    decisions_in_words,
+    describe_decisions,
+    describe_typical_years,
     render_rankings,
-    typical_years,
 )
 from sengu.experiments.study.analysis.paired_comparison import (
     NEEDED,
@@ -79,7 +79,7 @@ def test_no_sentence_calls_chance_what_the_years_show() -> None:
         runs = runs_of(minutes)
         ranking = ranking_of(runs)
         sentences = [one.text() for one in verdicts(ranking)]
-        best = " ".join(typical_years([ranking], "p"))
+        best = " ".join(describe_typical_years([ranking], "p"))
         marked = "(!)" in render_text([render_rankings([ranking], "p")]).partition("In brackets")[0]
         assert marked == ranking.standings[1].sure, best
         less = {"a": int((minutes["a"] < minutes["b"]).sum()),
@@ -116,7 +116,7 @@ def test_what_is_decided_is_marked_in_the_table() -> None:
         share = distance(*pair, goal.worth_share, (other.value, best.value))
         look = Look(len(pair[0]), (Reach(other.design, "p", "downtime", share, None),))
         stopping = Stopping(goal, (look,), "" if share <= 1 else "years")
-        said, *_ = decisions_in_words([ranking], stopping)
+        said, *_ = describe_decisions([ranking], stopping)
         marked = "(!)" in render_text([render_rankings([ranking], "p")]).partition("In brackets")[0]
         wins = f"{best.design} has less downtime than {other.design}" in said
         assert marked or not wins, said
@@ -136,7 +136,7 @@ def test_nothing_is_decided_where_the_rates_are_open() -> None:
     for low, decided in ((-9.0, False), (3.0, True)):
         more = replace(other.difference, low=low, high=12.0, method=UNKNOWN_RATES)
         found = replace(ranking, standings=(best, replace(other, difference=more)))
-        said = " ".join(decisions_in_words([found], stopping))
+        said = " ".join(describe_decisions([found], stopping))
         assert ("Decided after 30 years" in said) == decided, said
         assert ("uncertainty of these rates" in said) != decided, said
 
