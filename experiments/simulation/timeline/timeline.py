@@ -35,8 +35,7 @@ class Timeline:
 
 
 def trial_timeline(order: TrialConfig) -> tuple[Trial, Timeline]:
-    """Run a trial and return it with its timeline, from just before the first fault to the last
-    event.
+    """Run a trial and return it with its timeline, which spans the first fault to the last event.
 
     If users are still affected at the end, marks give the remaining time and the reason. A split
     brain is shown to the end of the trial, because it loses writes even while no event occurs.

@@ -44,7 +44,7 @@ NOT_OVER = "not recovered when the trial ends: down"
     ("design", "faults", "remarks"),
     [
         ("deck-redis", ["cut a01-admin01 at 1s for 2s"], ["no effect in this trial"]),
-        ("deck-redis", ["loss east-west at 1s for 5min p 10%"], ["it may at another moment"]),
+        ("deck-redis", ["loss east-west at 1s for 5min p 10%"], ["to try other phases"]),
         ("deck-redis", ["kill redis@a01 at 1s"], [NOT_OVER]),
         (
             "deck-redis",
@@ -85,9 +85,9 @@ def test_nobody_is_sent_in_circles(capsys: pytest.CaptureFixture[str], tmp_path:
     assert "--until" not in said
     assert main([*words, "--profile", "cloud-2026", "--set", "profile.people.crew=1"]) == 0
     came = capsys.readouterr()
-    assert "promotes server=mysql@db02" in came.out and "is not over" not in came.err
+    assert "promotes server=mysql@db02" in came.out and "not recovered" not in came.err
     assert main([*words, "--set", "profile.people.crew=1"]) == 2
-    assert "--profile: needed" in capsys.readouterr().err
+    assert "--profile: is required" in capsys.readouterr().err
 
 
 def test_the_trace_says_whose_calls_fail(
