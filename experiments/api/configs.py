@@ -29,6 +29,8 @@ from sengu.sim.process_lock import exclusive
 if TYPE_CHECKING:
     from sengu.experiments.api.designs import Design
 
+_HOST = re.compile(r"[A-Za-z0-9][\w.:-]*")
+
 
 class Findings(Sequence[Finding]):
     """The findings in configuration files, most severe first."""
@@ -76,6 +78,7 @@ def draft(
     sites: Mapping[str, str] | None = None,
     versions: Mapping[str, str] | None = None,
     clients: Iterable[str] = (),
+    places: Mapping[str, Sequence[str]] | None = None,
 ) -> str:
     """Draft a design from the configuration files of real programs, and return its YAML.
 
@@ -83,14 +86,14 @@ def draft(
     say and sengu does not simulate is listed at the end. :func:`parse_design` takes the text.
 
     Args:
-        files, sites, versions, clients: as for :func:`check`.
+        files, sites, versions, clients, places: as for :func:`check`.
 
     Raises SpecError as :func:`check` does, and if there is nothing in the files to simulate. Files
     of other programs are left out if something is left without them; the design says so.
     """
     from sengu.experiments.spec.configs.drafts.every import drafted
 
-    return drafted(deployment_of(files, sites, versions, clients))
+    return drafted(deployment_of(files, sites, versions, clients, places))
 
 
 def deployment_of(
@@ -98,6 +101,7 @@ def deployment_of(
     sites: Mapping[str, str] | None = None,
     versions: Mapping[str, str] | None = None,
     clients: Iterable[str] = (),
+    places: Mapping[str, Sequence[str]] | None = None,
 ) -> Deployment:
     """Read files into one deployment; raises as :func:`draft` does."""
     read = read_files(files).require_readable()
@@ -108,8 +112,8 @@ def deployment_of(
         read.skipped.append(ForeignFileError(word, 0, 0, "the file is empty" if is_empty else told))
     read.designs.clear()
     read.require_readable()
-    require_use(read.configs, sites, versions, clients)
-    return read.deployment(sites, versions, clients)
+    require_use(read.configs, sites, versions, clients, places)
+    return read.deployment(sites, versions, clients, places)
 
 
 def require_use(
@@ -117,12 +121,17 @@ def require_use(
     sites: Mapping[str, str] | None = None,
     versions: Mapping[str, str] | None = None,
     clients: Iterable[str] = (),
+    places: Mapping[str, Sequence[str]] | None = None,
 ) -> None:
-    """Raise ArgumentError for sites, versions or clients that apply to none of these files."""
+    """Raise ArgumentError for options that apply to none of these files."""
     programs = {config.program for config in configs}
-    for name, told in {"sites": sites, "versions": versions, "clients": [*clients]}.items():
-        if told and not configs:
+    options = {"sites": sites, "versions": versions, "clients": [*clients], "places": places}
+    for name, value in options.items():
+        if value and not configs:
             raise ArgumentError(name, "is for configuration files; a design says it itself")
+    for name, hosts in (places or {}).items():
+        if isinstance(hosts, str) or not hosts or not all(map(_HOST.fullmatch, hosts)):
+            raise ArgumentError("places", f"{name}: expected a list of host names or addresses")
     if clients and APPLICATION_FILES not in programs:
         raise ArgumentError("clients", "there is no URL of a data store in these files")
     known = [*dict.fromkeys(name for program in PROGRAMS for name in program.versions)]
@@ -142,12 +151,14 @@ def check_configs(
     sites: Mapping[str, str] | None = None,
     versions: Mapping[str, str] | None = None,
     ignore: Iterable[str] = (),
+    places: Mapping[str, Sequence[str]] | None = None,
 ) -> Findings:
     """Run the rules of :func:`check` on configurations that are already read."""
     with warnings.catch_warnings(record=True) as noted:
         warnings.simplefilter("always")
         sites = sites or sites_of_folders(Deployment(configs))
-        found = find(_select_rules(ignore), Deployment(configs, sites, versions or {}))
+        deployment = Deployment(configs, sites, versions or {}, places=places or {})
+        found = find(_select_rules(ignore), deployment)
     for text in dict.fromkeys(str(one.message) for one in noted):  # several rules ask for a value
         remark(text)
     return Findings(found)

@@ -35,6 +35,7 @@ class DesignInput:
         settings: Sequence[str] = (),
         clients: Iterable[str] = (),
         copies: Sequence[Path] | None = None,
+        places: Mapping[str, Sequence[str]] | None = None,
     ) -> DesignInput:
         """Read a design or configuration files; raises SpecError, or ArgumentError for others.
 
@@ -44,12 +45,12 @@ class DesignInput:
         sites, versions = sites or {}, versions or {}
         every = [file for given in files for file in _expand_folder(given)]
         if is_design(every):
-            require_use([], sites, versions, clients)
+            require_use([], sites, versions, clients, places)
             return cls(Design.of(every[0], settings))
         paths = [file for file in files if isinstance(file, (str, Path))]
         if not paths or len(paths) < len(files) or {*map(str, paths)} & {*shipped("design")}:
             raise ArgumentError("", "name one design, or configuration files")
-        deployment = deployment_of(paths, sites, versions, clients)
+        deployment = deployment_of(paths, sites, versions, clients, places)
         if copies is not None:
             deployment = replace(deployment, copies=copies, by_login=True)
         design = Design.of(parse_design(drafted(deployment)), settings)

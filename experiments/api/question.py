@@ -29,6 +29,7 @@ T = TypeVar("T")
 TYPED: Final[Mapping[str, str]] = {
     "settings": "--set PATH=VALUE",
     "sites": "--site SITE=HOSTS",
+    "places": "--place PROGRAM=HOSTS",
     "versions": "--version PROGRAM=VERSION",
     "clients": "--client NAME",
     "trials": "--repeat N",

@@ -16,6 +16,14 @@ Sites = Annotated[
         help=f"Assign hosts to a site, such as 'east=10.1.*' or east=db1,db2. {REPEATABLE}",
     ),
 ]
+Places = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--place",
+        metavar="PROGRAM=HOSTS",
+        help=f"The hosts that a program runs on, such as haproxy=lb1,lb2. {REPEATABLE}",
+    ),
+]
 Versions = Annotated[
     list[str] | None,
     typer.Option(
@@ -48,6 +56,16 @@ def parse_versions(texts: list[str]) -> dict[str, str]:
     from sengu.experiments.api.arguments import parse_pairs
 
     return {name.lower(): version for name, version in parse_pairs("versions", texts, "redis=7.0")}
+
+
+def parse_places(texts: list[str]) -> dict[str, list[str]]:
+    """Parse ``--place PROGRAM=HOST,HOST`` into the hosts of each program."""
+    from sengu.experiments.api.arguments import parse_pairs
+
+    places: dict[str, list[str]] = {}
+    for program, hosts in parse_pairs("places", texts, "haproxy=lb1,lb2"):
+        places.setdefault(program, []).extend(host.strip() for host in hosts.split(","))
+    return places
 
 
 def parse_sites(texts: list[str]) -> dict[str, str]:

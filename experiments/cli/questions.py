@@ -16,7 +16,12 @@ from sengu.experiments.api.provenance import collect_provenance, with_provenance
 from sengu.experiments.api.question import Argument, FileOption, Question, ViewOption, usage_of
 from sengu.experiments.cli.advanced_options import add_estimator_options, add_execution_options
 from sengu.experiments.cli.completion import complete_design, complete_profile
-from sengu.experiments.cli.config_options import parse_clients, parse_sites, parse_versions
+from sengu.experiments.cli.config_options import (
+    parse_clients,
+    parse_places,
+    parse_sites,
+    parse_versions,
+)
 from sengu.experiments.cli.errors import UsageError
 from sengu.experiments.cli.options import (
     REPEATABLE,
@@ -69,6 +74,7 @@ _EXTRA_OPTIONS: Final[Mapping[str, Sequence[Callable[..., Callable[..., None]]]]
 
 _PARSERS: Final[Mapping[str, Callable[[Any], Any]]] = {
     "sites": parse_sites,
+    "places": parse_places,
     "versions": parse_versions,
     "clients": parse_clients,
 }

@@ -7,7 +7,7 @@ from typing import Annotated, Any, Final
 
 import typer
 
-from sengu.experiments.cli.config_options import Clients, Sites, Versions
+from sengu.experiments.cli.config_options import Clients, Places, Sites, Versions
 from sengu.experiments.cli.options import (
     MORE,
     Overrides,
@@ -32,6 +32,7 @@ SHARED: Final = {
     "workers": Workers,
     "settings": Overrides,
     "sites": Sites,
+    "places": Places,
     "versions": Versions,
     "clients": Clients,
     "years": _build_option(

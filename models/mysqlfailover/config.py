@@ -54,7 +54,9 @@ def _add(draft: Draft) -> None:
     if not monitors or "mysql" not in draft.blocks:
         return
     call, group = monitors[0].root, draft.blocks["mysql"][STORE]
-    draft.add(Group("mysqlfailover", draft.members(["admin1"]), "monitor"))
+    home = draft.host_of_file(monitors[0])
+    members = draft.members([home], draft.label(monitors[0].name)) if home else None
+    draft.add(Group("mysqlfailover", members or draft.members(["admin1"]), "monitor"))
     group["version"] = _version(draft)
     if group.pop("read-only", None):
         # A design has no script that switches it off, and one may be there.
@@ -93,9 +95,10 @@ def _monitor(draft: Draft, call: Directive, group: dict[str, Any]) -> dict[str, 
         options["candidates"] = Sourced(hosts, draft.origin(*candidates))
     # MySQL 5.7 needs 1.6.3 or later (BUG#22617526), and this option 1.6.4.
     is_old = group["version"].value == "5.6" and "master-fail-retry" not in options
+    host, origin, _ = draft.groups["mysqlfailover", "monitor"].members[0]
     return {
         "of": STORE,
-        "host": Sourced(draft.host("admin1"), ASSUMED),
+        "host": Sourced(host, origin),
         "version": Sourced("1.5.3" if is_old else "1.6.5", ASSUMED),
         "master": group["master"],
         "slaves": group["slaves"],

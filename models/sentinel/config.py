@@ -155,8 +155,9 @@ def _locate_sentinels(inventory: Inventory, watch: Watch, servers: list[str]) ->
     Only Compose, Ansible or a chart fixes their number. Otherwise, if the files show fewer than the
     quorum, as many are assumed as make it a majority; the rules judge only those that are known.
     """
-    machines, files = _known(inventory, watch), inventory.deployment.of(SENTINEL_FILES)
-    is_declared, quorum = any(file.instance or file.pod_set for file in files), watch.quorum or 2
+    placed, files = inventory.placed_hosts("sentinel"), inventory.deployment.of(SENTINEL_FILES)
+    machines, quorum = placed or _known(inventory, watch), watch.quorum or 2
+    is_declared = bool(placed) or any(file.instance or file.pod_set for file in files)
     has_peers = len(machines) > 1 and not is_placeholder(watch.monitor.words[3])  # not templates
     has_run = has_peers or bool(watch.replicas) or any(map(_has_run, watch.files))
     missing = 2 * quorum - 1 - len(machines) if len(machines) < quorum and not is_declared else 0

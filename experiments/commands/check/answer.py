@@ -13,7 +13,12 @@ from sengu.experiments.api.answer import Answer, ExitStatus
 from sengu.experiments.api.configs import Findings, check_configs, check_design, require_use
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
-from sengu.experiments.spec.configs.drafts.every import require_draft, summarise, unused_options
+from sengu.experiments.spec.configs.drafts.every import (
+    require_draft,
+    require_places,
+    summarise,
+    unused_options,
+)
 from sengu.experiments.spec.configs.folders import read_files
 from sengu.experiments.spec.configs.reports import as_lines, as_text, as_workflow_command, counted
 from sengu.models.assembly.configs.deployment import Deployment
@@ -87,6 +92,7 @@ def checked(
     versions: Mapping[str, str],
     ignore: Iterable[str],
     clients: Iterable[str],
+    places: Mapping[str, Sequence[str]],
     *,
     strict: bool,
 ) -> Checked:
@@ -107,10 +113,11 @@ def checked(
         print(refusal, file=sys.stderr)
     if not refused:
         read.require_readable()
-        require_use(configs, sites, versions, clients)
+        require_use(configs, sites, versions, clients, places)
     read.skipped = [error for error in read.skipped if error not in refused]
-    deployment = read.deployment(sites, versions, clients)
-    found_there = check_configs(deployment.configs, sites, versions, ignore)
+    deployment = read.deployment(sites, versions, clients, places)
+    found_there = check_configs(deployment.configs, sites, versions, ignore, places)
+    require_places(deployment)
     folders = files if all(Path(config).is_dir() for config in files) else ()
     answer = Checked(found_there, deployment, designs, clients, strict=strict, typed=folders)
     unknown = [error for error in refused if isinstance(error, ForeignFileError)]
@@ -171,6 +178,7 @@ def _next_step(deployment: Deployment, clients: Iterable[str], typed: Sequence[s
         sites.setdefault(site, []).append(host)
     options = [f"--site={site}={','.join(hosts)}" for site, hosts in sites.items()]
     options += [f"--version={name}={version}" for name, version in deployment.versions.items()]
+    options += [f"--place={name}={','.join(hosts)}" for name, hosts in deployment.places.items()]
     options += [f"--client={client}" for client in clients]
     names = typed or dict.fromkeys(config.name for config in deployment.configs)
     return f"to see what each failure does: sengu {join([*names, *options])}"

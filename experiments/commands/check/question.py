@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -26,6 +26,7 @@ def check(
     versions: Mapping[str, str] | None = None,
     ignore: Iterable[str] = (),
     clients: Iterable[str] = (),
+    places: Mapping[str, Sequence[str]] | None = None,
     strict: bool = False,
 ) -> Checked:
     """Find settings that contradict each other, before they cause an outage.
@@ -45,10 +46,19 @@ def check(
         versions: the versions that you run: ``{"redis": "3.0.6"}``.
         ignore: a rule to skip.
         clients: the client library for URLs that do not name one, such as ``"node-postgres"``.
+        places: the hosts of a program that the files do not show: ``{"haproxy": ["lb1", "lb2"]}``.
         strict: exit with 1 for notices, and for designs, too.
 
     Raises SpecError for a file that cannot be read, or belongs to no supported program.
     """
     from sengu.experiments.commands.check.answer import checked
 
-    return checked([*map(str, files)], sites or {}, versions or {}, ignore, clients, strict=strict)
+    return checked(
+        [*map(str, files)],
+        sites or {},
+        versions or {},
+        ignore,
+        clients,
+        places or {},
+        strict=strict,
+    )

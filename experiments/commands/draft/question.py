@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -27,6 +27,7 @@ def design(
     sites: Mapping[str, str] | None = None,
     versions: Mapping[str, str] | None = None,
     clients: Iterable[str] = (),
+    places: Mapping[str, Sequence[str]] | None = None,
 ) -> Drafted:
     """Make a design from configuration files, to simulate it.
 
@@ -37,7 +38,7 @@ def design(
         files: configuration files.
         template: without any file, write an example to change: consul, mysql, patroni or
             redis-sentinel.
-        sites, versions, clients: as for :func:`check`.
+        sites, versions, clients, places: as for :func:`check`.
     """
     from sengu.experiments.api.arguments import ArgumentError
     from sengu.experiments.api.configs import draft
@@ -46,7 +47,9 @@ def design(
     if bool(files) == bool(template):
         raise ArgumentError("", "design: name configuration files, or --template")
     if template is None:
-        return Drafted(draft(*files, sites=sites, versions=versions, clients=clients))
-    if sites or versions or clients:
+        return Drafted(
+            draft(*files, sites=sites, versions=versions, clients=clients, places=places)
+        )
+    if sites or versions or clients or places:
         raise ArgumentError("template", "an example takes no other options")
     return example(template)

@@ -46,6 +46,7 @@ def report_on(
     sites: Mapping[str, str],
     versions: Mapping[str, str],
     clients: Sequence[str],
+    places: Mapping[str, Sequence[str]],
     out: Path | None,
     profile: ProfileLike | None,
     workers: int,
@@ -55,12 +56,12 @@ def report_on(
     """Check the files, draft a design from them if need be, and simulate each design."""
     read = read_all(words)
     configs = read.configs
-    require_use(configs, sites, versions, clients)
+    require_use(configs, sites, versions, clients, places)
     if out is not None and not configs:
         raise ArgumentError("out", "is for configuration files, and this is a design")
     designs = {word: _check_design(word, everything=everything) for word in read.designs}
     if configs:
-        deployment = read.deployment(sites, versions, clients)
+        deployment = read.deployment(sites, versions, clients, places)
         emit(*read_as(deployment), *_not_simulated(deployment, everything=everything))
         _check_files(deployment, everything=everything)
         place, design = written_design(deployment, out, words)
@@ -86,7 +87,9 @@ def _not_simulated(deployment: Deployment, *, everything: bool) -> Iterator[str]
 
 def _check_files(deployment: Deployment, *, everything: bool) -> None:
     """Print the rules that configuration files break."""
-    found = check_configs(deployment.configs, deployment.sites, deployment.versions)
+    found = check_configs(
+        deployment.configs, deployment.sites, deployment.versions, places=deployment.places
+    )
     serious = [finding for finding in found if finding.rule.level != "notice"]
     if everything or not found:
         emit(*describe_findings(found, deployment))

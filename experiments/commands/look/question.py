@@ -25,6 +25,7 @@ def look(
     sites: Mapping[str, str] | None = None,
     versions: Mapping[str, str] | None = None,
     clients: Sequence[str] = (),
+    places: Mapping[str, Sequence[str]] | None = None,
     out: Path | None = None,
     profile: ProfileLike | None = "evidence-2026",
     workers: int = 0,
@@ -38,11 +39,11 @@ def look(
 
     Args:
         files: configuration files, folders, or a design.
-        sites, versions, clients: as for :func:`check`.
+        sites, versions, clients, places: as for :func:`check`.
         out: where to write the design.
         everything: explain each broken rule, and print all findings, faults and numbers.
     """
     from sengu.experiments.commands.look.answer import report_on
 
-    options = sites or {}, versions or {}, clients, out, profile, workers
+    options = sites or {}, versions or {}, clients, places or {}, out, profile, workers
     return report_on(files, *options, everything=everything)

@@ -33,6 +33,7 @@ def plan(
     settings: Sequence[str] = (),
     versions: Mapping[str, str] | None = None,
     clients: Iterable[str] = (),
+    places: Mapping[str, Sequence[str]] | None = None,
 ) -> Plan:
     """Plan a rolling reboot or upgrade: the order, the commands, and the impact on users.
 
@@ -51,7 +52,7 @@ def plan(
         trials: trials of each strategy, each at another phase of all timers.
         seed: the same seed gives the same numbers.
         settings: overrides of the design, each as ``path=value``.
-        versions, clients: as for :func:`check`.
+        versions, clients, places: as for :func:`check`.
 
     Raises SpecError for a file that cannot be read or a design that is not sound, ValueError for
     any other argument.
@@ -61,5 +62,7 @@ def plan(
     from sengu.experiments.commands.plan.planning import build_plan
 
     given = list_paths(files)
-    read = DesignInput.of(files, None, versions, settings, clients, find_host_folders(given))
+    read = DesignInput.of(
+        files, None, versions, settings, clients, find_host_folders(given), places
+    )
     return build_plan(read, given, upgrade, hosts, masters, trials, seed)

@@ -48,6 +48,7 @@ def tune(
     sites: Mapping[str, str] | None = None,
     versions: Mapping[str, str] | None = None,
     clients: Iterable[str] = (),
+    places: Mapping[str, Sequence[str]] | None = None,
     seed: int = 0,
     workers: int = 0,
     settings: Sequence[str] = (),
@@ -70,7 +71,7 @@ def tune(
         keep: leave this time-out as it is.
         at_most: find the shortest outage that keeps this bound: ``needless-failovers=1/year``,
             ``writes-lost=0``.
-        sites, versions, clients: as for :func:`check`.
+        sites, versions, clients, places: as for :func:`check`.
         seed: the same seed gives the same numbers.
         workers: processes; 0 means one for each processor.
         settings: values to change, each as ``path=value``; those of the profile begin with
@@ -84,6 +85,6 @@ def tune(
     from sengu.experiments.spec.catalogue import split_overrides
 
     for_design, for_profile = split_overrides(settings)
-    given = DesignInput.of(files, sites, versions, for_design, clients)
+    given = DesignInput.of(files, sites, versions, for_design, clients, places=places)
     under = choose_profile(given.design, profile, for_profile)
     return tuned(given, under, vary, keep, at_most, seed, workers)

@@ -85,12 +85,19 @@ class FileSet:
         sites: Mapping[str, str] | None = None,
         versions: Mapping[str, str] | None = None,
         clients: Iterable[str] = (),
+        places: Mapping[str, Sequence[str]] | None = None,
     ) -> Deployment:
         """Return the deployment that the configurations describe."""
         configs, unread = read_by(self.configs, clients), describe_skipped(self.skipped)
         mentions, overlooked = find_mentions(self.paths), [*find_overlooked(self.code, configs)]
         return Deployment(
-            configs, sites or {}, versions or {}, unread, mentions, overlooked=overlooked
+            configs,
+            sites or {},
+            versions or {},
+            unread,
+            mentions,
+            overlooked=overlooked,
+            places=places or {},
         )
 
     def require_readable(self) -> FileSet:

@@ -37,6 +37,7 @@ class Deployment:
         copies: folders with the files of one host each, named after that host.
         by_login: prefer the host names of folders and /etc/hosts to Patroni's or HAProxy's.
         overlooked: timers in files that no reader understood.
+        places: the hosts that the user assigned to each program.
     """
 
     configs: Sequence[Config]
@@ -47,6 +48,7 @@ class Deployment:
     copies: Sequence[PurePath] = ()
     by_login: bool = False
     overlooked: Sequence[Overlooked] = ()
+    places: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
     def host_in(self, path: str) -> tuple[str, ...]:
         """The host that a file was copied from, if its folder names one."""

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
+from sengu.models.assembly.configs.host_assignment import require_known_programs
 from sengu.models.assembly.configs.inventory import Inventory
 from sengu.models.assembly.configs.programs import IN_DESIGN_ORDER
 from sengu.models.assembly.configs.units import supervises_itself
@@ -30,6 +31,7 @@ class Draft(Inventory):
         blocks: the design's blocks, such as ``redis``, by their keys in the file.
         stores: each data store, and how an application finds its primary.
         called: each application that the assumed one calls, and its hosts.
+        client_hosts: the hosts of the assumed application; empty if they are a guess.
         ways: how it finds those that Consul does not name.
         left_out: by file, settings that are not simulated, with the reason.
         unfilled: options whose values are placeholders, or are not understood.
@@ -43,6 +45,7 @@ class Draft(Inventory):
         self.blocks: dict[str, dict[str, Any]] = {}
         self.stores: dict[str, dict[str, Any]] = {}
         self.called: dict[str, list[str]] = {}
+        self.client_hosts = self.placed_hosts("app")
         self.ways: dict[str, dict[str, Any]] = {}
         self.left_out: dict[str, list[str]] = {}
         self.unfilled: list[str] = []
@@ -56,6 +59,7 @@ class Draft(Inventory):
         if not self.errors:
             self.run(program.add for program in IN_DESIGN_ORDER)
         if not self.errors:
+            self.run([require_known_programs])
             self._drop_unused_groups()
 
     def _drop_unused_groups(self) -> None:
@@ -78,7 +82,11 @@ class Draft(Inventory):
         self.groups = {
             key: group for key, group in self.groups.items() if key in simulated or group in fronts
         }
-        needed = (*(group.hosts for group in simulated.values()), *self.called.values())
+        needed = (
+            *(group.hosts for group in simulated.values()),
+            *self.called.values(),
+            self.client_hosts,
+        )
         for host in self._located.difference(*needed):
             del self.hosts[host]
 

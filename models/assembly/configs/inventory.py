@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self
 
 from sengu.models.application.config import Connection, connections
+from sengu.models.assembly.configs.host_assignment import host_of_file, place_group, placed_hosts
 from sengu.models.assembly.configs.kubernetes.workloads import first_clusters
 from sengu.models.assembly.configs.machines import Machines, hosts_by_path
 from sengu.models.assembly.configs.programs import IN_DESIGN_ORDER, OF_STORES, PROGRAMS
@@ -58,6 +59,7 @@ class Inventory:
         uncertain: guesses of the kind or size of a data store; ``guesses``: lesser ones.
         doubts: what the files leave open, and how to settle it.
         omitted: parts of the deployment that are not simulated.
+        placeable: the programs that ``--place`` can name in this deployment.
         errors: the reasons why systems refused their files.
     """
 
@@ -80,6 +82,7 @@ class Inventory:
         self._located: set[str] = set()
         self.used: set[Mark] = set()
         self.errors: list[SpecError] = []
+        self.placeable: set[str] = set()
         self.guesses = [
             f"that the first cluster is meant, not {pods.group} ({pods.mark.source})"
             for pods in further_clusters[:3]
@@ -124,7 +127,9 @@ class Inventory:
                 self.errors.append(error)
 
     def add(self, group: Group) -> Group:
-        """Record the instances of a program."""
+        """Record the instances of a program; ``--place`` overrides their hosts."""
+        self._located.update(group.hosts)
+        group = place_group(self, group)
         self.groups[group.block, group.name] = group
         self._located.update(group.hosts)
         return group
@@ -208,6 +213,8 @@ class Inventory:
         return next(filter(None, map(self.deployment.site_of, self.aliases(host))), "")
 
     hosts_by_path = hosts_by_path
+    placed_hosts = placed_hosts
+    host_of_file = host_of_file
 
     def locate_copies(
         self,

@@ -77,7 +77,8 @@ class Summary:
         has_client = any(
             config.program.block == "applications" for config in draft.deployment.configs
         )
-        guesses.append("the application's hosts" if has_client else "the application")
+        if not (has_client and draft.client_hosts):
+            guesses.append("the application's hosts" if has_client else "the application")
         self.uncertain, self.guesses = (*dict.fromkeys(uncertain),), (*dict.fromkeys(guesses),)
 
     def _store_guesses(self) -> Iterator[str]:

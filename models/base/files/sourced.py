@@ -14,6 +14,9 @@ MOST_HOSTS: Final = 500
 """Of one design: more come from a number that is too high."""
 
 ASSUMED: Final = "assumed"
+PLACED: Final = "--place"
+"""The origin of hosts that the user assigned to a program."""
+
 RESTART: Final = "*restart"
 """YAML alias of the assumed restart delay, which the top of the design defines."""
 

@@ -16,6 +16,7 @@ from sengu.models.assembly.configs.programs import OF_STORES
 from sengu.models.assembly.configs.reading import NOISE
 from sengu.models.assembly.configs.summary import Summary
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.files.sourced import PLACED
 from sengu.models.galera.config import GALERA_FILES
 from sengu.models.group_replication.config import GROUP_FILES
 from sengu.models.mysql.listed import LISTED_FILES
@@ -31,6 +32,14 @@ def drafted(deployment: Deployment) -> str:
 def require_draft(deployment: Deployment) -> None:
     """Raise the SpecError that :func:`drafted` would, without loading any spec."""
     _format(_build(deployment, outline=True))
+
+
+def require_places(deployment: Deployment) -> None:
+    """Raise SpecError if ``--place`` does not fit the files, also if no design can be drafted."""
+    errors = _build(deployment, outline=True).errors if deployment.places else []
+    for error in errors:
+        if error.file.startswith(PLACED):
+            raise error
 
 
 def sited(deployment: Deployment) -> str:

@@ -90,7 +90,8 @@ def _with_proxies(draft: Draft) -> list[str]:
 def _assumptions(draft: Draft) -> dict[str, Any]:
     """Sites, delays, and an application that uses each store."""
     beside = zip(ASSUMED_HOSTS, _with_proxies(draft) or ASSUMED_HOSTS, strict=False)
-    instances = {name: draft.host(host) for name, host in beside}
+    homes = draft.client_hosts or [draft.host(host) for _, host in beside]
+    instances = {f"app{number}": host for number, host in enumerate(homes, 1)}
     sites = sites_of(draft)
     pods = {
         host: {"pod": "yes", **({"hands-over": way} if way else {})}

@@ -1,0 +1,73 @@
+"""Assign programs to hosts: by ``--place``, or by the directory that holds their files."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import PurePath
+from typing import TYPE_CHECKING, Final
+
+from sengu.models.base.files.errors import SpecError
+from sengu.models.base.files.groups import Group, Member
+from sengu.models.base.files.hosts import HostAliases
+from sengu.models.base.files.sourced import PLACED
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.inventory import Inventory
+
+_SHARES_HOSTS: Final = ("sentinel", "app")
+"""Programs that can run several instances on one host."""
+
+
+def placed_hosts(inventory: Inventory, program: str) -> list[str]:
+    """Register and return the hosts that ``--place`` gives a program; empty if it gives none."""
+    inventory.placeable.add(program)
+    hosts = [inventory.host(name, PLACED) for name in inventory.deployment.places.get(program, ())]
+    if len({*hosts}) < len(hosts) and program not in _SHARES_HOSTS:
+        raise SpecError(f"{PLACED} {program}", 0, 0, "a host is named twice")
+    if len(hosts) > 1 and program == "mysqlfailover":
+        raise SpecError(f"{PLACED} {program}", 0, 0, "expected one host")
+    return hosts
+
+
+def place_group(inventory: Inventory, group: Group) -> Group:
+    """Move a group to the hosts of ``--place``, if that names it.
+
+    A member that is already on one of these hosts keeps its settings. The settings of the other
+    members go to the remaining hosts, in order. A Redis Cluster cannot be placed, because a list of
+    hosts does not say which shard each belongs to.
+    """
+    if group.block == "redis-cluster" or group.origin == PLACED:
+        return group
+    hosts = placed_hosts(inventory, "patroni" if group.title == "Patroni" else group.block)
+    if not hosts:
+        return group
+    settings = {member.host: member.settings for member in group.members}
+    moved = (member.settings for member in group.members if member.host not in hosts)
+    members = [
+        Member(host, PLACED, settings[host] if host in settings else next(moved, None))
+        for host in hosts
+    ]
+    return replace(group, members=members, voters=hosts if group.voters else (), origin=PLACED)
+
+
+def require_known_programs(inventory: Inventory) -> None:
+    """Raise SpecError if ``--place`` names a program that the deployment does not have."""
+    for program in sorted(inventory.deployment.places.keys() - inventory.placeable):
+        choices = ", ".join(sorted(inventory.placeable))
+        message = f"these files have no such program; choose from {choices}"
+        raise SpecError(f"{PLACED} {program}", 0, 0, message)
+
+
+def host_of_file(inventory: Inventory, config: Config) -> str:
+    """Return the host that a configuration belongs to, or an empty string if that is unknown.
+
+    This is its declared host, the directory above ``etc``, or the innermost directory that is
+    named after a known machine.
+    """
+    if config.instance:
+        return inventory.machine(HostAliases(config.hosts[:1]))
+    directories = (parent.name for parent in PurePath(config.name).parents)
+    names = (*inventory.deployment.host_in(config.name), *directories)
+    machines = (inventory.machine(HostAliases((), (name,))) for name in names if name)
+    return next(filter(None, machines), "")
