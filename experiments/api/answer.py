@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 _FORMULA: Final = re.compile(r"[=@\t\r]|[+-](?![\d.]*\Z)")
-"""How a formula begins in a spreadsheet (OWASP, "CSV Injection"); a signed number is none."""
+"""The start of a spreadsheet formula (OWASP, "CSV Injection"), excluding signed numbers."""
 
 
 def protect_cell(value: object) -> object:
@@ -35,7 +35,7 @@ class Answer(Renderable):
     """The result of a question; the command prints its ``parts``.
 
     Attributes:
-        ending: how the command ends; with exit code 1 if what was asked for cannot be had.
+        ending: the exit status; the code is 1 if the request cannot be satisfied.
     """
 
     ending: ExitStatus = ExitStatus()
@@ -59,7 +59,7 @@ class Answer(Renderable):
 
     def next_steps(self, written: Mapping[str, Path]) -> Iterable[str]:
         """Return the notes about the written files, which are keyed by their options."""
-        return (f"{place} is written" for place in written.values())
+        return (f"wrote {path}" for path in written.values())
 
 
 class Rows(Answer):
@@ -68,7 +68,7 @@ class Rows(Answer):
     @property
     @abstractmethod
     def rows(self) -> list[dict[str, Any]]:
-        """Its rows, as plain values."""
+        """The rows, as plain values."""
 
     @property
     def frame(self) -> pd.DataFrame:

@@ -31,8 +31,8 @@ class Role(Enum):
 class Output(Enum):
     """The kind of an output path.
 
-    A ``PICTURE`` takes its format from its suffix. A ``FOLDER`` gets files beside those that it
-    has; a ``GENERATED_FOLDER`` may hold nothing but what sengu wrote.
+    A ``PICTURE`` takes its format from its suffix. A ``FOLDER`` may already contain other files; a
+    ``GENERATED_FOLDER`` may contain only files that sengu wrote.
     """
 
     FILE = auto()
@@ -70,10 +70,10 @@ class ArgumentType(NamedTuple):
     """An annotation, reduced to what the command line needs.
 
     Attributes:
-        role: of the alias that it is built from, if any.
-        scalar: the type that one word of the command line is converted to.
-        is_multiple: it takes several values, so its option may be repeated.
-        is_optional: it accepts None.
+        role: the role of the alias that it uses, if any.
+        scalar: the type that one command-line word is converted to.
+        is_multiple: whether it takes several values, so that its option may be repeated.
+        is_optional: whether it accepts None.
     """
 
     role: Role | None

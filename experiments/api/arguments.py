@@ -25,7 +25,7 @@ T = TypeVar("T")
 W = TypeVar("W", bound=str)
 
 LONGEST_NS = 100 * YEAR_NS
-"""Chosen: far longer than any question, and short of what 64 bits of nanoseconds can number."""
+"""The longest duration: more than any study needs, and within 64 bits of nanoseconds."""
 
 _PYTHON_FOR: Final = {
     "--force": "force=True",
@@ -37,7 +37,7 @@ _PYTHON_FOR: Final = {
 """Phrases of command-line errors, and their Python equivalents."""
 
 _QUOTED: Final = re.compile(r"((?<!\w)'.*?'(?!\w))", re.DOTALL)
-"""Text in quotes; an apostrophe in it ends nothing."""
+"""Quoted text, which may contain apostrophes."""
 
 _RENAMED: Final = {"profiles": "profile", "under": "profile"}
 """The names of arguments in 0.1.0."""
@@ -47,9 +47,9 @@ class ArgumentError(SenguError, ValueError):
     """An invalid argument.
 
     Attributes:
-        argument: its name; empty if the arguments do not fit each other.
-        why: what is wrong with it.
-        other: the argument that ``why`` names, if it is about two.
+        argument: its name; empty if the error is in the combination of arguments.
+        why: the description of the error.
+        other: a second argument that ``why`` mentions, if any.
     """
 
     def __init__(self, argument: str, why: str, other: str = "") -> None:
@@ -65,33 +65,33 @@ def make_conflict_error(argument: str, other: str) -> ArgumentError:
     return ArgumentError(argument, f"cannot be combined with {other}; leave one out", other)
 
 
-def as_list(given: Any) -> list[Any]:
+def as_list(value: Any) -> list[Any]:
     """Return one value or several as a list; a string is one value."""
-    return list(given) if isinstance(given, (list, tuple)) else [given]
+    return list(value) if isinstance(value, (list, tuple)) else [value]
 
 
 def parse_pairs(
-    name: str, given: Pairs, example: str, *, at_last: bool = False
+    name: str, pairs: Pairs, example: str, *, at_last: bool = False
 ) -> Iterator[list[str]]:
-    """Yield the ``name=value`` pairs of an argument; raises ArgumentError for another form.
+    """Yield the ``name=value`` pairs of an argument; raise ArgumentError for any other form.
 
-    ``at_last``: the value stands behind the last ``=`` and not behind the first.
+    With ``at_last``, split at the last ``=`` instead of the first.
     """
-    if isinstance(given, Mapping):
-        yield from ([str(key), str(value)] for key, value in given.items())
+    if isinstance(pairs, Mapping):
+        yield from ([str(key), str(value)] for key, value in pairs.items())
         return
-    for text in map(str, as_list(given)):
+    for text in map(str, as_list(pairs)):
         pair = text.rsplit("=", 1) if at_last else text.split("=", 1)
         if len(pair) < 2 or not all(side.strip() for side in pair):
             raise ArgumentError(
-                name, f"expected something such as {example}, got {format_value(text)}"
+                name, f"expected a value such as {example}, got {format_value(text)}"
             )
         yield [side.strip() for side in pair]
 
 
 @contextmanager
 def writing_to(argument: str, path: Path) -> Iterator[None]:
-    """Turn an OSError of the block into an error of the argument that names the file."""
+    """Convert an OSError in the block to an ArgumentError for the argument that names the file."""
     try:
         yield
     except OSError as error:
@@ -99,22 +99,22 @@ def writing_to(argument: str, path: Path) -> Iterator[None]:
 
 
 def read_choice(name: str, word: object, known: Sequence[W]) -> W:
-    """Return the matching choice; raises ArgumentError, with a suggestion, if there is none.
+    """Return the matching choice; raise ArgumentError, with a suggestion, if there is none.
 
-    `retry_timeout` is `retry-timeout`, as in designs.
+    Underscores match hyphens: `retry_timeout` is `retry-timeout`.
     """
     from sengu.models.base.spec.quantities import did_you_mean
 
     spelled = (str(word), str(word).replace("_", "-"))
-    if (found := next((choice for choice in known if choice in spelled), None)) is not None:
-        return found
+    if (match := next((choice for choice in known if choice in spelled), None)) is not None:
+        return match
     hint = did_you_mean(str(word), known)
-    told = printable(str(word)[:60])
-    raise ArgumentError(name, f"expected one of {', '.join(known)}; got '{told}'{hint}")
+    shown = printable(str(word)[:60])
+    raise ArgumentError(name, f"expected one of {', '.join(known)}; got '{shown}'{hint}")
 
 
 def read_integer(name: str, value: object, least: int = 0, most: int | None = None) -> int:
-    """Return an integer argument; raises ArgumentError for another type or outside the bounds."""
+    """Return an integer argument; raise ArgumentError for a wrong type or an out-of-range value."""
     if isinstance(value, bool) or not hasattr(value, "__index__"):
         raise ArgumentError(name, f"expected a whole number, got {printable(repr(value)[:60])}")
     number = int(value)
@@ -135,21 +135,21 @@ def read_duration(name: str, text: object, *, least_ns: int = 1) -> int:
     """Parse a duration such as ``"30s"`` into ns: more than 0, at most `LONGEST_NS`."""
     if not isinstance(text, str):
         raise ArgumentError(
-            name, f"expected a text such as '30s', got {printable(repr(text)[:60])}"
+            name, f"expected a string such as '30s', got {printable(repr(text)[:60])}"
         )
     try:
-        found_ns = parse_duration(text[:60])
+        duration_ns = parse_duration(text[:60])
     except ValueError as error:
         raise ArgumentError(name, str(error)) from None
-    if not least_ns <= found_ns <= LONGEST_NS:
+    if not least_ns <= duration_ns <= LONGEST_NS:
         most = format_duration(LONGEST_NS)
         least = "longer than 0s" if least_ns else "0s or longer"
         raise ArgumentError(name, f"must be {least} and at most {most}, not {text[:60]}")
-    return found_ns
+    return duration_ns
 
 
 def read_long_split_brain(text: object) -> float:
-    """The threshold of the split-brain risk in seconds, from an argument such as ``"60s"``."""
+    """Parse the split-brain risk threshold, such as ``"60s"``, into seconds."""
     return read_duration("long_split_brain", text, least_ns=0) / 1e9
 
 
@@ -174,15 +174,15 @@ def expose_to_python(call: Callable[P, T]) -> Callable[P, T]:
     """
 
     @wraps(call)
-    def called(*args: P.args, **named: P.kwargs) -> T:
-        for earlier, name in _RENAMED.items():
-            if earlier in named and name not in named:
-                named[name] = named.pop(earlier)
+    def wrapper(*args: P.args, **kwargs: P.kwargs) -> T:
+        for old_name, name in _RENAMED.items():
+            if old_name in kwargs and name not in kwargs:
+                kwargs[name] = kwargs.pop(old_name)
         try:
             with PROCESS_LOCK:
-                return call(*args, **named)
+                return call(*args, **kwargs)
         except KeyboardInterrupt as interruption:
-            # Twenty frames of ours would stand above what is kept.
+            # Drop twenty internal frames, which would bury the note on the saved results.
             raise interruption.with_traceback(None) from None
         except SpecError as error:
             error.file = re.sub(r"^--[a-z-]+ ", "", error.file)
@@ -194,22 +194,22 @@ def expose_to_python(call: Callable[P, T]) -> Callable[P, T]:
             )
             raise
 
-    return called
+    return wrapper
 
 
-def _reword_for_python(told: str) -> str:
-    """Reword a command-line message for Python; quoted text is the user's and stays."""
+def _reword_for_python(message: str) -> str:
+    """Reword a command-line message for Python, leaving quoted user input unchanged."""
 
-    def call(found: re.Match[str]) -> str:
-        (place,) = shlex.split(found[1])
-        return f"`sengu.resume({place!r}{', as_is=True' if found[2] else ''})`"
+    def format_call(match: re.Match[str]) -> str:
+        (path,) = shlex.split(match[1])
+        return f"`sengu.resume({path!r}{', as_is=True' if match[2] else ''})`"
 
-    told = re.sub(r"`sengu resume (.+?)( --as-is)?`", call, told)
-    parts = _QUOTED.split(told)
-    return "".join(part if at % 2 else _rename_options(part) for at, part in enumerate(parts))
+    message = re.sub(r"`sengu resume (.+?)( --as-is)?`", format_call, message)
+    parts = _QUOTED.split(message)
+    return "".join(part if index % 2 else _rename_options(part) for index, part in enumerate(parts))
 
 
-def _rename_options(told: str) -> str:
+def _rename_options(message: str) -> str:
     for shell, python in _PYTHON_FOR.items():
-        told = told.replace(shell, python)
-    return re.sub(r"(?<![\w/-])--([a-z-]+)", lambda found: found[1].replace("-", "_"), told)
+        message = message.replace(shell, python)
+    return re.sub(r"(?<![\w/-])--([a-z-]+)", lambda match: match[1].replace("-", "_"), message)

@@ -21,7 +21,7 @@ from sengu.experiments.api.arguments import as_list, expose_to_python
 from sengu.experiments.api.display import html_table
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.spec.catalogue import Document, find, is_path
-from sengu.experiments.spec.completion import Assumption, assumption_comments, in_words
+from sengu.experiments.spec.completion import Assumption, assumption_comments, format_assumptions
 from sengu.experiments.spec.load import read_spec
 from sengu.experiments.spec.positions import Place, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
@@ -41,9 +41,9 @@ class Loaded(Exclusive, Generic[M]):
     """A loaded design or profile: its document, and the overrides applied to it.
 
     Attributes:
-        name: what tables call it.
-        spec: what it says, validated, every default filled in; frozen.
-        written: how it was written, whole, with what is assumed of it.
+        name: its name in result tables.
+        spec: the validated, frozen spec, with all defaults filled in.
+        written: the completed document and its assumptions.
     """
 
     kind: ClassVar[Kind]
@@ -57,17 +57,17 @@ class Loaded(Exclusive, Generic[M]):
         self.name = document.name if name is None else name
         self._document = document
         self._overrides = tuple(overrides)
-        found, self.written = read_spec(
+        spec, self.written = read_spec(
             document.root(), self.model, overrides, folder=document.folder
         )
-        self.spec = cast(M, found)
+        self.spec = cast(M, spec)
         self._check_buildable()
 
     @classmethod
     def of(cls, source: object, settings: Sequence[str] = ()) -> Self:
         """Load a name, a path or an object, and apply overrides as ``--set`` does.
 
-        Its name stays. Raises SpecError.
+        The name is unchanged. Raises SpecError.
         """
         if not isinstance(source, cls):
             try:
@@ -96,25 +96,27 @@ class Loaded(Exclusive, Generic[M]):
         """Return a copy with one value changed.
 
         Args:
-            path: as after ``--set``, such as ``sentinel.foo.quorum``.
-            value: text as in a file (``"5s"``), a number, yes or no as a bool, None, or lists and
-                dicts of these.
-            name: what tables are to call the copy; by default its old name and what was set.
+            path: a path as for ``--set``, such as ``sentinel.foo.quorum``.
+            value: a string in file syntax (``"5s"``), a number, a bool, None, or a list or dict of
+                these.
+            name: the copy's name in tables; by default, the old name followed by the change.
 
-        Raises SpecError if there is no such value, or it cannot be this.
+        Raises SpecError if the path does not exist or the value is invalid.
         """
         from sengu.experiments.study.analysis.sweep import label
 
         if not isinstance(path, str):
-            raise TypeError(f"a path is text such as sentinel.foo.quorum, not {path!r}")
+            raise TypeError(f"path must be a string such as sentinel.foo.quorum, not {path!r}")
         if "=" in path:
-            raise ValueError(f"'{printable(path[:60])}': a path has no '='; the value comes after")
+            raise ValueError(
+                f"'{printable(path[:60])}': a path cannot contain '='; pass the value separately"
+            )
         override = f"{path}={format_yaml_value(value)}"
         name = f"{self.name}, {label([override])}" if name is None else name
         return type(self)(self._document, [*self._overrides, override], name)
 
     def named(self, name: str) -> Self:
-        """Return a copy with another name, for a study in which two would share one."""
+        """Return a copy with another name; names must be unique within a study."""
         return type(self)(self._document, self._overrides, name)
 
     @property
@@ -129,18 +131,18 @@ class Loaded(Exclusive, Generic[M]):
 
     @property
     def word(self) -> str:
-        """Its name on the command line: its path, or the name of a shipped one."""
+        """The name on the command line: a path, or the name of a shipped spec."""
         label = self._document.label
         return self._document.name if label == f"{self.kind}s/{self._document.name}.yaml" else label
 
     @property
     def file(self) -> Path | None:
-        """The file that it was read from; None for a shipped one, a text or a dict."""
+        """The source file; None for a shipped spec, a string or a dict."""
         return Path(self.word) if self._document.folder and is_path(self.word) else None
 
     @property
     def title(self) -> str:
-        """The title that the file gives it."""
+        """The title from the file."""
         return str(getattr(self.spec, "title", ""))
 
     @property
@@ -163,21 +165,21 @@ class Loaded(Exclusive, Generic[M]):
 
 
 class Design(Loaded[DesignSpec]):
-    """A design: hosts, what runs on them, and its timers. See :class:`Loaded`."""
+    """A design: hosts, the programs on them, and their settings. See :class:`Loaded`."""
 
     kind = "design"
     model = DesignSpec
 
     @classmethod
     def of(cls, source: object, settings: Sequence[str] = ()) -> Self:
-        """Load a design, or draft one from a folder of configurations or a Kubernetes manifest."""
+        """Load a design, or draft one from a configuration directory or a Kubernetes manifest."""
         is_named = isinstance(source, (str, Path))
-        if isinstance(source, (str, Path)) and _is_folder(source):
-            source = cls._drafted(source)
+        if isinstance(source, (str, Path)) and _is_directory(source):
+            source = cls._draft(source)
         try:
             design = super().of(source, settings)
         except _IsManifestError:
-            design = super().of(cls._drafted(str(source)), settings)
+            design = super().of(cls._draft(str(source)), settings)
         report_provenance(design.spec.provenance if is_named else None)
         return design
 
@@ -187,7 +189,7 @@ class Design(Loaded[DesignSpec]):
         return self.spec.provenance.read_as if self.spec.provenance else ""
 
     @classmethod
-    def _drafted(cls, source: str | Path) -> Self:
+    def _draft(cls, source: str | Path) -> Self:
         from sengu.experiments.api.configs import draft
 
         path = Path(source)
@@ -200,8 +202,8 @@ class Design(Loaded[DesignSpec]):
 
         scripts = self.spec.scripts
         if not all(script.has_code for script in scripts.values()):
-            return  # To be read, not to be run.
-        # When it is read again with another value, its scripts are the same.
+            return  # Without its code, the design can be inspected but not run.
+        # Pin the scripts by digest, so that a copy with overrides runs the same code.
         codes = {
             name: script.code.digest for name, script in scripts.items() if script.code is not None
         }
@@ -212,27 +214,27 @@ class Design(Loaded[DesignSpec]):
             raise SpecError(self._document.label, 0, 0, str(error)) from None
 
     def require_service(self) -> Self:
-        """Return this design; raises SpecError, with the cause, if it is down without any fault."""
+        """Return this design; raise SpecError, with the cause, if it is down without any fault."""
         from sengu.experiments.simulation.trials.quiet_minute import failure_without_faults
 
         if failure := failure_without_faults(self.spec):
-            told = f"{self.name} is down without any fault: {failure.reason}"
-            raise self.error_at(failure.path, told)
+            message = f"{self.name} is down without any fault: {failure.reason}"
+            raise self.error_at(failure.path, message)
         return self
 
     def remarks(self) -> Iterator[str]:
         """Yield a note on its assumptions, and one on each value that is not simulated."""
-        if assumed := in_words(self.assumptions):
-            yield f"note: {self.name} does not say all; assumed: {assumed}"
+        if assumed := format_assumptions(self.assumptions):
+            yield f"note: defaults assumed for {self.name}: {assumed}"
         yield from (f"note: {text}" for text in dict.fromkeys(self.spec.stated))
 
     def _repr_html_(self) -> str:
-        """The drawing of the review page."""
+        """Render the topology diagram of the review page."""
         from sengu.experiments.figures.drawings.html import drawing_html
 
-        assumed = in_words(self.assumptions)
-        told = f"<p><small>Assumed: {escape(assumed)}</small></p>" if assumed else ""
-        return drawing_html(self.name, self.spec) + told
+        assumed = format_assumptions(self.assumptions)
+        note = f"<p><small>Assumed: {escape(assumed)}</small></p>" if assumed else ""
+        return drawing_html(self.name, self.spec) + note
 
 
 class Profile(Loaded[ProfileSpec]):
@@ -244,14 +246,14 @@ class Profile(Loaded[ProfileSpec]):
     def _repr_html_(self) -> str:
         rows: list[tuple[str, ...]] = []
         for cause, fault in self.spec.faults.items():
-            strikes = fault.on if isinstance(fault.on, str) else ", ".join(fault.on)
-            rows.append((cause, fault.in_words, strikes, fault.begins, fault.ends or "at once"))
+            targets = fault.on if isinstance(fault.on, str) else ", ".join(fault.on)
+            rows.append((cause, fault.in_words, targets, fault.begins, fault.ends or "at once"))
         for cause, planned in self.spec.planned.items():
             rows.append((cause, "planned work", planned.in_words, "-", "-"))
         people = self.spec.people
-        note = "nobody to repair" if people is None else f"a crew of {people.crew}"
-        heads = ("cause", "fault", "strikes", "begins", "ends")
-        return html_table(heads, rows, title=f"{self.name}: {self.title}", note=note)
+        note = "nobody on call" if people is None else f"a crew of {people.crew}"
+        headers = ("cause", "fault", "targets", "frequency", "duration")
+        return html_table(headers, rows, title=f"{self.name}: {self.title}", note=note)
 
 
 @exclusive
@@ -261,24 +263,24 @@ def design(
     *,
     scripts: Script | Sequence[Script] = (),
 ) -> Design:
-    """Load a design: a shipped one (``"deck-redis"``), a YAML file, or the contents of one.
+    """Load a design from a shipped name (``"deck-redis"``), a YAML file, a dict or YAML text.
 
-    That is a dict, or a text of several lines. Any other text is a path if it has a separator in it
-    or ends in ``.yaml``. What the design does not say is assumed, and stands in ``assumptions``.
-    Tables call it ``name``. Raises SpecError, with one sentence and its place, for a design that
-    does not exist or is not sound.
+    A multi-line string is YAML text. Any other string is a path if it contains a separator or ends
+    in ``.yaml``. Omitted values are assumed, and listed in ``assumptions``. ``name`` is the
+    design's name in tables. Raises SpecError, with the position, if the design does not exist or is
+    invalid.
 
-    ``scripts``: the code of the scripts that it names, as functions of those names, or the paths of
-    files that have them. Functions are taken by their text, so they import what they need
-    themselves, and know each other only.
+    ``scripts`` supplies the code of the scripts that the design names: functions with those names,
+    or paths of files that define them. Functions are copied as source text, so they must do their
+    own imports and can refer only to each other.
     """
     with giving(load_scripts(scripts)):
-        found = Design.of(source)
-    return found if name is None else found.named(name)
+        loaded = Design.of(source)
+    return loaded if name is None else loaded.named(name)
 
 
 def load_scripts(scripts: Script | Sequence[Script]) -> list[Code]:
-    """Load the code of script files and functions; warns of likely mistakes in it."""
+    """Load the code of script files and functions, and warn about likely mistakes."""
     codes = [*_load_codes(as_list(scripts))]
     for remark in remarks(codes):
         warnings.warn(remark, UserWarning, stacklevel=level_of_user())
@@ -295,26 +297,29 @@ def _load_codes(scripts: Sequence[Script]) -> Iterator[Code]:
 
 @exclusive
 def profile(source: str | Path | Mapping[str, Any] | Profile) -> Profile:
-    """Load a profile by name (``"cloud-2015"``), from a YAML file or a dict; raises SpecError."""
+    """Load a profile from a shipped name (``"cloud-2015"``), a YAML file or a dict.
+
+    Raises SpecError if it does not exist or is invalid.
+    """
     return Profile.of(source)
 
 
 @exclusive
 def parse_design(text: str, name: str = "design") -> Design:
-    """Parse a design from YAML text; ``name`` also stands for the file in errors."""
+    """Parse a design from YAML text; errors use ``name`` as the file name."""
     return Design(Document(name, name, _require_text(text, "design"), None))
 
 
 @exclusive
 def parse_profile(text: str, name: str = "profile") -> Profile:
-    """Parse a profile from YAML text; ``name`` also stands for the file in errors."""
+    """Parse a profile from YAML text; errors use ``name`` as the file name."""
     return Profile(Document(name, name, _require_text(text, "profile"), None, kind="profile"))
 
 
 def _require_text(text: object, kind: Kind) -> str:
     if not isinstance(text, str):
-        given = type(text).__name__
-        raise TypeError(f"parse_{kind} takes the text of a YAML file, not {given}")
+        actual = type(text).__name__
+        raise TypeError(f"parse_{kind} takes the text of a YAML file, not {actual}")
     return text
 
 
@@ -334,17 +339,17 @@ def _find_document(kind: Kind, source: object) -> Document:
     if isinstance(source, str) and "\n" in source:
         return Document(kind, kind, source, None, kind=kind)
     if not isinstance(source, (str, Path)):
-        asked = f"expected a name, a path or a {kind}, not {type(source).__name__}"
-        raise SpecError(kind, 0, 0, asked)
+        message = f"expected a name, a path or a {kind}, not {type(source).__name__}"
+        raise SpecError(kind, 0, 0, message)
     word = str(source)
     if isinstance(source, Path) and not is_path(word):
-        # A path is a path, also where a text of the same letters would be a name.
+        # A Path is always a file, even if the same string would be a shipped name.
         word = f"./{word}"
     return find(kind, word)
 
 
-def _is_folder(source: str | Path) -> bool:
-    """Whether it is a folder, and no design that is shipped under this name."""
+def _is_directory(source: str | Path) -> bool:
+    """Return whether the source is a directory, and not also the name of a shipped design."""
     is_text = isinstance(source, str) and "\n" in source
     return not is_text and str(source) not in shipped("design") and Path(source).is_dir()
 
@@ -358,21 +363,20 @@ def _refuse_configuration(source: object) -> None:
     from sengu.models.assembly.configs.reading import read_configs
 
     try:
-        found = read_configs(str(source)) if Path(str(source)).is_file() else []
+        configs = read_configs(str(source)) if Path(str(source)).is_file() else []
     except (SpecError, OSError, ValueError):
         return
-    if any(config.pod_set for config in found):
+    if any(config.pod_set for config in configs):
         raise _IsManifestError
-    if found:
-        told = (
-            f"is a configuration file of {found[0].program.name}, and no design; make one of it: "
-        )
+    if configs:
+        program = configs[0].program.name
+        message = f"is a configuration file of {program}, not a design; to convert it, run: "
         command = f"sengu design {shlex.quote(str(source))} > my-design.yaml"
-        raise SpecError(str(source), 0, 0, told + command) from None
+        raise SpecError(str(source), 0, 0, message + command) from None
 
 
 def format_yaml_value(value: object) -> str:
-    """Format a value as YAML; raises ValueError for one that no file can hold."""
+    """Format a value as YAML; raise ValueError if a spec file cannot represent it."""
     if isinstance(value, str):
         return value
     if isinstance(value, bool):
@@ -381,7 +385,7 @@ def format_yaml_value(value: object) -> str:
         return json.dumps(_to_builtin(value), allow_nan=False, ensure_ascii=False)
     except (TypeError, ValueError):
         kind = type(value).__name__
-        raise ValueError(f"a value is text as in a file, a number or a bool, not {kind}") from None
+        raise ValueError(f"value must be a string, a number or a bool, not {kind}") from None
 
 
 def _to_builtin(value: object) -> object:

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from rich.table import Table
 
 WIDTH: Final = 100
-"""The columns for which the command's tables are made."""
+"""The width, in columns, that tables are designed for."""
 
 
 def width() -> int:
@@ -34,12 +34,12 @@ def width() -> int:
 
 _INDENT: Final = "&emsp;"
 
-_EDGES_OF_LISTS: Final = 8
-_LABELS: Final = (WIDTH, 24, 18)
-"""How long the lines of a table's first column may be, tried in turn."""
+_LIST_PADDING: Final = 8
+_LABEL_WIDTHS: Final = (WIDTH, 24, 18)
+"""The maximum widths of a table's first column, tried in order."""
 
 _BEFORE_BOUNDS: Final = re.compile(r" (?=\[|\((?!!))")
-"""Where a cell is broken in a narrow terminal: between a number and what is said of it."""
+"""The break point of a cell in a narrow terminal: between a number and its interval."""
 
 
 class Renderable(Exclusive, ABC):
@@ -88,7 +88,7 @@ def render_text(parts: Iterable[Table | str], width: int = WIDTH) -> str:
 
 
 def print_part(console: Console, part: Table | str) -> None:
-    """Print a table, or text as it stands."""
+    """Print a table, or text without interpreting markup."""
     markup, verbatim = not isinstance(part, str), isinstance(part, Verbatim)
     console.print(part, highlight=False, markup=markup, emoji=markup, soft_wrap=verbatim)
 
@@ -96,8 +96,8 @@ def print_part(console: Console, part: Table | str) -> None:
 def fit_parts(parts: Iterable[Table | str], width: int) -> Iterator[Table | str]:
     """Fit parts to ``width`` columns, without breaking a number.
 
-    A table that is too wide has its intervals below the numbers; if that is not enough, some of
-    its columns stand in further tables, or each row becomes a list.
+    If a table is too wide, intervals move below their numbers. If that is not enough, the columns
+    are split over several tables or, failing that, each row becomes a list.
     """
     for part in parts:
         if isinstance(part, str):
@@ -112,7 +112,7 @@ def fit_parts(parts: Iterable[Table | str], width: int) -> Iterator[Table | str]
 
 
 def _wrap_text(text: str, width: int) -> str:
-    """Refill a text if any line is too long; indented lines stay apart."""
+    """Refill a text if any line is too long; indented lines are not joined."""
     if _measure_width([text]) <= width:
         return text
     paragraphs = re.sub(r"(?<=\S)\n(?=\S)", " ", text).split("\n")
@@ -135,15 +135,17 @@ def _narrow_table(table: Table, width: int) -> Iterator[Table | str]:
         yield whole
         return
     edges = needed - sum(map(_measure_width, [labels, *columns])) - 2 * table.pad_edge
-    for beside in range(len(columns), 0, -1):
-        for longest in _LABELS:
+    for per_table in range(len(columns), 0, -1):
+        for longest in _LABEL_WIDTHS:
             narrow = [_fold_lines(label, longest, hang=2) for label in labels]
-            free = width - _measure_width(narrow) + -edges * (beside + 1) // len(table.columns)
-            groups = [columns[first : first + beside] for first in range(0, len(columns), beside)]
-            found = [_squeeze_columns(group, free) for group in groups]
-            if all(found):
+            free = width - _measure_width(narrow) + -edges * (per_table + 1) // len(table.columns)
+            groups = [
+                columns[first : first + per_table] for first in range(0, len(columns), per_table)
+            ]
+            squeezed = [_squeeze_columns(group, free) for group in groups]
+            if all(squeezed):
                 yield from (
-                    _rebuild_table(table, [narrow, *group], pad_edge=False) for group in found
+                    _rebuild_table(table, [narrow, *group], pad_edge=False) for group in squeezed
                 )
                 return
     yield from _transpose_rows([labels, *columns], width)
@@ -153,13 +155,13 @@ def _squeeze_columns(columns: Sequence[Sequence[str]], free: int) -> list[list[s
     """Break as few cells as needed for the columns to fit; return nothing if they cannot."""
     lengths = {len(line) for column in columns for cell in column for line in cell.splitlines()}
     for longest in sorted(lengths, reverse=True):
-        found = []
+        squeezed = []
         for head, *cells in columns:
             broken = [_break_cell(cell, longest) for cell in cells]
             widest = max(longest, _measure_width(broken))
-            found.append([_fold_lines(head, widest, at_hyphens=True), *broken])
-        if sum(map(_measure_width, found)) <= free:
-            return found
+            squeezed.append([_fold_lines(head, widest, at_hyphens=True), *broken])
+        if sum(map(_measure_width, squeezed)) <= free:
+            return squeezed
     return []
 
 
@@ -171,13 +173,13 @@ def _rebuild_table(
     from rich.text import Text
 
     edge = table.pad_edge if pad_edge is None else pad_edge
-    found = Table(box=table.box, pad_edge=edge, show_header=table.show_header)
+    rebuilt = Table(box=table.box, pad_edge=edge, show_header=table.show_header)
     heads, *rows = zip(*columns, strict=True)
-    for place, head in enumerate(heads):
-        found.add_column(Text(head), justify=table.columns[min(place, 1)].justify, no_wrap=True)
-    for was, row in zip(table.rows, rows, strict=True):
-        found.add_row(*map(Text, row), style=was.style, end_section=was.end_section)
-    return found
+    for index, head in enumerate(heads):
+        rebuilt.add_column(Text(head), justify=table.columns[min(index, 1)].justify, no_wrap=True)
+    for original, row in zip(table.rows, rows, strict=True):
+        rebuilt.add_row(*map(Text, row), style=original.style, end_section=original.end_section)
+    return rebuilt
 
 
 def _transpose_rows(columns: Sequence[Sequence[str]], width: int) -> Iterator[Table | str]:
@@ -186,15 +188,15 @@ def _transpose_rows(columns: Sequence[Sequence[str]], width: int) -> Iterator[Ta
     from rich.text import Text
 
     (_, *heads), *rows = zip(*columns, strict=True)
-    free = width - _measure_width(heads) - _EDGES_OF_LISTS
+    free = width - _measure_width(heads) - _LIST_PADDING
     for label, *cells in rows:
         yield label
-        found = Table(box=None, show_header=False, padding=(0, 2))
+        listing = Table(box=None, show_header=False, padding=(0, 2))
         for head, cell in zip(heads, cells, strict=True):
             if cell:
-                found.add_row(Text(head.replace("\n", " ")), Text(_break_cell(cell, free)))
-        if found.rows:
-            yield found
+                listing.add_row(Text(head.replace("\n", " ")), Text(_break_cell(cell, free)))
+        if listing.rows:
+            yield listing
 
 
 def _fold_lines(text: str, longest: int, *, hang: int = 0, at_hyphens: bool = False) -> str:
@@ -248,14 +250,14 @@ def html_table(
 ) -> str:
     """Render a table of plain strings as HTML.
 
-    ``note`` stands below it; ``bold`` says of each row whether it is in bold letters.
+    ``note`` is shown below the table; ``bold`` has a flag for each row.
     """
     parts = [f"<p><b>{_escape_lines(title)}</b></p>"] if title else []
     parts.append("<table>")
     if any(heads):
         parts.append(f"<thead>{_render_row(heads, 'th')}</thead>")
     marked = dict(enumerate(bold))
-    body = (_render_row(row, "th" if marked.get(at) else "td") for at, row in enumerate(rows))
+    body = (_render_row(row, "th" if marked.get(index) else "td") for index, row in enumerate(rows))
     parts += ["<tbody>", *body, "</tbody></table>"]
     if note:
         parts.append(f"<p><small>{_escape_lines(note)}</small></p>")
@@ -263,8 +265,10 @@ def html_table(
 
 
 def _render_row(cells: Sequence[str], kind: str) -> str:
-    written = (f'<{kind} style="text-align: left">{_escape_lines(cell)}</{kind}>' for cell in cells)
-    return f"<tr>{''.join(written)}</tr>"
+    rendered = (
+        f'<{kind} style="text-align: left">{_escape_lines(cell)}</{kind}>' for cell in cells
+    )
+    return f"<tr>{''.join(rendered)}</tr>"
 
 
 def _escape_lines(text: str) -> str:
@@ -274,5 +278,5 @@ def _escape_lines(text: str) -> str:
 
 
 def _cell_text(cell: object) -> str:
-    """Return the literal text of a rich cell: `shards=[[a, b]]` holds no markup."""
+    """Return the literal text of a rich cell, so that `shards=[[a, b]]` is not read as markup."""
     return "" if cell is None else str(cell)

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.downtime_breakdown import downtime_by_stage
-from sengu.experiments.spec.completion import decides, leaves
+from sengu.experiments.spec.completion import affects_results, leaves
 from sengu.experiments.spec.nodes import plain
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.assumed import BOOT
@@ -49,7 +49,7 @@ def describe_dominant_assumptions(study: Study, result: StudyResult) -> Iterator
     short = {
         point.design_name: point
         for point in study.points
-        if point.written and decides(point.written.assumptions)
+        if point.written and affects_results(point.written.assumptions)
     }
     if not short:
         return

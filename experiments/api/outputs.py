@@ -1,4 +1,4 @@
-"""Output files and folders: checked before the work, and never written over the user's data."""
+"""Output files and directories: checked before the work starts, and never overwrite user data."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ from sengu.models.base.overwrite_guard import InputIsOutput, declare_outputs
 PICTURE_SUFFIXES: Final = (".png", ".svg", ".pdf")
 
 MANIFEST: Final = ".sengu-files.json"
-"""In a generated folder: the SHA-256 of each file that sengu wrote there."""
+"""The file in a generated directory that lists the SHA-256 of each generated file."""
 
 Target = tuple[str, Path, Output]
-"""An argument, the path that it names, and what is written there."""
+"""An argument, the path that it names, and the kind of output."""
 
 
 @contextmanager
@@ -60,7 +60,7 @@ def _require_writable(argument: str, path: Path, kind: Output) -> None:
         return
     if path.exists() and _is_part_of_study(path.resolve()):
         raise ArgumentError(argument, f"{path}: is part of a stored study; name another file")
-    # Tried, not asked: root may write anywhere, except on a read-only file system.
+    # Test by writing: permissions do not reveal a read-only file system to root.
     probe = beside(path)
     probe.touch()
     probe.unlink()
@@ -79,57 +79,59 @@ def _is_part_of_study(path: Path) -> bool:
 def require_replaceable(argument: str, path: Path, header: str) -> None:
     """Raise ArgumentError if the file exists without the header that sengu would write there."""
     if path.is_file() and not path.read_bytes().startswith(header.encode()):
-        raise ArgumentError(argument, f"{path}: was not written by sengu; name another folder")
+        raise ArgumentError(argument, f"{path}: was not written by sengu; name another directory")
 
 
-def generate_folder(argument: str, folder: Path, write: Callable[[Path], list[Path]]) -> list[Path]:
-    """Fill a folder with ``write``, replacing what sengu generated there before.
+def generate_directory(
+    argument: str, directory: Path, write: Callable[[Path], list[Path]]
+) -> list[Path]:
+    """Fill a directory by calling ``write``, replacing the files that sengu generated earlier.
 
-    Returns the files. Raises ArgumentError if the folder holds any other file, or an edited one:
-    real and simulated logs must never be mixed.
+    Returns the files. Raises ArgumentError if the directory contains any other file, or an edited
+    one: real and simulated logs must never be mixed.
     """
-    for stale in _list_generated(argument, folder):
+    for stale in _list_generated(argument, directory):
         stale.unlink()
-        with suppress(OSError):  # Its folders go too, up to the first that is not empty.
-            for parent in stale.relative_to(folder).parents[:-1]:
-                (folder / parent).rmdir()
-    folder.mkdir(parents=True, exist_ok=True)
+        with suppress(OSError):  # Remove its parents too, up to the first non-empty one.
+            for parent in stale.relative_to(directory).parents[:-1]:
+                (directory / parent).rmdir()
+    directory.mkdir(parents=True, exist_ok=True)
     try:
-        return write(folder)
+        return write(directory)
     finally:
         # Also after an interruption, so that the same command can be repeated.
-        digests = {_relative(file, folder): _digest(file) for file in _list_files(folder)}
-        (folder / MANIFEST).write_text(json.dumps(digests, indent=1) + "\n", encoding="utf-8")
+        digests = {_relative(file, directory): _digest(file) for file in _list_files(directory)}
+        (directory / MANIFEST).write_text(json.dumps(digests, indent=1) + "\n", encoding="utf-8")
 
 
-def _list_generated(argument: str, folder: Path) -> list[Path]:
-    """Return the files of a folder; raise ArgumentError unless sengu generated each as it is."""
+def _list_generated(argument: str, directory: Path) -> list[Path]:
+    """Return the files in a directory; raise ArgumentError if any is foreign or was edited."""
     try:
-        digests = dict(json.loads((folder / MANIFEST).read_bytes()))
+        digests = dict(json.loads((directory / MANIFEST).read_bytes()))
     except (OSError, ValueError, TypeError):
         digests = {}
     files = []
-    for file in _list_files(folder):
-        name = _relative(file, folder)
+    for file in _list_files(directory):
+        name = _relative(file, directory)
         if name not in digests or not file.is_file() or digests[name] != _digest(file):
             raise ArgumentError(
                 argument,
-                f"{folder}: holds {name}, which sengu did not write or which was edited; name a "
-                "new or empty folder",
+                f"{directory}: contains {name}, which sengu did not write or which was edited; "
+                "name a new or empty directory",
             )
         files.append(file)
     return files
 
 
-def _list_files(folder: Path) -> Iterator[Path]:
-    """Yield everything in a folder but subfolders and the manifest; links count as files."""
-    for path in folder.rglob("*"):
-        if (path.is_symlink() or not path.is_dir()) and path != folder / MANIFEST:
+def _list_files(directory: Path) -> Iterator[Path]:
+    """Yield all files in a directory, recursively, except the manifest; links count as files."""
+    for path in directory.rglob("*"):
+        if (path.is_symlink() or not path.is_dir()) and path != directory / MANIFEST:
             yield path
 
 
-def _relative(file: Path, folder: Path) -> str:
-    return file.relative_to(folder).as_posix()
+def _relative(file: Path, directory: Path) -> str:
+    return file.relative_to(directory).as_posix()
 
 
 def _digest(file: Path) -> str:

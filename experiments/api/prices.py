@@ -1,4 +1,4 @@
-"""Prices: the cost of a host a year and of a minute of downtime, with an optional currency."""
+"""Prices: the annual cost of a host and the cost of a minute of downtime."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from sengu.models.base.spec.quantities import printable
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
-_HIGHEST: Final = 1e15
-"""Chosen: more than any host costs, and short of infinity."""
+_MAX_PRICE: Final = 1e15
+"""An arbitrary finite upper limit, far above any real price."""
 
-_WRITTEN: Final = re.compile(r"([^\d\s.,+-]{0,12})\s*(\d[\d,]*(?:\.\d+)?)\s*([^\d\s.,+-]{0,12})")
-"""``1200``, ``1,200 EUR``, ``$1200``."""
+_PRICE: Final = re.compile(r"([^\d\s.,+-]{0,12})\s*(\d[\d,]*(?:\.\d+)?)\s*([^\d\s.,+-]{0,12})")
+"""A price such as ``1200``, ``1,200 EUR`` or ``$1200``."""
 
 
 class Prices(NamedTuple):
@@ -26,15 +26,15 @@ class Prices(NamedTuple):
     minute: float = 0.0
     currency: str = ""
 
-    def told(self, amount: float) -> str:
+    def format(self, amount: float) -> str:
         """Format an amount with two significant digits and its currency."""
         return f"{short_number(amount)} {self.currency or 'in your currency'}"
 
-    def short(self, amount: float) -> str:
+    def format_cell(self, amount: float) -> str:
         """Format an amount for a table cell."""
         return f"{short_number(amount)} {self.currency}".strip()
 
-    def typed(self, amount: float) -> str:
+    def format_argument(self, amount: float) -> str:
         """Format a price as `read_prices` parses it."""
         return f"{amount:.10g} {self.currency}".strip()
 
@@ -48,7 +48,7 @@ def list_paid_hosts(design: DesignSpec) -> set[str]:
 
 
 def read_prices(host: object, minute: object) -> Prices:
-    """Parse both prices; raises ArgumentError unless they are non-negative and of one currency."""
+    """Parse both prices; raise ArgumentError unless they are non-negative and in one currency."""
     (host_costs, currency), (minute_costs, other) = (
         _parse_price("host_costs", host),
         _parse_price("minute_costs", minute),
@@ -61,13 +61,15 @@ def read_prices(host: object, minute: object) -> Prices:
 
 
 def _parse_price(name: str, value: object) -> tuple[float, str]:
-    if isinstance(value, str) and (found := _WRITTEN.fullmatch(value.strip())):
-        amount, currency = float(found[2].replace(",", "")), found[1] or found[3]
+    if isinstance(value, str) and (match := _PRICE.fullmatch(value.strip())):
+        amount, currency = float(match[2].replace(",", "")), match[1] or match[3]
     elif isinstance(value, (int, float)) and not isinstance(value, bool):
         amount, currency = float(value), ""
     else:
         amount, currency = -1.0, ""
-    if 0 <= amount < _HIGHEST:
+    if 0 <= amount < _MAX_PRICE:
         return amount, currency
-    said = printable(str(value)[:40])
-    raise ArgumentError(name, f"expected a number from 0, or one such as '1200 EUR'; got {said}")
+    shown = printable(str(value)[:40])
+    raise ArgumentError(
+        name, f"expected a non-negative price such as 1200 or '1200 EUR'; got {shown}"
+    )

@@ -21,14 +21,14 @@ if TYPE_CHECKING:
 
     from sengu.experiments.study.execution import Execution
 
-_LONG_S: Final = 10.0
-"""Chosen: who waits for less does not wonder how long it will take."""
+_MIN_ANNOUNCED_S: Final = 10.0
+"""The shortest remaining time that is worth announcing."""
 
-_SETTLED_S: Final = 8.0
-"""Chosen: so long no time is told. The first runs take longest, and who hears of hours gives up."""
+_WARM_UP_S: Final = 8.0
+"""The delay before the first estimate. The first runs are slow, so early estimates are too high."""
 
-_OTHERWISE: Final = 1.5
-"""Chosen: an estimate that has changed so many times is told again."""
+_CHANGE_FACTOR: Final = 1.5
+"""The factor by which an estimate must change to be announced again."""
 
 _REFRESH_S: Final = 0.25
 """The period at which rich redraws a terminal."""
@@ -39,7 +39,7 @@ class Progress:
 
     def __init__(self, update: Callable[..., object] = lambda **fields: None) -> None:
         self._update = update
-        self._began_s = time.monotonic()
+        self._started_s = time.monotonic()
         self.done = 0
 
     def finished(self, runs: int) -> None:
@@ -49,11 +49,11 @@ class Progress:
 
     def left(self, seconds: float) -> None:
         """Report the study's estimate of the remaining time."""
-        if time.monotonic() - self._began_s >= _SETTLED_S:
+        if time.monotonic() - self._started_s >= _WARM_UP_S:
             self._update(left=f"about {format_seconds(seconds)} left", left_s=seconds)
 
-    def finished_of(self, total: int) -> Callable[[int], None]:
-        """Return a `finished` that also estimates the time left, where runs take much the same."""
+    def make_counter(self, total: int) -> Callable[[int], None]:
+        """Return a `finished` callback that also estimates the time left, for similar runs."""
         self.expected(total)
         pace, before = Pace(), self.done
 
@@ -66,92 +66,92 @@ class Progress:
         return finished
 
     def expected(self, runs: int) -> None:
-        """Report the total number of runs, if it changes on the way."""
+        """Update the total number of runs."""
         self._update(total=runs)
 
-    def show(self, what: Callable[[], RenderableType]) -> None:
-        """Show interim results below the progress bar; ``what`` is called again and again."""
-        self._update(below=what)
+    def show(self, render: Callable[[], RenderableType]) -> None:
+        """Show interim results below the progress bar; ``render`` is called on each refresh."""
+        self._update(below=render)
 
-    def shown_by(self, how: Execution) -> Execution:
+    def attach_to(self, execution: Execution) -> Execution:
         """Return the execution with its callbacks set to report here."""
-        return replace(how, finished=self.finished, left=self.left, expected=self.expected)
+        return replace(execution, finished=self.finished, left=self.left, expected=self.expected)
 
 
 Part: TypeAlias = "Table | str"
 Listener = Callable[[Part], object]
 
 
-def _ignore_part(said: Part) -> None:
+def _ignore_part(part: Part) -> None:
     """Ignore early output: a Python caller gets all of it with the result."""
 
 
 _LISTENER: Final = ContextVar[Listener | None]("listener", default=_ignore_part)
-_OVERHEARD: Final = ContextVar[tuple[list[Part], ...]]("overheard", default=())
+_COLLECTORS: Final = ContextVar[tuple[list[Part], ...]]("overheard", default=())
 
 
 @contextmanager
 def send_output_to(listener: Listener | None) -> Iterator[None]:
     """Send the block's early output to ``listener``.
 
-    None: only the result is wanted, and no progress is shown.
+    With None, neither early output nor progress is shown.
     """
-    before = _LISTENER.set(listener)
+    token = _LISTENER.set(listener)
     try:
         yield
     finally:
-        _LISTENER.reset(before)
+        _LISTENER.reset(token)
 
 
 @contextmanager
 def collect_output() -> Iterator[list[Part]]:
     """Yield a list that collects the block's early output."""
     early: list[Part] = []
-    before = _OVERHEARD.set((*_OVERHEARD.get(), early))
+    token = _COLLECTORS.set((*_COLLECTORS.get(), early))
     try:
         yield early
     finally:
-        _OVERHEARD.reset(before)
+        _COLLECTORS.reset(token)
 
 
 def emit(*parts: Part) -> None:
     """Emit parts of the result as soon as they are known, for the command to print."""
     if listener := _LISTENER.get():
-        for early in _OVERHEARD.get():
+        for early in _COLLECTORS.get():
             early.extend(parts)
         for part in parts:
             listener(part)
 
 
 def announce(line: str) -> None:
-    """Print a line that the user cannot do without: on stderr if stdout is for JSON or Python."""
+    """Print an essential line: on stdout for the command line, on stderr with JSON or Python."""
     if is_command_line() and _LISTENER.get():
         emit(line)
     else:
         print(f"sengu: {line}", file=sys.stderr, flush=True)
 
 
-def print_status(said: str) -> None:
+def print_status(message: str) -> None:
     """Print a status line on stderr, unless only the result is wanted (``--json``)."""
     if _LISTENER.get():
-        print(f"sengu: {said}", file=sys.stderr)
+        print(f"sengu: {message}", file=sys.stderr)
 
 
 def is_command_line() -> bool:
-    """Whether the caller is the command line, and not a Python program."""
+    """Return whether the caller is the command line rather than a Python program."""
     return _LISTENER.get() is not _ignore_part
 
 
-def print_status_once(said: str) -> None:
+def print_status_once(message: str) -> None:
     """Print a status line once, and only for the command line."""
     if is_command_line():
-        _remark_once(_LISTENER.get(), said)
+        _print_once(_LISTENER.get(), message)
 
 
 @lru_cache(maxsize=64)
-def _remark_once(listener: Listener | None, said: str) -> None:
+def _print_once(listener: Listener | None, message: str) -> None:
     """Print a line once for each command, which may read a file several times."""
-    print_status(said)
+    print_status(message)
 
 
 class Notes(list[str]):
@@ -162,16 +162,16 @@ class Notes(list[str]):
 
     def __init__(self) -> None:
         super().__init__()
-        self._heard: set[str] = set()
+        self._seen: set[str] = set()
 
-    def add(self, said: str) -> None:
-        """Add a warning, unless it is known."""
-        if said not in self._heard:
-            self._heard.add(said)
+    def add(self, warning: str) -> None:
+        """Add a warning, unless it is a duplicate."""
+        if warning not in self._seen:
+            self._seen.add(warning)
             if is_command_line():
-                print(f"sengu: note: {said}", file=sys.stderr)
+                print(f"sengu: note: {warning}", file=sys.stderr)
             else:
-                self.append(said)
+                self.append(warning)
 
 
 @contextmanager
@@ -197,7 +197,7 @@ def show_progress(total: int, *, silent: bool = False) -> Iterator[Progress]:
 
 
 def _is_jupyter() -> bool:
-    """Whether this process is a notebook's kernel; IPython in a terminal has none."""
+    """Return whether this process is a Jupyter kernel, as opposed to IPython in a terminal."""
     ipython = sys.modules.get("IPython")
     return ipython is not None and hasattr(ipython.get_ipython(), "kernel")
 
@@ -234,31 +234,33 @@ def _show_in_terminal(total: int) -> Iterator[Progress]:
 
 
 class _Announcement:
-    """Progress without a terminal: one line with an estimate, another if that changes much."""
+    """Progress without a terminal: prints one estimate, and another if it changes substantially."""
 
     def __init__(self, total: int) -> None:
         self.total = total
         self._end_s: float | None = None
-        self._began_s = self._told_s = time.monotonic()
+        self._started_s = self._announced_s = time.monotonic()
 
     def update(self, *, total: int | None = None, left_s: float = 0.0, **_: object) -> None:
         """Record the total, and print the remaining time if it is long and has changed."""
         self.total = total or self.total
         now_s = time.monotonic()
-        if left_s < _LONG_S or not self._is_news(now_s, left_s):
+        if left_s < _MIN_ANNOUNCED_S or not self._should_announce(now_s, left_s):
             return
-        lasts = f"about {format_seconds(left_s)}"
-        told = f"{self.total:,} runs, {lasts}" if self._end_s is None else f"{lasts} left"
-        self._end_s, self._told_s = now_s + left_s, now_s
-        print(f"sengu: {told}", file=sys.stderr)
+        estimate = f"about {format_seconds(left_s)}"
+        message = f"{self.total:,} runs, {estimate}" if self._end_s is None else f"{estimate} left"
+        self._end_s, self._announced_s = now_s + left_s, now_s
+        print(f"sengu: {message}", file=sys.stderr)
 
-    def _is_news(self, now_s: float, left_s: float) -> bool:
-        """Whether the estimate differs much from the last one, which is not too recent."""
+    def _should_announce(self, now_s: float, left_s: float) -> bool:
+        """Return whether the estimate has changed substantially, and the last one is not recent."""
         if self._end_s is None:
             return True
         least_s, most_s = sorted((left_s, max(self._end_s - now_s, 0.0)))
-        differs = most_s - least_s > _LONG_S and most_s > _OTHERWISE * least_s
-        return differs and now_s - self._told_s > max(_LONG_S, (now_s - self._began_s) / 4)
+        differs = most_s - least_s > _MIN_ANNOUNCED_S and most_s > _CHANGE_FACTOR * least_s
+        return differs and now_s - self._announced_s > max(
+            _MIN_ANNOUNCED_S, (now_s - self._started_s) / 4
+        )
 
 
 class _CellLine:
@@ -266,23 +268,23 @@ class _CellLine:
 
     def __init__(self, total: int) -> None:
         display: Any = import_module("IPython.display")
-        self._told: dict[str, Any] = {"completed": 0, "total": total, "left": "estimating"}
-        self._shown: Any = display.DisplayHandle()
-        self._shown.display(self._data(), raw=True)
+        self._fields: dict[str, Any] = {"completed": 0, "total": total, "left": "estimating"}
+        self._handle: Any = display.DisplayHandle()
+        self._handle.display(self._data(), raw=True)
 
     def _data(self) -> dict[str, str]:
-        done, total = self._told["completed"], self._told["total"]
-        # How many there will be may still be found out.
+        done, total = self._fields["completed"], self._fields["total"]
+        # The total may not be known yet.
         counted = f"{done:,} of {total:,} runs, " if total else ""
-        text = f"{counted}{self._told['left']}"
+        text = f"{counted}{self._fields['left']}"
         bar = f'<progress value="{done}" max="{total or 1}"></progress>'
         return {"text/plain": text, "text/html": f"{bar} {text}"}
 
-    def update(self, **told: object) -> None:
+    def update(self, **fields: object) -> None:
         """Update the bar."""
-        self._told |= told
-        self._shown.update(self._data(), raw=True)
+        self._fields |= fields
+        self._handle.update(self._data(), raw=True)
 
     def clear(self) -> None:
         """Remove the bar."""
-        self._shown.update({}, raw=True)
+        self._handle.update({}, raw=True)

@@ -38,22 +38,22 @@ TYPED: Final[Mapping[str, str]] = {
 """Usage of the options that are named differently from their parameter, in all commands."""
 
 FILES: Final = "FILE..."
-"""The name under which the help lists the command that has no name."""
+"""The label in the help for the default command, which has no name."""
 
 _ARGS: Final = re.compile(r"\n\nArgs:\n(.*?)(?=\n\n\S|\Z)", re.DOTALL)
 _ARGUMENT: Final = re.compile(r"^ {4}(\w+): (.*(?:\n {8}.*)*)", re.MULTILINE)
 
 
 class FileOption(NamedTuple):
-    """An option that writes a part of the answer to a file or folder.
+    """An option that writes a part of the answer to a file or directory.
 
     Attributes:
         typed: its usage, such as ``--out FILE``.
-        meaning: its help.
-        made: the member of the answer that is written: text, bytes, or an object with ``save``.
-            For a folder, a method that takes its path.
-        kind: what the path is.
-        of_files: it applies to configuration files only, and not to a design.
+        meaning: its help text.
+        made: the member of the answer to write: text, bytes, or an object with ``save``. For a
+            directory, a method that takes its path.
+        kind: the kind of path.
+        of_files: whether it applies only to configuration files, and not to a design.
         not_with: a parameter that it cannot be combined with.
     """
 
@@ -94,11 +94,11 @@ class Argument(NamedTuple):
 
     Attributes:
         flag: such as ``--host``; empty for a positional argument.
-        meaning: its help, from ``Args`` in the docstring.
-        default: of the function; ``inspect.Parameter.empty`` if it is required.
-        type: its annotation, analysed.
-        is_variadic: the function takes it as ``*args``.
-        is_own: the question declares its usage, so no shared option applies.
+        meaning: its help text, from ``Args`` in the docstring.
+        default: the function's default; ``inspect.Parameter.empty`` if it is required.
+        type: its analysed annotation.
+        is_variadic: whether the function takes it as ``*args``.
+        is_own: whether the question declares its usage, so that no shared option applies.
     """
 
     name: str
@@ -112,7 +112,7 @@ class Argument(NamedTuple):
 
     @property
     def is_positional(self) -> bool:
-        """Whether it is typed without a flag."""
+        """Whether it is passed without a flag."""
         return not self.flag
 
     @property
@@ -132,7 +132,7 @@ class Question(NamedTuple):
         outputs: the parameters that name a file which the function itself writes.
         writes: options that write a part of the answer.
         prints: options that print another view of the answer.
-        without_name: its files stand in the place of the command name; it has no ``--json``.
+        without_name: it is called with files in place of a command name, and has no ``--json``.
         files_optional: its first argument, ``*files``, may be empty.
     """
 
@@ -166,7 +166,7 @@ class Question(NamedTuple):
         arguments = (
             self._describe(parameter, meanings.get(parameter.name, ""), is_first=index == 0)
             for index, parameter in enumerate(parameters)
-            if not inspect.isfunction(parameter.default)  # A callback cannot be typed.
+            if not inspect.isfunction(parameter.default)  # A callback has no command-line form.
         )
         return [argument for argument in arguments if argument.type.role is not Role.SCRIPT]
 

@@ -125,7 +125,7 @@ def _track_progress(
             progress.finished(kept)
 
         try:
-            yield progress.shown_by(how), begun
+            yield progress.attach_to(how), begun
         except (KeyboardInterrupt, StudyError) as error:
             vars(error)["place"] = place
             # Without a directory, what is kept ends with the process.

@@ -1,7 +1,7 @@
 """Design and profile files: parsing, validation and serialisation.
 
-SpecError      the one error: file, line, column, one sentence
-parse_spec     a spec from a text, with `--set` overrides
-completed      a short design made whole, and what of it is assumed
-json_schema    a model's schema for editors
+SpecError          the only error type: file, line, column and one sentence
+parse_spec         parse a spec from text, with `--set` overrides
+complete_document  expand short forms and fill in assumed defaults
+json_schema        the JSON schema of a spec, for editors
 """

@@ -1,6 +1,6 @@
-"""A short design made whole: short forms written out, and filled in what is assumed.
+"""Complete a short design: expand short forms and fill in assumed defaults.
 
-A design that says all that is needed, without short forms, comes out as it went in.
+A design that has all required keys and no short forms is returned unchanged.
 """
 
 from __future__ import annotations
@@ -10,11 +10,16 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from copy import deepcopy
 from typing import Any, Final, NamedTuple
 
-from sengu.experiments.spec.assumptions import Rule, needed, placed, usual
+from sengu.experiments.spec.assumptions import (
+    Rule,
+    placement_defaults,
+    required_defaults,
+    typical_defaults,
+)
 from sengu.experiments.spec.nodes import Entry, MappingNode, Node, as_node, plain
-from sengu.experiments.spec.ranges import ranges_written_out
-from sengu.experiments.spec.short_forms import in_full
-from sengu.experiments.spec.unchecked import Around, called_in
+from sengu.experiments.spec.ranges import expand_ranges
+from sengu.experiments.spec.short_forms import expand_short_forms
+from sengu.experiments.spec.unchecked import BlockContext, called_in
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.shapes import Shape, is_table, known_keys, models_of, step
@@ -26,12 +31,12 @@ _QUANTITY: Final = re.compile(r"[0-9.]+([a-z]+|/s)")
 _SAFEGUARDS: Final = ("track-script",)
 """Assumed blocks that hide a weakness if the real system lacks them."""
 
-_FOR_READERS: Final = ("title",)
-"""What decides no result, and is therefore nothing that a design has to say."""
+_TITLE_PATH: Final = ("title",)
+"""The path that affects no result, so a design that omits it is still complete."""
 
 
 class Assumption(NamedTuple):
-    """A value that the design does not say: the way to it, and why it is this one, if known."""
+    """A value that the design omits: its path, the assumed value, and the reason, if any."""
 
     path: Path
     value: Any
@@ -39,34 +44,34 @@ class Assumption(NamedTuple):
 
 
 class Completed(NamedTuple):
-    """A whole design, and what of it is assumed. ``short``: its writer left something to sengu."""
+    """A completed design and its assumptions. ``short`` is true if the original was incomplete."""
 
     document: MappingNode
     assumptions: tuple[Assumption, ...]
     short: bool
 
 
-def completed(
+def complete_document(
     document: MappingNode, model: type[StrictModel], *, short: bool | None = None
 ) -> Completed:
-    """The document with all that its writer has left to sengu.
+    """Return the document with short forms expanded and omitted values assumed.
 
-    ``short``: whether that was anything, before a value was changed; None: as the document says. A
-    value that is written down or changed must not change what is assumed of others. So a design in
-    short forms is short, whatever it says.
+    ``short`` says whether the design was short before any override; None derives it from the
+    document. Setting one value must not change the assumptions for others, so a design that uses
+    short forms is always short.
     """
-    document = ranges_written_out(document, model)
-    written = in_full(document, model)
-    design = plain(written)
-    in_short_forms = design != plain(document)
-    found = [*_filled(design, model, needed)]
+    document = expand_ranges(document, model)
+    expanded = expand_short_forms(document, model)
+    design = plain(expanded)
+    has_short_forms = design != plain(document)
+    assumptions = [*_fill_defaults(design, model, required_defaults)]
     if short is None:
-        short = in_short_forms or decides(found)
-    found += _filled(design, model, usual if short else placed)
-    return Completed(_with_values(written, design, written.mark), tuple(found), short)
+        short = has_short_forms or affects_results(assumptions)
+    assumptions += _fill_defaults(design, model, typical_defaults if short else placement_defaults)
+    return Completed(_add_values(expanded, design, expanded.mark), tuple(assumptions), short)
 
 
-def _filled(
+def _fill_defaults(
     design: dict[str, Any],
     model: type[StrictModel],
     rules: Callable[[type[StrictModel]], Mapping[str, Rule]],
@@ -77,65 +82,67 @@ def _filled(
     def fill(block: dict[str, Any], model: type[StrictModel], path: Path) -> Iterator[Assumption]:
         for key, rule in rules(model).items():
             if key not in block:
-                value = rule.at(Around(design, path, block, called))
+                value = rule.evaluate(BlockContext(design, path, block, called))
                 if value is not None:
                     block[key] = deepcopy(value)
                     yield Assumption((*path, key), value, rule.reason)
         for key in known_keys((model,)):
             if isinstance(block.get(key), dict):
-                yield from inside(block[key], step((model,), key), (*path, key))
+                yield from descend(block[key], step((model,), key), (*path, key))
 
-    def inside(value: Any, shape: Shape, path: Path) -> Iterator[Assumption]:
+    def descend(value: Any, shape: Shape, path: Path) -> Iterator[Assumption]:
         if not isinstance(value, dict):
             return
         if is_table(shape):
-            for name, one in value.items():
-                yield from inside(one, step(shape, name), (*path, name))
+            for name, child in value.items():
+                yield from descend(child, step(shape, name), (*path, name))
         elif models := models_of(shape):
             yield from fill(value, models[0], path)
 
     yield from fill(design, model, ())
 
 
-def _with_values(node: Node, value: Any, mark: Mark) -> Any:
-    """The node with what the value has more; that stands where its block does."""
+def _add_values(node: Node, value: Any, mark: Mark) -> Any:
+    """Add the keys that ``value`` has and the node lacks, at the position of their block."""
     if not isinstance(node, MappingNode):
         return node
     entries = dict(node.entries)
     for key, inner in value.items():
         if key in entries:
-            mark_of = entries[key].mark
-            entries[key] = Entry(mark_of, _with_values(entries[key].node, inner, mark_of))
+            key_mark = entries[key].mark
+            entries[key] = Entry(key_mark, _add_values(entries[key].node, inner, key_mark))
         else:
             entries[key] = Entry(mark, as_node(inner, mark))
     return MappingNode(entries, node.mark)
 
 
-def decides(assumptions: Iterable[Assumption]) -> bool:
-    """Whether anything that decides results is assumed."""
-    return any(one.path != _FOR_READERS for one in assumptions)
+def affects_results(assumptions: Iterable[Assumption]) -> bool:
+    """Return whether any of the assumptions can affect results."""
+    return any(assumption.path != _TITLE_PATH for assumption in assumptions)
 
 
 def assumption_comments(assumptions: Iterable[Assumption]) -> dict[Path, str]:
     """Return the comment for each assumed value, by its path."""
     return {
-        path: f"assumed{f', {one.reason}' if one.reason else ''}"
-        for one in assumptions
-        if one.path != _FOR_READERS
-        for path, _ in leaves(one.path, one.value)
+        path: f"assumed{f', {assumption.reason}' if assumption.reason else ''}"
+        for assumption in assumptions
+        if assumption.path != _TITLE_PATH
+        for path, _ in leaves(assumption.path, assumption.value)
     }
 
 
-def in_words(assumptions: Iterable[Assumption]) -> str:
-    """The assumed times, rates and safeguards in a line: `boot 2min, read-timeout 1s`."""
-    values = [pair for one in assumptions for pair in leaves(one.path, one.value)]
+def format_assumptions(assumptions: Iterable[Assumption]) -> str:
+    """Format the assumed times, rates and safeguards on one line: `boot 2min, read-timeout 1s`."""
+    values = [
+        pair for assumption in assumptions for pair in leaves(assumption.path, assumption.value)
+    ]
     numbers = (f"{path[-1]} {value}" for path, value in values if _QUANTITY.fullmatch(str(value)))
     safeguards = (key for path, _ in values for key in _SAFEGUARDS if key in path)
     return ", ".join(dict.fromkeys([*numbers, *safeguards]))
 
 
 def leaves(path: Path, value: Any) -> Iterator[tuple[Path, Any]]:
-    """The single values in a block, each with the way to it."""
+    """Yield the path and value of each leaf of a block."""
     if not isinstance(value, dict):
         yield path, value
         return

@@ -1,4 +1,4 @@
-"""Pydantic's errors as one short sentence each, in the words of the spec's reader."""
+"""Turn pydantic's errors into short sentences that use the spec file's own keys."""
 
 from __future__ import annotations
 
@@ -49,96 +49,98 @@ _LENGTHS: dict[str, tuple[str, str, str]] = {
 }
 
 
-def in_phrase(place: Place) -> str:
-    """` in sentinel 'foo'` for the mapping at or around `place`."""
+def _in_block(place: Place) -> str:
+    """Return ` in sentinel 'foo'` for the mapping at or around `place`."""
     words = phrase(enclosing(place))
     return f" in {words}" if words else " at the top level"
 
 
-def unknown_key(place: Place, key: str) -> str:
-    """The sentence for a key that the mapping at `place` does not have."""
+def describe_unknown_key(place: Place, key: str) -> str:
+    """Return the message for an unknown key in the mapping at `place`."""
     known = known_keys(place.shape)
-    hint = _other_name(place, key) or did_you_mean(key, known)
+    hint = _suggest_synonym(place, key) or did_you_mean(key, known)
     if not hint and known:
-        hint = f"; the keys here are {', '.join(known)}" if len(known) <= 12 else ""
-    return f"unknown key {format_value(key)}{_owner(place)}{hint}"
+        hint = f"; valid keys are {', '.join(known)}" if len(known) <= 12 else ""
+    return f"unknown key {format_value(key)}{_describe_owner(place)}{hint}"
 
 
-def _other_name(place: Place, key: str) -> str:
-    """A hint for a name that other tools use; empty for any other."""
+def _suggest_synonym(place: Place, key: str) -> str:
+    """Return a hint if the key is another tool's name for an option; otherwise an empty string."""
     word = key.lower().replace("_", "-")
-    found = next((one.other_names.get(word, "") for one in models_of(place.shape)), "")
-    if not found:
+    hint = next((model.other_names.get(word, "") for model in models_of(place.shape)), "")
+    if not hint:
         return ""
-    return f"; {found}" if " " in found else f"; did you mean {format_value(found)}?"
+    return f"; {hint}" if " " in hint else f"; did you mean {format_value(hint)}?"
 
 
-def missing_keys(lacking: Sequence[tuple[Place, str]]) -> str:
-    """The sentence for keys that the mappings at these places must have, with examples."""
-    named = [f"{format_value(key)}{_owner(place)}" for place, key in lacking]
-    found = (_example(place, key) for place, key in lacking)
-    examples = ", ".join(dict.fromkeys(one for one in found if one))
+def describe_missing_keys(missing: Sequence[tuple[Place, str]]) -> str:
+    """Return the message for missing required keys, with examples."""
+    named = [f"{format_value(key)}{_describe_owner(place)}" for place, key in missing]
+    candidates = (_example(place, key) for place, key in missing)
+    examples = ", ".join(dict.fromkeys(example for example in candidates if example))
     keys = "missing key" if len(named) == 1 else "missing keys"
     return f"{keys} {join_words(named)}{f'; for example {examples}' if examples else ''}"
 
 
 def _example(place: Place, key: str) -> str:
-    """The example that an editor shows for a key, if there is one."""
+    """Return the schema's example for a key, if it has one."""
     for model in models_of(place.shape):
-        fields = (one for name, one in model.model_fields.items() if key in (one.alias, name))
-        for examples in (one.examples for one in fields if one.examples):
+        fields = (field for name, field in model.model_fields.items() if key in (field.alias, name))
+        for examples in (field.examples for field in fields if field.examples):
             return f"{key}: {json.dumps(examples[0])}".replace('"', "")
     return ""
 
 
-def about(place: Place, sentence: str) -> str:
-    """`sentence` with what it is about in front: `'quorum' in sentinel 'foo': ...`."""
-    around = enclosing(place)
-    path = path_text(place, above=around)
-    words = phrase(around)
+def add_subject(place: Place, sentence: str) -> str:
+    """Prefix `sentence` with its subject: `'quorum' in sentinel 'foo': ...`."""
+    block = enclosing(place)
+    path = path_text(place, above=block)
+    words = phrase(block)
     if path:
         return f"'{path}'{f' in {words}' if words else ''}: {sentence}"
     return f"{words}: {sentence}" if words else sentence
 
 
-def sentence(error: Any, place: Place) -> str:
-    """Word the error in the value at `place`; `error` is one of pydantic's error details."""
+def describe_error(error: Any, place: Place) -> str:
+    """Return the message for one of pydantic's error details about the value at `place`."""
     kind, context = str(error["type"]), error.get("ctx", {})
     if kind in ("value_error", "assertion_error"):
         return str(context["error"])
     if kind in ("literal_error", "enum"):
-        return one_of(choices(place.shape) or [str(context["expected"])], place.node)
+        return describe_invalid_choice(
+            choices(place.shape) or [str(context["expected"])], place.node
+        )
     if kind in _EXPECTED:
-        return f"expected {_EXPECTED[kind]}, got {_got(place.node, kind)}"
+        return f"expected {_EXPECTED[kind]}, got {_describe_value(place.node, kind)}"
     if kind in _BOUNDS:
         words, key = _BOUNDS[kind]
-        return f"must be {words.format(context[key])}, got {_got(place.node, kind)}"
+        return f"must be {words.format(context[key])}, got {_describe_value(place.node, kind)}"
     if kind in _LENGTHS:
-        words, key, thing = _LENGTHS[kind]
+        words, key, unit = _LENGTHS[kind]
         plural = "" if context[key] == 1 else "s"
-        return f"needs {words} {context[key]} {thing}{plural}, got {_size(place.node)}"
+        return f"needs {words} {context[key]} {unit}{plural}, got {_size(place.node)}"
     if kind == "string_pattern_mismatch":
-        return f"expected text like {context['pattern']}, got {_got(place.node, kind)}"
+        return f"expected text like {context['pattern']}, got {_describe_value(place.node, kind)}"
     return str(error["msg"]).replace("Input should be", "expected")
 
 
-def one_of(known: Sequence[str], node: Node) -> str:
-    """The sentence for a value that is not among `known`."""
+def describe_invalid_choice(known: Sequence[str], node: Node) -> str:
+    """Return the message for a value that is not among `known`."""
     value = node.value if isinstance(node, ScalarNode) else None
     hint = did_you_mean(value, known) if isinstance(value, str) else ""
     if isinstance(value, int | float) and str(value) in known:
         hint = f'; write it in quotes, as "{value}"'
     listed = ", ".join(known[:20]) + (", ..." if len(known) > 20 else "")
-    return f"expected one of {listed}; got {_got(node, '')}{hint}"
+    return f"expected one of {listed}; got {_describe_value(node, '')}{hint}"
 
 
-def _owner(place: Place) -> str:
-    around = enclosing(place)
-    path = path_text(place, above=around)
-    return f" in '{path}'{in_phrase(place) if phrase(around) else ''}" if path else in_phrase(place)
+def _describe_owner(place: Place) -> str:
+    block = enclosing(place)
+    path = path_text(place, above=block)
+    return f" in '{path}'{_in_block(place) if phrase(block) else ''}" if path else _in_block(place)
 
 
-def _got(node: Node, kind: str) -> str:
+def _describe_value(node: Node, kind: str) -> str:
     match node:
         case MappingNode():
             return "a mapping"

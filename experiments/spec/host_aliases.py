@@ -1,4 +1,4 @@
-"""Host aliases in ``--set``: a name or address under a host's ``also`` stands for that host."""
+"""Host aliases in ``--set``: a name or address under a host's ``also`` refers to that host."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def resolve_aliases(document: MappingNode, path: list[str], value: Node) -> tupl
 
 
 def _collect_aliases(document: MappingNode) -> dict[str, str]:
-    """Map aliases to hosts, except those that the document also uses as a name of something."""
+    """Map aliases to hosts, except for aliases that are also a key in the document."""
     hosts = plain(document.entries["hosts"].node) if "hosts" in document.entries else None
     aliases: dict[str, str] = {}
     for name, host in hosts.items() if isinstance(hosts, dict) else ():

@@ -1,7 +1,7 @@
-"""JSON schemas of specs, by which an editor completes keys, explains them and underlines mistakes.
+"""JSON schemas of specs, for completion, documentation and validation in editors.
 
-What a key means is written once, below its field in the spec. The pages of ``docs/reference`` are
-made of these schemas.
+Each key is documented once, by the docstring of its field. The pages of ``docs/reference`` are
+generated from these schemas.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ from pydantic.json_schema import GenerateJsonSchema, JsonSchemaValue, NoDefault
 from pydantic_core import SchemaError, SchemaSerializer
 from pydantic_core.core_schema import CoreSchema, ModelSchema, WithDefaultSchema
 
-from sengu.experiments.spec.assumptions import NEEDED, Rule
+from sengu.experiments.spec.assumptions import REQUIRED, Rule
 from sengu.experiments.spec.resolved import law_mapping
-from sengu.experiments.spec.short_forms import HOSTS_ARE_ENOUGH
+from sengu.experiments.spec.short_forms import HOST_LIST_TABLES
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import LETTERS, NAME_PATTERN
 from sengu.models.base.spec.shapes import Shape, known_key, known_keys, models_of, step
@@ -28,13 +28,15 @@ _DIALECT = "https://json-schema.org/draft/2020-12/schema"
 
 
 def json_schema(model: type[StrictModel]) -> dict[str, Any]:
-    """The JSON schema (draft 2020-12) of the YAML files that hold a `model`."""
-    schema = model.model_json_schema(by_alias=True, mode="validation", schema_generator=_AsWritten)
+    """Return the JSON schema (draft 2020-12) of the YAML files for `model`."""
+    schema = model.model_json_schema(
+        by_alias=True, mode="validation", schema_generator=_FileSchemaGenerator
+    )
     return {"$schema": _DIALECT, **schema}
 
 
-class _AsWritten(GenerateJsonSchema):
-    """Shows defaults as a file would say them (`30s`), and what is written below the fields."""
+class _FileSchemaGenerator(GenerateJsonSchema):
+    """A schema generator that writes defaults in file syntax (`30s`) and adds field docstrings."""
 
     def get_default_value(self, schema: WithDefaultSchema) -> Any:
         default = super().get_default_value(schema)
@@ -46,69 +48,69 @@ class _AsWritten(GenerateJsonSchema):
         try:
             return SchemaSerializer(schema["schema"]).to_python(default, mode="json")
         except SchemaError:
-            # A schema that refers to others cannot be built alone; what it holds is a group's.
+            # A schema with references cannot be built on its own; its value belongs to a group.
             return default
 
     def sort(self, value: JsonSchemaValue, parent_key: str | None = None) -> JsonSchemaValue:
-        """Leave everything in the order in which a file would have it."""
+        """Keep the keys in definition order."""
         return value
 
     def field_title_should_be_set(self, schema: CoreSchema) -> bool:
-        """Never: a title says what kind of value it is, not the key in other words."""
+        """Return False: a title names the type of a value, and should not repeat its key."""
         return False
 
     def model_schema(self, schema: ModelSchema) -> JsonSchemaValue:
-        found = super().model_schema(schema)
+        block = super().model_schema(schema)
         model = schema["cls"]
-        found["title"] = getattr(model, "kind", "") or model.__name__
-        below = _texts_below_fields(model)
+        block["title"] = getattr(model, "kind", "") or model.__name__
+        docstrings = _read_field_docstrings(model)
         for name, field in model.model_fields.items():
-            if text := field.description or below.get(name):
-                found["properties"][field.alias or name]["description"] = text
-        _describe_assumed(found, NEEDED.get(model, {}))
-        return found
+            if text := field.description or docstrings.get(name):
+                block["properties"][field.alias or name]["description"] = text
+        _describe_assumed(block, REQUIRED.get(model, {}))
+        return block
 
 
 def _describe_assumed(block: JsonSchemaValue, rules: Mapping[str, Rule]) -> None:
-    """Say what is assumed of a key that a block needs and a file may leave out."""
-    needed = block.pop("required", [])
-    for key in needed:
+    """Document the assumed default of each required key that a file may omit."""
+    required = block.pop("required", [])
+    for key in required:
         if key in rules and " Default: " not in block["properties"][key]["description"]:
-            block["properties"][key]["description"] += f" Default: {rules[key].told}"
-    if left := [key for key in needed if key not in rules]:
-        block["required"] = left
-    elif needed:
+            block["properties"][key]["description"] += f" Default: {rules[key].description}"
+    if still_required := [key for key in required if key not in rules]:
+        block["required"] = still_required
+    elif required:
         block.pop("anyOf", None)  # the timeouts of a store or its client
 
 
-def _texts_below_fields(model: type[BaseModel]) -> dict[str, str]:
-    """The text below each field in the source, by the field's name.
+def _read_field_docstrings(model: type[BaseModel]) -> dict[str, str]:
+    """Return the docstring of each field, by field name.
 
-    pydantic can read these itself, but would do so at each import of a model: 0.1 s a command.
+    pydantic can read these itself, but would do so on each import, which costs 0.1 s per command.
     """
-    found = {}
+    docstrings = {}
     for base in reversed(model.__mro__):
         if issubclass(base, StrictModel) and base is not StrictModel:
             (definition,) = ast.parse(inspect.getsource(base)).body
             assert isinstance(definition, ast.ClassDef)
-            for field, below in pairwise(definition.body):
-                match field, below:
+            for field, following in pairwise(definition.body):
+                match field, following:
                     case (
                         ast.AnnAssign(target=ast.Name(id=name)),
                         ast.Expr(value=ast.Constant(value=str(text))),
                     ):
-                        found[name] = " ".join(text.split())
-    return found
+                        docstrings[name] = " ".join(text.split())
+    return docstrings
 
 
 def describe_key(model: type[StrictModel], path: str) -> str:
-    """Return the documentation of the last key of a dotted path that has any; else empty text."""
+    """Return the description of the deepest documented key in a dotted path, if any."""
     shape: Shape = (model,)
     description = ""
     for written in path.split("."):
         key = known_key(written, shape)
         for block in models_of(shape):
-            description = _texts_below_fields(block).get(key.replace("-", "_"), description)
+            description = _read_field_docstrings(block).get(key.replace("-", "_"), description)
         shape = step(shape, key)
     return description
 
@@ -116,38 +118,38 @@ def describe_key(model: type[StrictModel], path: str) -> str:
 Schema = dict[str, Any]
 
 _NAMES_OR_RANGES: Final = rf"^[{LETTERS}0-9[][{LETTERS}0-9_.:,[\]-]*$"
-_SAID: Final = ("description", "default", "examples")
+_ANNOTATIONS: Final = ("description", "default", "examples")
 _NAMES: Final[Schema] = {"type": ["string", "array"], "items": {"type": "string"}}
 _ENTRIES: Final[Schema] = {"type": ["string", "array"], "items": {"type": ["string", "object"]}}
 
 
 def editor_schema(model: type[StrictModel]) -> Schema:
-    """The JSON schema (draft 2020-12) of the YAML files that hold a `model`, short or long."""
+    """Return the JSON schema (draft 2020-12) for `model` that also accepts short forms."""
     schema = json_schema(model)
-    blocks = _blocks(model)
-    for one in (schema, *schema.get("$defs", {}).values()):
-        for key, value in one.get("properties", {}).items():
-            said = {word: value.pop(word) for word in _SAID if word in value}
-            one["properties"][key] = said | _with_short(value, blocks, key)
+    blocks = _collect_blocks(model)
+    for definition in (schema, *schema.get("$defs", {}).values()):
+        for key, value in definition.get("properties", {}).items():
+            annotations = {word: value.pop(word) for word in _ANNOTATIONS if word in value}
+            definition["properties"][key] = annotations | _allow_short_form(value, blocks, key)
     for name, block in blocks.items():
         keys = schema.get("$defs", {}).get(name, schema)["properties"]
         keys |= {other: keys[key] for other, key in block.other_names.items() if key in keys}
-    ranged: Schema = _with_ranges(schema)
+    ranged: Schema = _allow_ranges(schema)
     return ranged
 
 
-def _with_ranges(value: Any) -> Any:
-    """The schema with ranges such as `app[01-20]` wherever names are."""
+def _allow_ranges(value: Any) -> Any:
+    """Return the schema with ranges such as `app[01-20]` allowed wherever names are."""
     if isinstance(value, dict):
-        return {_with_ranges(key): _with_ranges(one) for key, one in value.items()}
+        return {_allow_ranges(key): _allow_ranges(item) for key, item in value.items()}
     if isinstance(value, list):
-        return [_with_ranges(one) for one in value]
+        return [_allow_ranges(item) for item in value]
     return _NAMES_OR_RANGES if value == NAME_PATTERN else value
 
 
-def _blocks(model: type[StrictModel]) -> dict[str, type[StrictModel]]:
-    """The specs of all blocks, by the names that the schema gives them."""
-    found = {model.__name__: model}
+def _collect_blocks(model: type[StrictModel]) -> dict[str, type[StrictModel]]:
+    """Return the specs of all blocks, by their names in the schema."""
+    blocks = {model.__name__: model}
     for key in known_keys((model,)):
         shape = step((model,), key)
         for inner in (
@@ -155,24 +157,24 @@ def _blocks(model: type[StrictModel]) -> dict[str, type[StrictModel]]:
             *models_of(step(shape, "any")),
             *models_of(step(shape, 0)),
         ):
-            found |= _blocks(inner)
-    return found
+            blocks |= _collect_blocks(inner)
+    return blocks
 
 
-def _with_short(value: Schema, blocks: dict[str, type[StrictModel]], key: str) -> Schema:
-    """Extend a schema with the short form that may stand in its place."""
+def _allow_short_form(value: Schema, blocks: dict[str, type[StrictModel]], key: str) -> Schema:
+    """Extend a schema to accept its short form."""
     if "anyOf" in value:
-        return {**value, "anyOf": [_with_short(arm, blocks, key) for arm in value["anyOf"]]}
+        return {**value, "anyOf": [_allow_short_form(arm, blocks, key) for arm in value["anyOf"]]}
     if "$ref" in value:
         short_form = blocks[value["$ref"].rpartition("/")[2]].short_form
         return {"anyOf": [value, _NAMES]} if short_form else value
     if "patternProperties" in value:
         ((pattern, inner),) = value["patternProperties"].items()
         if "$ref" in inner and blocks[inner["$ref"].rpartition("/")[2]].short_form is not None:
-            entry = {"anyOf": [_with_short(inner, blocks, ""), {"type": "null"}]}
+            entry = {"anyOf": [_allow_short_form(inner, blocks, ""), {"type": "null"}]}
             table = {**value, "patternProperties": {pattern: entry}}
             return {"anyOf": [table, inner, _ENTRIES]}
-        return {"anyOf": [value, _NAMES]} if key in HOSTS_ARE_ENOUGH else value
+        return {"anyOf": [value, _NAMES]} if key in HOST_LIST_TABLES else value
     if value.get("type") == "array" and value.get("items", {}).get("type") == "string":
         return {"anyOf": [value, value["items"]]}
     return value

@@ -1,7 +1,7 @@
-"""From a YAML file to a validated, frozen spec, or to one error that says where and what.
+"""Load YAML as a validated, frozen spec, or raise one error with its position.
 
-The document goes through pydantic as JSON: that is the mode in which strict means "as written in
-a file" (a list may fill a tuple, but text never becomes a number).
+The document is passed to pydantic as JSON. Strict JSON mode matches what a file can express: a list
+may fill a tuple, but a string is never converted to a number.
 """
 
 from __future__ import annotations
@@ -14,14 +14,27 @@ from typing import Any, TypeVar
 
 from pydantic import ValidationError
 
-from sengu.experiments.spec.completion import Completed, completed
-from sengu.experiments.spec.error_wording import about, missing_keys, one_of, sentence, unknown_key
-from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode, as_node, places
-from sengu.experiments.spec.overrides import apply_override, override_mark, put
+from sengu.experiments.spec.completion import Completed, complete_document
+from sengu.experiments.spec.error_wording import (
+    add_subject,
+    describe_error,
+    describe_invalid_choice,
+    describe_missing_keys,
+    describe_unknown_key,
+)
+from sengu.experiments.spec.nodes import (
+    ListNode,
+    MappingNode,
+    Node,
+    ScalarNode,
+    as_node,
+    collect_sources,
+)
+from sengu.experiments.spec.overrides import apply_override, override_mark, set_value
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.spec.positions import Place, key_mark, locate, root_place
-from sengu.experiments.spec.ranges import ranges_written_out
-from sengu.experiments.spec.short_forms import in_full
+from sengu.experiments.spec.ranges import expand_ranges
+from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.spec.base import FieldError, StrictModel
@@ -40,13 +53,13 @@ def parse_spec(
     *,
     folder: Path | None = None,
 ) -> M:
-    """The spec of type `model` in a YAML text, after `overrides` (`path=value` each).
+    """Parse YAML text as a `model`, after applying `overrides` (each `path=value`).
 
-    `name` is the file name in errors. `folder` is what the files that a spec names (traces of
-    distributions) are relative to.
+    `name` is the file name in errors. `folder` is the base directory for files that the spec refers
+    to, such as traces of distributions.
 
-    Raises `SpecError` for a text that is not one YAML mapping within the limits of
-    `yaml_document`, or does not fit the model; with several faults, for the first by line.
+    Raises `SpecError` if the text is not a single YAML mapping within the limits of
+    `yaml_document`, or does not match the model. Of several errors, the first by line is reported.
     """
     return read_spec(parse_document(text, name), model, overrides, folder=folder)[0]
 
@@ -58,88 +71,95 @@ def read_spec(
     *,
     folder: Path | None = None,
 ) -> tuple[M, Completed]:
-    """The spec in a document, and the document with all that is assumed of it."""
-    short = completed(document, model).short if overrides else None
-    changed = [document]
+    """Validate a document; return the spec and the completed document with its assumptions."""
+    short = complete_document(document, model).short if overrides else None
+    versions = [document]
     for override in overrides:
-        changed.append(overridden(changed[-1], model, override, short))
-    _require_agreement(overrides, changed)
-    whole = completed(changed[-1], model, short=short)
+        versions.append(override_value(versions[-1], model, override, short))
+    _reject_conflicts(overrides, versions)
+    result = complete_document(versions[-1], model, short=short)
     try:
-        return _validated(whole.document, model, folder), whole
+        return _validate(result.document, model, folder), result
     except SpecError as error:
-        wholes = [completed(one, model, short=short).document for one in changed]
-        raise _blamed(error, wholes, model, overrides, folder) from None
+        documents = [
+            complete_document(version, model, short=short).document for version in versions
+        ]
+        raise _attribute_error(error, documents, model, overrides, folder) from None
 
 
-def _require_agreement(overrides: Sequence[str], changed: Sequence[MappingNode]) -> None:
-    """Raise SpecError if an override ends what an earlier one has set: only one can be meant."""
-    there = [places(one) for one in changed] if len(overrides) > 1 else []
-    for number, override in enumerate(overrides[: len(there)]):
+def _reject_conflicts(overrides: Sequence[str], versions: Sequence[MappingNode]) -> None:
+    """Raise SpecError if an override removes a value that an earlier override has set."""
+    sources = [collect_sources(version) for version in versions] if len(overrides) > 1 else []
+    for number, override in enumerate(overrides[: len(sources)]):
         mark = override_mark(override)
-        for later, left in zip(overrides[number + 1 :], there[number + 2 :], strict=True):
-            if mark.source not in left:
-                said = f"{override_mark(later).source} says otherwise; leave one of them out"
-                raise mark.error(said)
+        for later, remaining in zip(overrides[number + 1 :], sources[number + 2 :], strict=True):
+            if mark.source not in remaining:
+                conflict = f"conflicts with {override_mark(later).source}; leave one of them out"
+                raise mark.error(conflict)
 
 
-def overridden(
+def override_value(
     document: MappingNode, model: type[M], override: str, short: bool | None
 ) -> MappingNode:
-    """The document with one value changed. Where that is part of something assumed, the rest of it
-    is what it was.
+    """Return the document with one override applied.
+
+    If the override changes part of an assumed block, the rest of that block is preserved.
     """
-    written = in_full(ranges_written_out(document, model), model)
-    for one in completed(document, model, short=short).assumptions:
-        if isinstance(one.value, dict) and override.startswith(f"{'.'.join(one.path)}."):
-            written = put(written, model, one.path, as_node(one.value, override_mark(override)))
-    return apply_override(written, model, override)
+    expanded = expand_short_forms(expand_ranges(document, model), model)
+    for assumption in complete_document(document, model, short=short).assumptions:
+        if isinstance(assumption.value, dict) and override.startswith(
+            f"{'.'.join(assumption.path)}."
+        ):
+            expanded = set_value(
+                expanded, model, assumption.path, as_node(assumption.value, override_mark(override))
+            )
+    return apply_override(expanded, model, override)
 
 
-def _validated(document: MappingNode, model: type[M], folder: Path | None) -> M:
+def _validate(document: MappingNode, model: type[M], folder: Path | None) -> M:
     try:
-        # Only the file's own spelling of keys: the Python names would be a second way to say it.
+        # Accept only the file's spelling of keys, not the Python field names.
         return model.model_validate_json(
-            json.dumps(_meant(document, (model,))),
+            json.dumps(_coerce(document, (model,))),
             context={"folder": folder},
             by_alias=True,
             by_name=False,
         )
     except ValidationError as error:
-        raise _first_fault(error, root_place(document, model)) from None
+        raise _first_error(error, root_place(document, model)) from None
 
 
-def _meant(node: Node, shape: Shape) -> Any:
-    """The node as plain data, with numbers as text where only text is possible."""
+def _coerce(node: Node, shape: Shape) -> Any:
+    """Convert a node to plain data, with numbers as strings where the model requires a string."""
     match node:
         case ScalarNode():
             return as_meant(node.value, shape)
         case ListNode():
-            return [_meant(item, step(shape, place)) for place, item in enumerate(node.items)]
+            return [_coerce(item, step(shape, index)) for index, item in enumerate(node.items)]
         case MappingNode():
             return {
-                key: with_unit(key, _meant(entry.node, step(shape, key)), shape)
+                key: with_unit(key, _coerce(entry.node, step(shape, key)), shape)
                 for key, entry in node.entries.items()
             }
 
 
-def _blamed(
+def _attribute_error(
     error: SpecError,
-    changed: Sequence[MappingNode],
+    versions: Sequence[MappingNode],
     model: type[M],
     overrides: Sequence[str],
     folder: Path | None,
 ) -> SpecError:
-    """The error as one of the override without which it would not be there, if there is one.
+    """Attribute the error to the override that introduced it, if any.
 
-    It may show at a place of the file that the override has made wrong: what is wrong is what the
-    reader has just written, and not the file. ``changed``: the document after 0, 1, ... overrides.
+    An override can invalidate another part of the file; the user should then be pointed to the
+    override. ``versions`` has the document after 0, 1, ... overrides.
     """
-    for number, document in enumerate(changed):
+    for number, document in enumerate(versions):
         try:
-            _validated(document, model, folder)
-        except SpecError as found:
-            if str(found) != str(error):
+            _validate(document, model, folder)
+        except SpecError as candidate:
+            if str(candidate) != str(error):
                 continue
             if number == 0 or not error.line:
                 return error
@@ -148,29 +168,31 @@ def _blamed(
     return error
 
 
-def _first_fault(error: ValidationError, root: Place) -> SpecError:
+def _first_error(error: ValidationError, root: Place) -> SpecError:
     details = error.errors(include_url=False, include_input=False)
-    mistyped = _mistyped(details, root)
+    mistyped = _find_mistyped(details, root)
     paths = {detail["loc"][:length] for detail in details for length in range(len(detail["loc"]))}
     details = [
         detail
         for detail in details
-        # One slip of the finger is one fault: the key is unknown, not also missing.
+        # A typo is one error: report the key as unknown, not also as missing.
         if not (detail["type"] == "missing" and detail["loc"] in mistyped)
         # Pydantic counts only valid items: with a fault inside, "too short" may be untrue.
         and not (detail["type"] == "too_short" and detail["loc"] in paths)
     ]
-    faults = sorted(
-        ((*_fault(detail, root), detail) for detail in details),
-        key=lambda fault: (fault[0].line, fault[0].column),
+    problems = sorted(
+        ((*_describe_detail(detail, root), detail) for detail in details),
+        key=lambda problem: (problem[0].line, problem[0].column),
     )
-    mark, message, first = faults[0]
-    lacking = [one["loc"] for *_, one in faults if _is_missing_key(one)]
+    mark, message, first = problems[0]
+    missing = [detail["loc"] for *_, detail in problems if _is_missing_key(detail)]
     if _is_missing_key(first):
-        message = missing_keys([(locate(root, path[:-1]), str(path[-1])) for path in lacking])
-        faults = [fault for fault in faults if not _is_missing_key(fault[2])]
-    # Several complaints about one place (the arms of a union) are one fault to the reader.
-    more = len({fault_mark for fault_mark, *_ in faults} - {mark})
+        message = describe_missing_keys(
+            [(locate(root, path[:-1]), str(path[-1])) for path in missing]
+        )
+        problems = [problem for problem in problems if not _is_missing_key(problem[2])]
+    # Several errors at one position (the members of a union) count as one.
+    more = len({position for position, *_ in problems} - {mark})
     return mark.error(f"{message} (and {more} more)" if more else message)
 
 
@@ -178,40 +200,40 @@ def _is_missing_key(detail: Any) -> bool:
     return detail["type"] == "missing" and isinstance(detail["loc"][-1], str)
 
 
-def _fault(detail: Any, root: Place) -> tuple[Mark, str]:
-    """The place and the sentence for one of pydantic's error details."""
+def _describe_detail(detail: Any, root: Place) -> tuple[Mark, str]:
+    """Return the position and message for one of pydantic's error details."""
     kind, path = detail["type"], detail["loc"]
     cause = detail.get("ctx", {}).get("error")
     if kind == "extra_forbidden":
         place = locate(root, path[:-1])
-        return key_mark(place, path[-1]), unknown_key(place, path[-1])
+        return key_mark(place, path[-1]), describe_unknown_key(place, path[-1])
     if kind == "missing":
         place = locate(root, path[:-1])
         if isinstance(path[-1], int):
-            return place.mark, about(place, f"missing item [{path[-1]}]")
-        return place.mark, missing_keys([(place, path[-1])])
+            return place.mark, add_subject(place, f"missing item [{path[-1]}]")
+        return place.mark, describe_missing_keys([(place, path[-1])])
     if path and path[-1] == "[key]":
         place, key = locate(root, path[:-2]), str(path[-2])
-        return key_mark(place, key), about(place, _key_sentence(detail, place))
+        return key_mark(place, key), add_subject(place, _describe_invalid_key(detail, place))
     if kind.startswith("union_tag"):
-        return _tag_fault(detail, locate(root, path))
+        return _describe_tag_error(detail, locate(root, path))
     if isinstance(cause, FieldError):
         return locate(locate(root, path), cause.path).mark, str(cause)
     place = locate(root, path)
-    told = about(place, sentence(detail, place))
+    message = add_subject(place, describe_error(detail, place))
     if isinstance(cause, Contradiction):
-        return place.mark, f"{told}{_lines(place, cause.keys)}"
-    return place.mark, told
+        return place.mark, f"{message}{_format_lines(place, cause.keys)}"
+    return place.mark, message
 
 
-def _lines(place: Place, keys: Sequence[str]) -> str:
-    """On which lines the keys of a mapping stand, if there are several: `` (lines 5 and 8)``."""
+def _format_lines(place: Place, keys: Sequence[str]) -> str:
+    """Format the line numbers of the keys, if there are several: `` (lines 5 and 8)``."""
     lines = sorted({key_mark(place, key).line for key in keys} - {0})
     return f" (lines {join_words([str(line) for line in lines])})" if len(lines) > 1 else ""
 
 
-def _key_sentence(detail: Any, place: Place) -> str:
-    words = sentence(detail, place)
+def _describe_invalid_key(detail: Any, place: Place) -> str:
+    words = describe_error(detail, place)
     return (
         words
         if detail["type"] == "value_error"
@@ -219,21 +241,21 @@ def _key_sentence(detail: Any, place: Place) -> str:
     )
 
 
-def _mistyped(details: Sequence[Any], root: Place) -> set[tuple[Any, ...]]:
-    """The paths of missing keys that an unknown key beside them was probably meant to be."""
-    found = set()
+def _find_mistyped(details: Sequence[Any], root: Place) -> set[tuple[Any, ...]]:
+    """Return the paths of the keys that unknown keys are probably typos of."""
+    paths = set()
     for detail in details:
         if detail["type"] == "extra_forbidden":
-            *around, key = detail["loc"]
-            found.add((*around, nearest(key, known_keys(locate(root, around).shape))))
-    return found
+            *parent, key = detail["loc"]
+            paths.add((*parent, nearest(key, known_keys(locate(root, parent).shape))))
+    return paths
 
 
-def _tag_fault(detail: Any, place: Place) -> tuple[Mark, str]:
-    """The fault of a mapping that should say by one key which kind of thing it is."""
+def _describe_tag_error(detail: Any, place: Place) -> tuple[Mark, str]:
+    """Return the position and message for a missing or invalid discriminator key."""
     key = file_key(detail["ctx"]["discriminator"].strip("'"))
     tagged = place.child(key)
     if tagged is None:
-        return place.mark, missing_keys([(place, key)])
+        return place.mark, describe_missing_keys([(place, key)])
     tags = re.findall(r"'([^']*)'", detail["ctx"].get("expected_tags", ""))
-    return tagged.mark, about(tagged, one_of(tags, tagged.node))
+    return tagged.mark, add_subject(tagged, describe_invalid_choice(tags, tagged.node))

@@ -1,8 +1,8 @@
-"""A YAML document as a small immutable tree in which every value knows its place.
+"""An immutable tree for YAML documents, in which every value has a source position.
 
-The tree stands between the YAML parser and validation: overrides rebuild parts of it, validation
-reads it as plain data, and an error finds its line in it. Being immutable, a subtree may safely be
-shared by several aliases.
+The tree sits between the YAML parser and validation. Overrides rebuild parts of it, validation
+reads it as plain data, and errors look up their line in it. Because it is immutable, YAML aliases
+can share a subtree.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from sengu.models.base.files.errors import Mark
 
 @dataclass(frozen=True, slots=True)
 class ScalarNode:
-    """Text, a number, true/false, or nothing."""
+    """A string, number, boolean or null."""
 
     value: Scalar
     mark: Mark
@@ -33,7 +33,7 @@ class ListNode:
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """One `key: value` of a mapping; `mark` is the key's place."""
+    """One `key: value` pair of a mapping; `mark` is the position of the key."""
 
     mark: Mark
     node: Node
@@ -41,7 +41,7 @@ class Entry:
 
 @dataclass(frozen=True, slots=True)
 class MappingNode:
-    """Keys (always text) and their entries, in the file's order."""
+    """A mapping from string keys to entries, in the file's order."""
 
     entries: Mapping[str, Entry]
     mark: Mark
@@ -51,7 +51,7 @@ Node: TypeAlias = ScalarNode | ListNode | MappingNode
 
 
 def plain(node: Node) -> Any:
-    """The node as dicts, lists and scalars, without places."""
+    """Convert a node to dicts, lists and scalars, without positions."""
     match node:
         case ScalarNode():
             return node.value
@@ -62,7 +62,7 @@ def plain(node: Node) -> Any:
 
 
 def as_node(value: Any, mark: Mark) -> Node:
-    """Dicts, lists and scalars as a node; `mark` is the place of everything in it."""
+    """Convert dicts, lists and scalars to a node, all at the position `mark`."""
     match value:
         case dict():
             return MappingNode({k: Entry(mark, as_node(v, mark)) for k, v in value.items()}, mark)
@@ -73,31 +73,31 @@ def as_node(value: Any, mark: Mark) -> Node:
 
 
 @overload
-def moved(node: MappingNode, mark: Mark) -> MappingNode: ...
+def with_mark(node: MappingNode, mark: Mark) -> MappingNode: ...
 @overload
-def moved(node: Node, mark: Mark) -> Node: ...
-def moved(node: Node, mark: Mark) -> Node:
-    """The same node with `mark` as the place of everything in it."""
+def with_mark(node: Node, mark: Mark) -> Node: ...
+def with_mark(node: Node, mark: Mark) -> Node:
+    """Return a copy of the node with every position set to `mark`."""
     match node:
         case ScalarNode():
             return ScalarNode(node.value, mark)
         case ListNode():
-            return ListNode(tuple(moved(item, mark) for item in node.items), mark)
+            return ListNode(tuple(with_mark(item, mark) for item in node.items), mark)
         case MappingNode():
-            entries = {key: Entry(mark, moved(e.node, mark)) for key, e in node.entries.items()}
+            entries = {key: Entry(mark, with_mark(e.node, mark)) for key, e in node.entries.items()}
             return MappingNode(entries, mark)
 
 
-def places(node: Node) -> set[str]:
-    """The sources of all that stands in a node: its file, and what was changed in it."""
+def collect_sources(node: Node) -> set[str]:
+    """Return the sources of the values in a node: its file and any overrides."""
     match node:
         case ScalarNode():
             return {node.mark.source}
         case ListNode():
-            return {node.mark.source}.union(*map(places, node.items))
+            return {node.mark.source}.union(*map(collect_sources, node.items))
         case MappingNode():
             own = {node.mark.source, *(entry.mark.source for entry in node.entries.values())}
-            return own.union(*(places(entry.node) for entry in node.entries.values()))
+            return own.union(*(collect_sources(entry.node) for entry in node.entries.values()))
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,7 +110,7 @@ class Extent:
 
 
 def extent(node: Node) -> Extent:
-    """Counts of values and characters under `node`, itself included, and its height (scalar: 1)."""
+    """Count the values and characters in `node`, and measure its height (1 for a scalar)."""
     match node:
         case ScalarNode():
             return Extent(1, len(str(node.value)), 1)

@@ -1,8 +1,8 @@
-"""`--set path=value`: one value of a document replaced from the command line.
+"""`--set path=value`: override one value of a document from the command line.
 
-A path goes by keys, and through lists by index or by an item's `name`. It is applied to the
-document before validation, so a value from the command line is checked like one from the file.
-What says the same thing in another way goes: a new mean ends the count that the old one was from.
+A path selects mapping entries by key, and list items by index or by `name`. Overrides are applied
+before validation, so their values are checked like those from a file. Keys that the new value
+supersedes are removed: a new mean replaces the event count that gave the old one.
 """
 
 from __future__ import annotations
@@ -18,8 +18,8 @@ from sengu.experiments.spec.nodes import (
     MappingNode,
     Node,
     ScalarNode,
-    moved,
     plain,
+    with_mark,
 )
 from sengu.experiments.spec.positions import Place, path_text, root_place
 from sengu.experiments.spec.short_forms import exponential, is_mean
@@ -32,15 +32,15 @@ from sengu.models.base.spec.shapes import Shape, is_table, known_key, known_keys
 from sengu.sim.laws import Law, beside, with_law_key
 
 _SET: Final = "--set "
-"""Begins the place of a value that was changed."""
+"""The prefix of the source of an overridden value."""
 
 
 def apply_override(document: MappingNode, model: type[StrictModel], text: str) -> MappingNode:
-    """`document` with the override `text` (`path=value`) applied; the original is unchanged.
+    """Return a copy of `document` with the override `text` (`path=value`) applied.
 
-    The value is read as YAML. The last key of the path may be new (an option left at its
-    default); whatever is above it must exist, or be an option group of `model`. Raises
-    `SpecError`, with the path in place of a file, for a path that leads nowhere.
+    The value is parsed as YAML. The last key of the path may be new (an option left at its
+    default); its parents must exist, or be option groups of `model`. Raises `SpecError` for an
+    invalid path, with that path in place of a file name.
     """
     path, equals, value = text.partition("=")
     mark = override_mark(text)
@@ -49,64 +49,66 @@ def apply_override(document: MappingNode, model: type[StrictModel], text: str) -
         raise mark.error("expected path=value, such as sentinel.foo.quorum=2")
     top = root_place(document, model)
     if known_key(parts[0], top.shape) not in {*document.entries, *known_keys(top.shape)}:
-        _require_no_block_with(top, parts[0], mark)
-    node = _value(value, mark)
-    for one in _paths(path.strip(), mark):
-        document = put(document, model, *resolve_aliases(document, one.split("."), node))
+        _reject_misplaced_key(top, parts[0], mark)
+    node = _parse_override_value(value, mark)
+    for expanded in _expand_path(path.strip(), mark):
+        document = set_value(document, model, *resolve_aliases(document, expanded.split("."), node))
     return document
 
 
-def _paths(path: str, mark: Mark) -> list[str]:
-    """The path, or each that it stands for: `hosts.app[01-20].boot`."""
+def _expand_path(path: str, mark: Mark) -> list[str]:
+    """Expand the ranges in a path such as `hosts.app[01-20].boot`."""
     try:
         return names_of(path)
     except ValueError as error:
         raise mark.error(str(error)) from None
 
 
-def put(
+def set_value(
     document: MappingNode, model: type[StrictModel], path: Sequence[str], value: Node
 ) -> MappingNode:
-    """`document` with a value at the end of a path whose blocks are there."""
-    changed = _replaced(root_place(document, model), [*path], value, value.mark)
+    """Return a copy of `document` with `value` at `path`, whose parent blocks must exist."""
+    changed = _replace(root_place(document, model), [*path], value, value.mark)
     assert isinstance(changed, MappingNode)
     return changed
 
 
 def override_mark(text: str) -> Mark:
-    """The place that errors of an override have: `--set path`."""
+    """Return the position for errors in an override: `--set path`."""
     path = text.partition("=")[0].strip()
     return Mark(f"{_SET}{format_value(path, limit=200)[1:-1]}", 0, 0)
 
 
-def _value(text: str, mark: Mark) -> Node:
+def _parse_override_value(text: str, mark: Mark) -> Node:
     if not text.strip():
-        raise mark.error("no value after '='; write null for nothing, '' for empty text")
+        raise mark.error("no value after '='; write null for no value, or '' for an empty string")
     try:
         node = parse_value(text, mark.source)
     except SpecError as error:
         raise mark.error(f"{error.message} (in the value {format_value(text)})") from None
-    return moved(node, mark) if node is not None else ScalarNode(None, mark)
+    return with_mark(node, mark) if node is not None else ScalarNode(None, mark)
 
 
-def _replaced(place: Place, parts: list[str], value: Node, mark: Mark) -> Node:
-    """The node at `place` with `value` at the end of `parts`."""
+def _replace(place: Place, parts: list[str], value: Node, mark: Mark) -> Node:
+    """Return the node at `place`, with `value` set at the relative path `parts`."""
     if not parts:
         return value
     match place.node:
         case MappingNode():
-            return _in_mapping(place, place.node, parts, value, mark)
+            return _replace_in_mapping(place, place.node, parts, value, mark)
         case ListNode():
-            return _in_list(place, place.node, parts, value, mark)
+            return _replace_in_list(place, place.node, parts, value, mark)
         case ScalarNode():
-            at = path_text(place)
-            raise mark.error(f"no {format_value(parts[0])} under '{at}', which is a single value")
+            parent = path_text(place)
+            raise mark.error(
+                f"no {format_value(parts[0])} under '{parent}', which is a single value"
+            )
 
 
-def _in_mapping(
+def _replace_in_mapping(
     place: Place, node: MappingNode, parts: list[str], value: Node, mark: Mark
 ) -> MappingNode:
-    written, rest = _matched(node.entries, parts)
+    written, rest = _match_key(node.entries, parts)
     key = known_key(written, place.shape)
     if Law in place.shape:
         node = MappingNode(with_law_key(node.entries), node.mark)
@@ -116,52 +118,61 @@ def _in_mapping(
         has_distribution = child is not None and isinstance(child.node, MappingNode)
         rest, value = (["mean"], value) if has_distribution else (rest, exponential(value))
     if child is None:
-        # A missing group or table may be begun; a missing entry of a table is a mistyped name.
+        # A missing group or table is created; a missing entry of a table is a mistyped name.
         shape = step(place.shape, key)
         if rest and (is_table(place.shape) or not (models_of(shape) or is_table(shape))):
-            raise _nothing_there(place, key, [*node.entries, *known_keys(place.shape)], mark)
+            raise _unknown_key_error(place, key, [*node.entries, *known_keys(place.shape)], mark)
         if not rest and isinstance(value, ScalarNode) and _has_blocks(place):
-            _require_no_block_with(place, key, mark)
+            _reject_misplaced_key(place, key, mark)
         empty = MappingNode({}, mark)
         child = Place(empty, shape, key, mark, place)
-    # What is replaced as a whole does not stand in the file any more, nor does its key.
+    # If the whole value is replaced, its key no longer has a position in the file either.
     key_mark = child.key_mark if rest else None
-    entry = Entry(key_mark or mark, _replaced(child, rest, value, mark))
+    entry = Entry(key_mark or mark, _replace(child, rest, value, mark))
     entries = {**node.entries, key: entry}
-    return MappingNode(entries if rest else _agreeing(place.shape, entries, key), node.mark)
+    return MappingNode(entries if rest else _drop_superseded(place.shape, entries, key), node.mark)
 
 
-def _agreeing(shape: Shape, entries: Mapping[str, Entry], key: str) -> Mapping[str, Entry]:
-    """The entries of a block without those that the new value of ``key`` contradicts."""
+def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Mapping[str, Entry]:
+    """Remove the entries of a block that conflict with the new value of ``key``."""
     if Law in shape and key != "law":
         law = entries.get("law")
         name = "exponential" if law is None else plain(law.node)
-        chosen = {one for one, entry in entries.items() if entry.mark.source.startswith(_SET)}
-        left = beside(key, entries, chosen, name)
+        overridden_keys = {
+            parameter for parameter, entry in entries.items() if entry.mark.source.startswith(_SET)
+        }
+        remaining = beside(key, entries, overridden_keys, name)
         named = {"law": Entry(entries[key].mark, ScalarNode(name, entries[key].mark))}
-        return {**named, **{one: entry for one, entry in entries.items() if one in left}}
-    ended = {other for model in models_of(shape) for other in model.in_place_of.get(key, ())}
-    return {one: entry for one, entry in entries.items() if one not in ended}
+        return {
+            **named,
+            **{parameter: entry for parameter, entry in entries.items() if parameter in remaining},
+        }
+    superseded = {other for model in models_of(shape) for other in model.in_place_of.get(key, ())}
+    return {option: entry for option, entry in entries.items() if option not in superseded}
 
 
-def _in_list(place: Place, node: ListNode, parts: list[str], value: Node, mark: Mark) -> ListNode:
+def _replace_in_list(
+    place: Place, node: ListNode, parts: list[str], value: Node, mark: Mark
+) -> ListNode:
     names = {_name(item): index for index, item in reversed(list(enumerate(node.items)))}
     names.pop("", None)
-    key, rest = _matched(names, parts)
+    key, rest = _match_key(names, parts)
     index = names.get(key, int(key) if key.isdecimal() and len(key) < 10 else -1)
     child = place.child(index)
     if child is None:
         if key.isdecimal():
-            at, count = path_text(place), len(node.items)
-            raise mark.error(f"no item {format_value(key)[1:-1]} under '{at}', which has {count}")
-        raise _nothing_there(place, key, list(names), mark)
+            parent, count = path_text(place), len(node.items)
+            raise mark.error(
+                f"no item {format_value(key)[1:-1]} under '{parent}', which has {count}"
+            )
+        raise _unknown_key_error(place, key, list(names), mark)
     items = list(node.items)
-    items[index] = _replaced(child, rest, value, mark)
+    items[index] = _replace(child, rest, value, mark)
     return ListNode(tuple(items), node.mark)
 
 
-def _matched(known: Mapping[str, object], parts: list[str]) -> tuple[str, list[str]]:
-    """The longest key that `parts` begin with, and the parts after it: names may have dots."""
+def _match_key(known: Mapping[str, object], parts: list[str]) -> tuple[str, list[str]]:
+    """Split `parts` into the longest known key and the rest; keys may contain dots."""
     for length in range(len(parts), 0, -1):
         if (key := ".".join(parts[:length])) in known:
             return key, parts[length:]
@@ -169,33 +180,38 @@ def _matched(known: Mapping[str, object], parts: list[str]) -> tuple[str, list[s
 
 
 def _has_blocks(place: Place) -> bool:
-    """Whether the place is a table of blocks that users name."""
+    """Return whether the place is a table of blocks with user-defined names."""
     return is_table(place.shape) and bool(models_of(step(place.shape, "")))
 
 
-def _require_no_block_with(place: Place, key: str, mark: Mark) -> None:
-    """Raise SpecError if a block somewhere below knows this key: that one was meant."""
-    found = [f"{path_text(one)}.{key}" for one in _below(place) if key in known_keys(one.shape)]
-    if found:
-        at = path_text(place)
-        where = f"under '{at}'" if at else "at the top level"
-        many = f" or another of {len(found)}" if len(found) > 2 else ""
+def _reject_misplaced_key(place: Place, key: str, mark: Mark) -> None:
+    """Raise SpecError, with a suggestion, if a nested block has this key."""
+    candidates = [
+        f"{path_text(block)}.{key}"
+        for block in _walk_blocks(place)
+        if key in known_keys(block.shape)
+    ]
+    if candidates:
+        parent = path_text(place)
+        location = f"under '{parent}'" if parent else "at the top level"
+        more = f" or another of {len(candidates)}" if len(candidates) > 2 else ""
+        suggestion = " or ".join(candidates[:2])
         raise mark.error(
-            f"no {format_value(key)} {where}; did you mean --set {' or '.join(found[:2])}{many}?"
+            f"no {format_value(key)} {location}; did you mean --set {suggestion}{more}?"
         )
 
 
-def _below(place: Place) -> Iterator[Place]:
-    """The blocks below a place, from the outer ones to the inner ones."""
+def _walk_blocks(place: Place) -> Iterator[Place]:
+    """Yield the blocks below a place, breadth first."""
     blocks = [place]
     while blocks:
         entries = [
-            (one, key)
-            for one in blocks
-            if isinstance(one.node, MappingNode)
-            for key in one.node.entries
+            (block, key)
+            for block in blocks
+            if isinstance(block.node, MappingNode)
+            for key in block.node.entries
         ]
-        blocks = [child for one, key in entries if (child := one.child(key)) is not None]
+        blocks = [child for block, key in entries if (child := block.child(key)) is not None]
         yield from blocks
 
 
@@ -206,7 +222,7 @@ def _name(item: Node) -> str:
     return str(entry.node.value)
 
 
-def _nothing_there(place: Place, key: str, known: list[str], mark: Mark) -> SpecError:
-    at = path_text(place)
-    where = f"under '{at}'" if at else "at the top level"
-    return mark.error(f"no {format_value(key)} {where}{did_you_mean(key, known)}")
+def _unknown_key_error(place: Place, key: str, known: list[str], mark: Mark) -> SpecError:
+    parent = path_text(place)
+    location = f"under '{parent}'" if parent else "at the top level"
+    return mark.error(f"no {format_value(key)} {location}{did_you_mean(key, known)}")

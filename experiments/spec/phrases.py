@@ -1,4 +1,4 @@
-"""Lists, counts and sentences as people write them."""
+"""Formatting of lists, counts and sentences."""
 
 from __future__ import annotations
 
@@ -6,21 +6,21 @@ from collections.abc import Sequence
 
 
 def join_words(words: Sequence[str], last_word: str = "and") -> str:
-    """``a``, ``a and b``, ``a, b and c``; empty text for nothing."""
+    """Join words as ``a``, ``a and b`` or ``a, b and c``; no words give an empty string."""
     return f" {last_word} ".join(filter(None, (", ".join(words[:-1]), *words[-1:])))
 
 
-def pluralise(number: int, thing: str) -> str:
-    """``1 fault``, ``2 faults``."""
-    return f"{number:,} {thing}{'s' * (number != 1)}"
+def pluralise(number: int, noun: str) -> str:
+    """Format a count with its noun: ``1 fault``, ``2 faults``."""
+    return f"{number:,} {noun}{'s' * (number != 1)}"
 
 
 def first_of(words: Sequence[str], most: int = 3) -> str:
-    """``a, b, c and 4 more``."""
+    """Join the first ``most`` words and count the rest: ``a, b, c and 4 more``."""
     more = f" and {len(words) - most} more" if len(words) > most else ""
     return ", ".join(words[:most]) + more
 
 
 def capital(text: str) -> str:
-    """The text as a sentence begins; unlike ``str.capitalize`` it leaves names in it alone."""
+    """Capitalise the first letter; unlike ``str.capitalize``, leave the rest unchanged."""
     return text[:1].upper() + text[1:]

@@ -1,7 +1,6 @@
-"""From a path (a pydantic error location, a `FieldError`) to a place in the document.
+"""Resolve a path (a pydantic error location or a `FieldError`) to a place in the document.
 
-A `Place` is a node together with the way that led to it, so that an error can say both the line
-and "in sentinel 'foo'".
+A `Place` is a node with its parents, so an error can give both the line and "in sentinel 'foo'".
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from sengu.models.base.spec.shapes import Shape, is_table, models_of, narrow, st
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """A node, the shape that the model wants there, and the place around it."""
+    """A node with its expected shape and its parent."""
 
     node: Node
     shape: Shape
@@ -28,53 +27,53 @@ class Place:
 
     @property
     def mark(self) -> Mark:
-        """The position for an error: a scalar itself, or the key of anything larger."""
+        """The position for errors: that of a scalar, or the key of a list or mapping."""
         if isinstance(self.node, ScalarNode) or self.key_mark is None:
             return self.node.mark
         return self.key_mark
 
     def child(self, key: str | int) -> Place | None:
-        """The place one key or index deeper, or None if the document has none."""
+        """Return the child with this key or index, or None if the document has none."""
         shape = step(self.shape, key)
         if isinstance(self.node, MappingNode) and isinstance(key, str):
             entry = self.node.entries.get(key)
             return Place(entry.node, shape, key, entry.mark, self) if entry else None
         if isinstance(self.node, ListNode) and isinstance(key, int):
-            inside = 0 <= key < len(self.node.items)
-            return Place(self.node.items[key], shape, key, None, self) if inside else None
+            is_valid = 0 <= key < len(self.node.items)
+            return Place(self.node.items[key], shape, key, None, self) if is_valid else None
         return None
 
 
 def root_place(node: MappingNode, model: type[StrictModel]) -> Place:
-    """The place of a whole document that should hold `model`."""
+    """Return the place of the root of a document for `model`."""
     return Place(node, (model,))
 
 
 def locate(start: Place, path: Iterable[str | int]) -> Place:
-    """The deepest place that `path` reaches from `start`.
+    """Return the deepest place that `path` reaches from `start`.
 
-    Elements that are no key of the document are passed over: a missing key, and the labels that
-    pydantic adds for the arms of a union.
+    Elements that are not in the document are skipped: missing keys, and the labels that pydantic
+    adds for the members of a union.
     """
     place = start
     for element in path:
         if arms := narrow(place.shape, element):
             place = replace(place, shape=arms)
             continue
-        other = file_key(element) if isinstance(element, str) else element
-        place = place.child(element) or place.child(other) or place
+        spelled = file_key(element) if isinstance(element, str) else element
+        place = place.child(element) or place.child(spelled) or place
     return place
 
 
 def key_mark(place: Place, key: str) -> Mark:
-    """The position of `key` itself in the mapping at `place`."""
+    """Return the position of `key` in the mapping at `place`."""
     if isinstance(place.node, MappingNode) and key in place.node.entries:
         return place.node.entries[key].mark
     return place.mark
 
 
 def enclosing(place: Place) -> Place:
-    """The nearest mapping at or around `place` that a reader has a name for."""
+    """Return the nearest mapping at or above `place` whose spec has a `kind`."""
     while place.parent is not None:
         if isinstance(place.node, MappingNode) and any(m.kind for m in models_of(place.shape)):
             return place
@@ -83,7 +82,7 @@ def enclosing(place: Place) -> Place:
 
 
 def path_text(place: Place, above: Place | None = None) -> str:
-    """The way from `above` (or the top) to `place`, such as `hosts[2].disk`."""
+    """Format the path from `above` (or the root) to `place`, such as `hosts[2].disk`."""
     text = ""
     while place.parent is not None and place is not above:
         if isinstance(place.key, int):
@@ -95,7 +94,7 @@ def path_text(place: Place, above: Place | None = None) -> str:
 
 
 def phrase(place: Place) -> str:
-    """The name of the mapping at `place`: `sentinel 'foo'`, `disk of host 'a01'`."""
+    """Name the mapping at `place`: `sentinel 'foo'`, `disk of host 'a01'`."""
     kinds = [model.kind for model in models_of(place.shape) if model.kind]
     if not kinds:
         return path_text(place)

@@ -33,9 +33,9 @@ if TYPE_CHECKING:
     Selector = str
 else:
     Selector = Literal[_SELECTORS]
-"""What a fault strikes: all hosts, those with a busy disk, and so on; each system adds its own."""
+"""A group of fault targets, such as all hosts or all busy hosts. Each system adds its own."""
 
-_SHORTEST_MEAN_S: Final = 1.0
+_MIN_MEAN_S: Final = 1.0
 DAY_NS: Final = 86_400 * NS_PER_S
 
 _KEYS: Final = {
@@ -44,29 +44,29 @@ _KEYS: Final = {
     "p_loss": "p-loss",
     "one_way": "one-way",
 }
-"""The keys of a profile for the options of the table of effects that are called otherwise there."""
+"""The profile's keys for the `FaultOptions` fields that are named differently."""
 
 _OPTIONS: Final = (
     *("refuse", "direction", "one_way", "factor", "fsync", "p_loss", "delay", "share"),
     *("noticed", "fenced"),
 )
-"""The fields of a fault that say more of what it does."""
+"""The fields of a fault that modify its effect."""
 
 RESERVED_CAUSES: Final = {
-    "aftermath": "what begins without any fault at work",
-    "planned-swap": "what planned swaps begin",
+    "aftermath": "incidents that start while no fault is active",
+    "planned-swap": "incidents caused by planned swaps",
 }
-"""What results charge to no fault of the profile."""
+"""The causes that results use for incidents not caused by a fault of the profile."""
 
 # A host, a process (redis@a01), or a pair of hosts or sites (east-west).
 TargetName = Annotated[str, Field(pattern=rf"^[{LETTERS}0-9][{LETTERS}0-9_.@-]*$", max_length=200)]
 
 
 class FaultSpec(StrictModel):
-    """What goes wrong, where, how often, and for how long.
+    """A failure mode: its kind, targets, rate and duration.
 
-    A fault begins by `every` or `at-boot`. It ends by `lasts` or `repaired-by`; a `kill` is over at
-    once and has neither.
+    `every` or `at-boot` sets when it starts, and `lasts` or `repaired-by` when it ends. A `kill` is
+    instantaneous and has neither of the last two.
     """
 
     kind: ClassVar[str] = "fault"
@@ -75,7 +75,7 @@ class FaultSpec(StrictModel):
         "mttr": "lasts",
         **dict.fromkeys(
             ("distribution", "law", "shape"),
-            "it belongs to a time, as in mtbf: {distribution: weibull, shape: 3, mean: 90d}",
+            "put it in a distribution, as in mtbf: {distribution: weibull, shape: 3, mean: 90d}",
         ),
     }
     in_place_of: ClassVar[Mapping[str, tuple[str, ...]]] = {
@@ -108,79 +108,85 @@ class FaultSpec(StrictModel):
     ]
     """The kind of fault."""
     on: Selector | tuple[TargetName, ...]
-    """What it strikes: a group of targets, or a list of hosts (`a01`), processes (`mysql@db02`) or
-    pairs (`east-west`, `a01-a02`). A group that a design does not have is left out."""
+    """The targets: a group, or a list of hosts (`a01`), processes (`mysql@db02`) or pairs
+    (`east-west`, `a01-a02`). A group that the design does not have is skipped.
+    """
     together: YesNo = False
-    """Strike all targets at the same moment, as a common cause does."""
+    """Fail all targets at the same time, as a common-cause failure."""
     every: LawField | None = None
-    """Time from the end of one fault to the start of the next, for each target; 1 s or more on
-    average. Also written `mtbf`, where a plain duration is the mean: `mtbf: 90d` is exponential,
-    and `--set` of it changes the mean of the distribution that is there. `every: 90d` is exactly
-    90 days. In any distribution, `distribution` may stand for `law`."""
+    """Time from the end of one fault to the start of the next, for each target; the mean must be at
+    least 1 s. `every: 90d` is exactly 90 days. With the alias `mtbf`, a plain duration is a mean:
+    `mtbf: 90d` is exponential, and `--set` changes the mean of the existing distribution. In any
+    distribution, `distribution` is an alias of `law`.
+    """
     at_boot: Probability | None = None
-    """Probability that a boot of the target's host brings the fault."""
+    """Probability that the fault occurs when the target's host boots."""
     lasts: LawField | None = None
-    """How long it lasts. A `reboot` without it lasts as long as the host takes to boot. Also
-    written `mttr`, where a plain duration is the mean, as with `mtbf`."""
+    """Duration of the fault. For a `reboot`, it defaults to the host's boot time. With the alias
+    `mttr`, a plain duration is a mean, as with `mtbf`.
+    """
     felt_from: PositiveDuration | None = None
-    """With `hang`: a shorter one delays requests, and disturbs nobody. It is counted, and costs no
-    downtime. A shorter time-out of the design counts in its place, and with scripts of your own all
-    are felt. Default: all are"""
+    """With `hang`: the shortest hang that is simulated. Shorter ones only delay requests, so they
+    are counted but cause no downtime. If the design has a shorter timeout, that is used instead; if
+    it has scripts, every hang is simulated. Default: every hang is simulated
+    """
     repaired_by: Literal["crew"] | None = None
-    """Page the people of the profile; the fault ends when they have repaired it."""
+    """Page the profile's `people`; the fault ends when they have repaired it."""
     fix: LawField | None = None
-    """How long the crew works on this repair. Default: `fix` of `people`"""
+    """The crew's repair time for this fault. Default: `fix` of `people`"""
     noticed: Literal["at-once", "when-used"] | None = None
-    """When the crew is paged for a `latent` fault: as it begins, or when the replica was promoted
-    and does not serve. Default: `when-used`"""
+    """When the crew is paged for a `latent` fault: at its start, or when the replica fails to serve
+    after a promotion. Default: `when-used`
+    """
     refuse: YesNo = False
-    """With `isolate` and `cut`: the path refuses connections at once, instead of dropping
-    packets."""
+    """With `isolate` and `cut`: refuse connections immediately instead of dropping packets."""
     direction: Literal["inbound", "outbound"] | None = None
-    """With `isolate`: only the packets to the host, or only those from it. Default: both"""
+    """With `isolate`: block only the packets to the host, or only those from it. Default: both"""
     one_way: YesNo = False
-    """With `cut`: only the packets from the first of the pair to the second."""
+    """With `cut`: block only the packets from the first of the pair to the second."""
     factor: float | None = Field(default=None, ge=1)
-    """With `slow` and `starve`: how many times as long work takes."""
+    """With `slow` and `starve`: the factor by which work is slowed down."""
     fsync: PositiveDuration | None = None
-    """With `slow` and `starve`: how much longer each fsync takes."""
+    """With `slow` and `starve`: the time added to each fsync."""
     p_loss: Probability | None = None
-    """With `loss` and `detour`: the share of packets that is lost."""
+    """With `loss` and `detour`: the fraction of packets that are lost."""
     delay: Duration | None = None
-    """With `delay` and `detour`: how much longer a packet takes each way, 1 s at most."""
+    """With `delay` and `detour`: the latency added in each direction, at most 1 s."""
     share: Probability | None = None
-    """With `down` and `isolate` on `sites`: the probability that a host of the site is struck, as a
-    zone mostly fails in part. Default: all are"""
+    """With `down` and `isolate` on `sites`: the probability that each host of the site is affected,
+    since most zone outages are partial. Default: all hosts
+    """
     fenced: YesNo = False
-    """With `switchover`: stop writes first, and break the connections that stay with the old
-    master. So Redis loses no writes."""
+    """With `switchover`: stop writes first, and close the connections that remain on the old
+    master. Redis then loses no writes.
+    """
     source: str = Field(min_length=1)
-    """Where the numbers come from, or that they are assumed."""
+    """The source of the numbers, or a note that they are assumed."""
 
     @property
     def in_words(self) -> str:
         """The fault with its options: ``loss, p-loss 0.5``."""
-        given = self.model_dump(mode="json", by_alias=True, exclude_defaults=True)
-        said = (f"{key} {given[key]}" for key in map(file_key, _OPTIONS) if key in given)
-        return ", ".join([self.fault, *said])
+        values = self.model_dump(mode="json", by_alias=True, exclude_defaults=True)
+        options = (f"{key} {values[key]}" for key in map(file_key, _OPTIONS) if key in values)
+        return ", ".join([self.fault, *options])
 
     @property
     def begins(self) -> str:
-        """How often it strikes a target."""
+        """A description of how often it occurs on one target."""
         if self.every is None:
             return f"at a boot with probability {self.at_boot:g}"
-        return f"every {law_to_text(self.every)} of good time"
+        return f"every {law_to_text(self.every)} of uptime"
 
     @property
     def ends(self) -> str:
-        """How long it lasts; empty if it is over at once."""
+        """A description of its duration; empty if it is instantaneous."""
         if self.repaired_by == "crew":
             return "until the crew has repaired it"
         return f"lasts {law_to_text(self.lasts)}" if self.lasts is not None else ""
 
     @property
     def options(self) -> FaultOptions:
-        """The options, as the table of effects takes them."""
+        """The options that modify the fault's effect."""
         return FaultOptions(
             refuse=self.refuse,
             direction=self.direction,
@@ -195,82 +201,88 @@ class FaultSpec(StrictModel):
         )
 
     @model_validator(mode="after")
-    def _ends(self) -> FaultSpec:
+    def _check_end(self) -> FaultSpec:
         try:
             check_options(self.fault, self.options)
         except ValueError as error:
-            raise FieldError(("fault",), _in_keys(str(error))) from None
+            raise FieldError(("fault",), _use_profile_keys(str(error))) from None
         duration = FAULT_KINDS[self.fault].duration
         if duration == "at once" and (self.lasts or self.repaired_by):
             raise FieldError(
-                ("lasts",), f"'{self.fault}' is over at once; a supervisor may follow it"
+                ("lasts",), f"'{self.fault}' is instantaneous, so it takes no duration or repair"
             )
         if not (self.lasts or self.repaired_by or duration in ("at once", "a boot")):
             raise FieldError(("fault",), f"'{self.fault}' needs either lasts or repaired-by: crew")
         if self.lasts and self.repaired_by:
-            raise _one_of(self.fault, "lasts", "repaired-by")
+            raise _mutually_exclusive(self.fault, "lasts", "repaired-by")
         if self.felt_from is not None and (self.fault != "hang" or not (self.lasts and self.every)):
-            told = "'felt-from' is for a 'hang' that comes by itself and lasts a time of its own"
-            raise FieldError(("felt-from",), told)
+            message = "'felt-from' requires a 'hang' with both 'every' and 'lasts'"
+            raise FieldError(("felt-from",), message)
         if self.noticed is not None and self.repaired_by is None:
-            raise FieldError(("noticed",), "'noticed' pages a crew, and this fault has none")
+            raise FieldError(("noticed",), "'noticed' requires repaired-by: crew")
         if self.fix is not None and self.repaired_by is None:
-            raise FieldError(("fix",), "'fix' is a crew's time, and no crew repairs this fault")
+            raise FieldError(("fix",), "'fix' requires repaired-by: crew")
         return self
 
     @model_validator(mode="after")
-    def _begins(self) -> FaultSpec:
+    def _check_start(self) -> FaultSpec:
         if self.every is None and self.at_boot is None:
             raise FieldError(("fault",), f"'{self.fault}' needs either every or at-boot")
         if self.every is not None and self.at_boot is not None:
-            raise _one_of(self.fault, "every", "at-boot")
-        if self.every is not None and self.every.mean_s < _SHORTEST_MEAN_S:
-            raise FieldError(
-                ("every",), "a fault more often than once a second would never let it run"
-            )
+            raise _mutually_exclusive(self.fault, "every", "at-boot")
+        if self.every is not None and self.every.mean_s < _MIN_MEAN_S:
+            raise FieldError(("every",), "the mean time between faults must be at least 1s")
         if self.at_boot is not None:
-            self._boots()
+            self._check_at_boot()
         return self
 
-    def _boots(self) -> None:
+    def _check_at_boot(self) -> None:
         kind = FAULT_KINDS[self.fault]
         if kind.duration == "at once":
-            raise FieldError(("at-boot",), f"'{self.fault}' is over before anything runs again")
+            raise FieldError(
+                ("at-boot",), f"'{self.fault}' is instantaneous, so it cannot occur at boot"
+            )
         if self.on == "site-paths" or tuple(kind.rows) == ("pair",):
-            raise FieldError(("at-boot",), f"'{self.fault}' strikes paths here, which never boot")
+            raise FieldError(
+                ("at-boot",), f"'{self.fault}' affects links here, and links do not boot"
+            )
         if self.on == "sites":
             raise FieldError(
-                ("at-boot",), "a site does not boot; 'hosts' are all hosts of all sites"
+                ("at-boot",), "a site does not boot; use 'hosts' for the hosts of all sites"
             )
         if self.together:
-            raise FieldError(("together",), "each host boots by itself; 'at-boot' strikes it alone")
+            raise FieldError(("together",), "'together' cannot be combined with 'at-boot'")
 
 
 class PlannedSpec(StrictModel):
-    """Planned work that comes by the calendar: a round of reboots, or an upgrade of one program.
+    """Scheduled maintenance: a rolling reboot, or a rolling upgrade of one program.
 
-    On the first date one host after the other is worked on, and again after each `every`.
+    Hosts are processed one at a time, once per `every`.
     """
 
     kind: ClassVar[str] = "planned"
     on: Selector | tuple[TargetName, ...] = "hosts"
-    """What is worked on: hosts reboot, and programs (`patroni`, `redis`) are stopped and started
-    again. A group that a design does not have is left out."""
+    """The targets: hosts are rebooted, and programs (`patroni`, `redis`) are restarted. A group
+    that the design does not have is skipped.
+    """
     every: PositiveDuration
-    """Time from one date to the next, 1 d or more; the first comes after as long."""
+    """The maintenance interval, at least 1 d. The first window is one interval after the start."""
     at: Duration = 0
-    """The time of the day, such as `3h` for 03:00."""
+    """The time of day, such as `3h` for 03:00."""
     care: YesNo = True
-    """Whether people begin with the replicas, hand masters over and wait until all is well, as
-    `sengu plan` tells. Without care the master's host is first, and the next follows as soon as it
-    answers."""
+    """Whether operators follow the runbook of `sengu plan`: replicas first, a switchover for each
+    master, and a wait until the system is healthy. With `no`, the master's host goes first, and
+    each host follows as soon as the previous one responds.
+    """
     lasts: LawField | None = None
-    """How long each host or program is away. Default: as long as the host boots; 5 s for a
-    program"""
+    """How long each host or program is unavailable. Default: the host's boot time; 5 s for a
+    program
+    """
     counts: YesNo = True
-    """Whether its downtime counts in a promise. `no` is for a contract with maintenance windows."""
+    """Whether its downtime counts against an SLO. Use `no` if the SLO excludes maintenance windows.
+    """
     source: str = Field(min_length=1)
-    """Where the numbers come from, or that they are assumed."""
+    """The source of the numbers, or a note that they are assumed."""
 
     @property
     def in_words(self) -> str:
@@ -281,69 +293,72 @@ class PlannedSpec(StrictModel):
         return f"on {on}, every {format_duration(self.every)}{at}, {care}"
 
     @model_validator(mode="after")
-    def _is_seldom(self) -> PlannedSpec:
+    def _check_schedule(self) -> PlannedSpec:
         if self.every < DAY_NS:
-            raise FieldError(("every",), "planned work comes once a day at most")
+            raise FieldError(("every",), "the interval of planned work must be at least 1d")
         if self.at >= DAY_NS:
-            raise FieldError(("at",), "a time of the day is less than 24h")
+            raise FieldError(("at",), "the time of day must be less than 24h")
         return self
 
 
 class PeopleSpec(StrictModel):
-    """Who repairs, and how long that takes.
+    """The on-call staff and their response times.
 
-    There are two crews of the same size: one repairs machines, the other puts programs right.
+    There are two crews of the same size: one repairs machines, the other fixes software.
     """
 
     kind: ClassVar[str] = "people"
     crew: int = Field(ge=1)
-    """How many people are in each crew."""
+    """The number of people in each crew."""
     acknowledge: LawField
-    """Time from the page until somebody is at work."""
+    """Time from the page until an operator starts work."""
     fix: LawField
-    """Time to repair a machine, or another fault that is `repaired-by: crew` and has no `fix`."""
+    """Time to repair a machine, or any fault with `repaired-by: crew` and no `fix` of its own."""
     restart: LawField
-    """Time to put a program right: break a stuck pool's connections, mend a planned swap."""
+    """Time to fix a program, such as resetting a stuck connection pool or repairing a planned swap.
+    """
     manual_failover: LawField
-    """Time to find out who should be master, and to make it so: promote a replica by hand, or make
-    one of two masters a replica."""
+    """Time to choose the master and act on it: promote a replica manually, or demote one of two
+    masters.
+    """
     source: str = Field(min_length=1)
-    """Where the numbers come from, or that they are assumed."""
+    """The source of the numbers, or a note that they are assumed."""
 
 
 class ProfileSpec(StrictModel):
-    """The whole file: what goes wrong, and who repairs it."""
+    """A failure profile: faults, planned work and on-call staff."""
 
     kind: ClassVar[str] = "profile"
     title: str
-    """One line; `sengu list` shows it."""
+    """A one-line summary, shown by `sengu list`."""
     description: str = ""
-    """What a reader should know about the profile."""
+    """Free-form notes on the profile."""
     extends: str | None = Field(default=None, examples=["evidence-2026"])
-    """Another profile: a name as in `sengu list`, or a YAML file. Its faults, planned work and
-    people hold here too, but for those that this one has under the same name."""
+    """A base profile: a name from `sengu list`, or a YAML file. Its faults, planned work and people
+    are inherited; an entry with the same name in this profile replaces the inherited one.
+    """
     faults: dict[Name, FaultSpec] = Field(default={})
-    """What goes wrong. The name of a fault is the *cause* in all results."""
+    """The faults, by name. Results report this name as the *cause*."""
     planned: dict[Name, PlannedSpec] = Field(default={})
-    """Planned work. Its name is the *cause* in all results, as that of a fault."""
+    """Planned work, by name. Results report this name as the *cause*."""
     people: PeopleSpec | None = None
-    """Who repairs and is on call; without it, nobody is."""
+    """The on-call staff. Without this block, nobody is on call."""
 
     @model_validator(mode="after")
-    def _causes_are_free(self) -> ProfileSpec:
+    def _check_names(self) -> ProfileSpec:
         for name in (*self.faults, *self.planned):
             block = "faults" if name in self.faults else "planned"
             if name in self.faults and name in self.planned:
-                raise FieldError(("planned", name), f"a fault is called '{name}', too")
+                raise FieldError(("planned", name), f"'{name}' is already the name of a fault")
             if name in RESERVED_CAUSES:
                 raise FieldError(
                     (block, name),
-                    f"a fault cannot be called '{name}': so results call {RESERVED_CAUSES[name]}",
+                    f"the name '{name}' is reserved for {RESERVED_CAUSES[name]}",
                 )
         return self
 
     @model_validator(mode="after")
-    def _somebody_repairs(self) -> ProfileSpec:
+    def _check_crew(self) -> ProfileSpec:
         for name, fault in self.faults.items():
             if fault.repaired_by == "crew" and self.people is None:
                 raise FieldError(
@@ -352,12 +367,12 @@ class ProfileSpec(StrictModel):
         return self
 
 
-def _one_of(fault: str, *keys: str) -> Contradiction:
-    return Contradiction(keys, f"'{fault}' needs either {' or '.join(keys)}, and not both")
+def _mutually_exclusive(fault: str, *keys: str) -> Contradiction:
+    return Contradiction(keys, f"'{fault}' needs either {' or '.join(keys)}, not both")
 
 
-def _in_keys(text: str) -> str:
-    """An error of the table of effects in the words that the file has."""
+def _use_profile_keys(text: str) -> str:
+    """Replace the field names of `FaultOptions` in an error with the profile's keys."""
     for name, key in _KEYS.items():
         text = text.replace(name, key)
     return text

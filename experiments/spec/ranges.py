@@ -1,7 +1,7 @@
-"""Names of many hosts in one: `app[01-20]: fra` in a document becomes twenty entries.
+"""Host name ranges: `app[01-20]: fra` in a document expands to twenty entries.
 
-It stands for them wherever names do: as the key of a table, in a list, and where a list may stand.
-Each name keeps the place of its range in the file, so that errors point at what was written.
+A range is allowed wherever names are: as a key, as a list item, or in place of a list. Each name
+inherits the position of its range, so errors point at the original text.
 """
 
 from __future__ import annotations
@@ -17,36 +17,36 @@ from sengu.models.base.spec.host_ranges import is_range, names_of
 from sengu.models.base.spec.quantities import format_value
 from sengu.models.base.spec.shapes import Shape, is_list, is_table, models_of, step
 
-MOST: Final = 50_000
-"""Values that the ranges of one document may stand for."""
+MAX_EXPANDED_VALUES: Final = 50_000
+"""The maximum number of values that the ranges of one document may expand to."""
 
 _IN_NAME: Final = re.compile(r"(?<=[A-Za-z0-9_.\]-])\[[^][{}\n\"'#]*\]")
-_STAND_INS: Final = {ord("["): "\ue0f0", ord("]"): "\ue0f1", ord(","): "\ue0f2"}
-_MEANT: Final = {ord(stand_in): chr(code) for code, stand_in in _STAND_INS.items()}
+_MASKS: Final = {ord("["): "\ue0f0", ord("]"): "\ue0f1", ord(","): "\ue0f2"}
+_UNMASKS: Final = {ord(mask): chr(code) for code, mask in _MASKS.items()}
 
 
-def hidden(text: str) -> str:
-    """YAML in which the brackets of `[app[01-20], db1]` are no lists; `meant` gives them back.
+def mask_ranges(text: str) -> str:
+    """Mask the brackets of ranges, so that YAML does not read `[app[01-20], db1]` as nested lists.
 
-    Nothing changes its place.
+    All positions are preserved. `unmask_ranges` restores the brackets.
     """
-    if any(one in text for one in _STAND_INS.values()):
+    if any(mask in text for mask in _MASKS.values()):
         return text
-    return _IN_NAME.sub(lambda found: found[0].translate(_STAND_INS), text)
+    return _IN_NAME.sub(lambda match: match[0].translate(_MASKS), text)
 
 
-def meant(text: str) -> str:
-    """A value of a text that went through `hidden`."""
-    return text.translate(_MEANT)
+def unmask_ranges(text: str) -> str:
+    """Restore the brackets in a value that was parsed after `mask_ranges`."""
+    return text.translate(_UNMASKS)
 
 
-def ranges_written_out(document: MappingNode, model: type[StrictModel]) -> MappingNode:
-    """The document with each name that a range stands for. Raises `SpecError` for a wrong range."""
-    return _WrittenOut().mapping(document, (model,))
+def expand_ranges(document: MappingNode, model: type[StrictModel]) -> MappingNode:
+    """Return the document with all ranges expanded; raise `SpecError` for an invalid range."""
+    return _RangeExpander().mapping(document, (model,))
 
 
-class _WrittenOut:
-    """Counts the values as they become more: a few letters can stand for millions."""
+class _RangeExpander:
+    """Expands ranges within a size limit, since a short range can produce millions of names."""
 
     def __init__(self) -> None:
         self.count = 0
@@ -57,14 +57,16 @@ class _WrittenOut:
                 return self.mapping(node, shape)
             case ListNode():
                 items = [
-                    one
-                    for place, item in enumerate(node.items)
-                    for one in self.item(item, step(shape, place))
+                    expanded
+                    for index, item in enumerate(node.items)
+                    for expanded in self.item(item, step(shape, index))
                 ]
                 return ListNode(tuple(items), node.mark)
             case ScalarNode() if is_list(shape) or is_table(shape) or models_of(shape):
-                found = [*self.item(node, ())]
-                return node if found == [node] else ListNode(tuple(found), node.mark)
+                expanded_items = [*self.item(node, ())]
+                return (
+                    node if expanded_items == [node] else ListNode(tuple(expanded_items), node.mark)
+                )
         return node
 
     def item(self, item: Node, shape: Shape) -> Iterator[Node]:
@@ -86,35 +88,37 @@ class _WrittenOut:
         return MappingNode(entries, node.mark)
 
     def values(self, value: Node, names: list[str], shape: Shape) -> list[Node]:
-        """The value of each name: the same for all, or `{shop[1-3]: app[1-3]}` one by one."""
+        """Return a value for each name: shared, or pairwise for `{shop[1-3]: app[1-3]}`."""
         if not isinstance(value, ScalarNode) or not is_range(value.value):
-            same = self.node(value, step(shape, names[0]))
-            self.counted(extent(same).values * len(names), value.mark)
-            return [same] * len(names)
-        found = self.names(str(value.value), value.mark)
-        if len(found) != len(names):
+            shared = self.node(value, step(shape, names[0]))
+            self.add_count(extent(shared).values * len(names), value.mark)
+            return [shared] * len(names)
+        values = self.names(str(value.value), value.mark)
+        if len(values) != len(names):
             raise value.mark.error(
-                f"{format_value(value.value)} stands for {len(found)} names, "
-                f"and the key for {len(names)}"
+                f"{format_value(value.value)} expands to {len(values)} names, "
+                f"but its key to {len(names)}"
             )
-        return [ScalarNode(one, value.mark) for one in found]
+        return [ScalarNode(name, value.mark) for name in values]
 
     def names(self, text: str, mark: Mark) -> list[str]:
         try:
-            found = names_of(text)
+            names = names_of(text)
         except ValueError as error:
             raise mark.error(str(error)) from None
-        self.counted(len(found), mark)
-        return found
+        self.add_count(len(names), mark)
+        return names
 
-    def counted(self, values: int, mark: Mark) -> None:
+    def add_count(self, values: int, mark: Mark) -> None:
         self.count += values
-        if self.count > MOST:
-            raise mark.error(f"the ranges up to here stand for more than {MOST:,} values")
+        if self.count > MAX_EXPANDED_VALUES:
+            raise mark.error(
+                f"the ranges so far expand to more than {MAX_EXPANDED_VALUES:,} values"
+            )
 
 
 def _add(entries: dict[str, Entry], name: str, entry: Entry) -> None:
     if name in entries:
         first = entries[name].mark.line
-        raise entry.mark.error(f"{format_value(name)} is there twice, first on line {first}")
+        raise entry.mark.error(f"duplicate name {format_value(name)}, first on line {first}")
     entries[name] = entry

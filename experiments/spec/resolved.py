@@ -1,7 +1,7 @@
-"""A spec written out again, every default filled in, as YAML that reads back as the same spec.
+"""Serialise a spec, with all defaults filled in, as YAML that loads as the same spec.
 
-Durations are texts with a unit, distributions are mappings with their parameters to the nanosecond.
-One thing does not read back: the values of a trace, which stay in the file that they came from.
+Durations are written with a unit, and distributions as mappings with nanosecond precision. The one
+exception to the round trip is a trace, whose values stay in their own file.
 """
 
 from __future__ import annotations
@@ -38,153 +38,164 @@ Path = tuple[str, ...]
 
 
 def resolved_tree(spec: StrictModel, *, brief: bool = False) -> Any:
-    """The mappings, lists and scalars that `resolved_yaml` writes."""
-    return _written(spec, spec.model_dump(mode="json", by_alias=True), brief=brief)
+    """Return the mappings, lists and scalars that `resolved_yaml` writes."""
+    return _to_yaml(spec, spec.model_dump(mode="json", by_alias=True), brief=brief)
 
 
 def resolved_yaml(
     spec: StrictModel,
-    beside: Mapping[Path, str] | None = None,
+    comments: Mapping[Path, str] | None = None,
     *,
     brief: bool = False,
     ranges: bool = False,
 ) -> str:
-    """The YAML of ``spec``, with a line end after its last line.
+    """Return the YAML of ``spec``, with a trailing newline.
 
-    ``beside``: comments on single values, by the keys that lead to them; ``brief``: without what is
-    as by default; ``ranges``: with many equal hosts as `app[01-20]`.
+    ``comments`` maps paths to end-of-line comments. ``brief`` omits default values. ``ranges``
+    folds identical hosts into ranges such as `app[01-20]`.
     """
     writer = YAML()
     writer.width = 100
     writer.default_flow_style = False
     text = io.StringIO()
     document = resolved_tree(spec, brief=brief)
-    told = dict(beside or {})
+    by_path = dict(comments or {})
     if ranges and "hosts" in document:
-        document, told = _in_ranges(document, told)
-    for path, comment in told.items():
-        _comment(document, path, comment)
+        document, by_path = _fold_hosts(document, by_path)
+    for path, comment in by_path.items():
+        _add_comment(document, path, comment)
     writer.dump(document, text)
     return text.getvalue()
 
 
-def _comment(document: CommentedMap, path: Path, comment: str) -> None:
-    """Write a comment at the end of the line on which the value stands."""
-    *above, key = path
-    for one in above:
-        document = document[one]
+def _add_comment(document: CommentedMap, path: Path, comment: str) -> None:
+    """Add a comment at the end of the line of the value at ``path``."""
+    *parents, key = path
+    for parent in parents:
+        document = document[parent]
     document.yaml_add_eol_comment(comment, key, column=0)
 
 
-def _in_ranges(
-    document: CommentedMap, told: Mapping[Path, str]
+def _fold_hosts(
+    document: CommentedMap, by_path: Mapping[Path, str]
 ) -> tuple[CommentedMap, dict[Path, str]]:
-    """The document with one entry for many equal hosts, and what is said beside its values."""
-    beside: dict[str, dict[Path, str]] = {name: {} for name in document["hosts"]}
-    for path, comment in told.items():
+    """Fold identical hosts into ranges; return the new document and its comments."""
+    by_host: dict[str, dict[Path, str]] = {name: {} for name in document["hosts"]}
+    for path, comment in by_path.items():
         if path[0] == "hosts" and len(path) > 1:
-            beside[path[1]][path[2:]] = comment
-    others = {path: comment for path, comment in told.items() if path[0] != "hosts"}
-    hosts = folded({name: (one, beside[name]) for name, one in document["hosts"].items()}, MANY)
-    found = CommentedMap({key: _lists_in_ranges(value) for key, value in document.items()})
-    found["hosts"] = CommentedMap({name: one for name, (one, _) in hosts.items()})
+            by_host[path[1]][path[2:]] = comment
+    others = {path: comment for path, comment in by_path.items() if path[0] != "hosts"}
+    hosts = folded({name: (host, by_host[name]) for name, host in document["hosts"].items()}, MANY)
+    result = CommentedMap({key: _fold_names(value) for key, value in document.items()})
+    result["hosts"] = CommentedMap({name: host for name, (host, _) in hosts.items()})
     for name, (_, comments) in hosts.items():
         others |= {("hosts", name, *path): comment for path, comment in comments.items()}
-    return found, others
+    return result, others
 
 
-def _lists_in_ranges(value: Any) -> Any:
-    """A block in which many names that follow each other are one."""
-    if isinstance(value, CommentedSeq) and all(isinstance(one, str) for one in value):
-        return _in_one_line(in_short(value, MANY))
+def _fold_names(value: Any) -> Any:
+    """Fold consecutive names in a block into ranges."""
+    if isinstance(value, CommentedSeq) and all(isinstance(item, str) for item in value):
+        return _to_flow_style(in_short(value, MANY))
     if not isinstance(value, CommentedMap):
         return value
-    names = all(isinstance(one, str) for one in value.values())
-    entries = folded(value, MANY) if names else value
-    found = CommentedMap({key: _lists_in_ranges(one) for key, one in entries.items()})
+    has_only_names = all(isinstance(item, str) for item in value.values())
+    entries = folded(value, MANY) if has_only_names else value
+    result = CommentedMap({key: _fold_names(item) for key, item in entries.items()})
     if value.fa.flow_style():
-        found.fa.set_flow_style()
-    return found
+        result.fa.set_flow_style()
+    return result
 
 
 def law_mapping(law: Law) -> Any:
-    """The distribution as a file writes it: a mapping, or the text of a fixed duration."""
+    """Convert a distribution to file syntax: a mapping, or a string for a fixed duration."""
     match law:
         case Fixed():
-            return _duration(law.value_s)
+            return _format_seconds(law.value_s)
         case Counted():
             counted = {"events": law.events, "years": law.years}
-            is_own = law == Counted.in_years(law.events, law.years)
-            mean = {} if is_own else {"mean": _duration(law.mean_s)}
+            has_derived_mean = law == Counted.in_years(law.events, law.years)
+            mean = {} if has_derived_mean else {"mean": _format_seconds(law.mean_s)}
             return {"law": "exponential", **mean, **counted}
         case Ranged():
-            ends = {"low": _duration(law.low_s), "high": _duration(law.high_s)}
-            return {"law": "exponential", "mean": _duration(law.mean_s), **ends}
+            bounds = {"low": _format_seconds(law.low_s), "high": _format_seconds(law.high_s)}
+            return {"law": "exponential", "mean": _format_seconds(law.mean_s), **bounds}
         case Exponential():
-            return {"law": "exponential", "mean": _duration(law.mean_s)}
+            return {"law": "exponential", "mean": _format_seconds(law.mean_s)}
         case Weibull():
-            return {"law": "weibull", "shape": law.shape, "scale": _duration(law.scale_s)}
+            return {"law": "weibull", "shape": law.shape, "scale": _format_seconds(law.scale_s)}
         case Lognormal():
-            return {"law": "lognormal", "median": _duration(law.median_s), "log-sd": law.log_sd}
+            return {
+                "law": "lognormal",
+                "median": _format_seconds(law.median_s),
+                "log-sd": law.log_sd,
+            }
         case Gamma():
-            return {"law": "gamma", "shape": law.shape, "mean": _duration(law.mean_s)}
+            return {"law": "gamma", "shape": law.shape, "mean": _format_seconds(law.mean_s)}
         case Uniform():
-            return {"law": "uniform", "low": _duration(law.low_s), "high": _duration(law.high_s)}
+            return {
+                "law": "uniform",
+                "low": _format_seconds(law.low_s),
+                "high": _format_seconds(law.high_s),
+            }
         case Mixture():
             parts = zip(law.weights, law.laws, strict=True)
-            of = [{"weight": weight, "law": law_mapping(part)} for weight, part in parts]
-            return {"law": "mixture", "of": of}
+            components = [{"weight": weight, "law": law_mapping(part)} for weight, part in parts]
+            return {"law": "mixture", "of": components}
         case Empirical():
-            return {"law": "empirical", "values": [_duration(value) for value in law.values_s]}
+            return {
+                "law": "empirical",
+                "values": [_format_seconds(value) for value in law.values_s],
+            }
         case Replay():
             return {"law": "trace", "file": law_to_text(law)}
         case _:
             raise TypeError(f"unknown distribution {law!r}")
 
 
-_OUTDATED = {"deprecated": True}
+_DEPRECATED = {"deprecated": True}
 """Marks a deprecated key. Drafts leave it out; `sengu show` keeps it for scripts."""
 
 
-def _duration(seconds: float) -> str:
+def _format_seconds(seconds: float) -> str:
     return format_duration(from_seconds(seconds))
 
 
-def _written(value: Any, dumped: Any, *, brief: bool) -> Any:
-    """``value`` ready for the YAML writer; ``dumped`` is what pydantic writes for it."""
+def _to_yaml(value: Any, dumped: Any, *, brief: bool) -> Any:
+    """Convert ``value`` for the YAML writer; ``dumped`` is pydantic's serialisation of it."""
     if isinstance(value, StrictModel):
         keys = {
             name: file_key(name)
             for name, field in type(value).model_fields.items()
             if not brief
-            or (getattr(value, name) != field.default and field.json_schema_extra != _OUTDATED)
+            or (getattr(value, name) != field.default and field.json_schema_extra != _DEPRECATED)
         }
         return CommentedMap(
             {
-                key: _written(getattr(value, name), dumped[key], brief=brief)
+                key: _to_yaml(getattr(value, name), dumped[key], brief=brief)
                 for name, key in keys.items()
             }
         )
     if isinstance(value, Mapping):
         return CommentedMap(
-            {key: _written(item, dumped[key], brief=brief) for key, item in value.items()}
+            {key: _to_yaml(item, dumped[key], brief=brief) for key, item in value.items()}
         )
     if isinstance(value, tuple):
         pairs = zip(value, dumped, strict=True)
-        return _in_one_line([_written(*pair, brief=brief) for pair in pairs])
+        return _to_flow_style([_to_yaml(*pair, brief=brief) for pair in pairs])
     if hasattr(value, "sample_ns"):
-        return _in_one_line(law_mapping(value))
+        return _to_flow_style(law_mapping(value))
     return LiteralScalarString(dumped) if isinstance(dumped, str) and "\n" in dumped else dumped
 
 
-def _in_one_line(value: Any) -> Any:
+def _to_flow_style(value: Any) -> Any:
     if isinstance(value, Mapping):
-        line = CommentedMap({key: _in_one_line(item) for key, item in value.items()})
+        line = CommentedMap({key: _to_flow_style(item) for key, item in value.items()})
         line.fa.set_flow_style()
         return line
     if isinstance(value, list):
-        items = CommentedSeq([_in_one_line(item) for item in value])
+        items = CommentedSeq([_to_flow_style(item) for item in value])
         items.fa.set_flow_style()
         return items
-    # Nobody writes 3.0 events.
+    # Write 3 events, not 3.0.
     return int(value) if isinstance(value, float) and value.is_integer() else value

@@ -1,8 +1,7 @@
-"""Types of unquoted YAML scalars: YAML 1.2's core schema, without its surprises.
+"""Parse unquoted YAML scalars with a stricter form of the YAML 1.2 core schema.
 
-The older YAML 1.1 turns `no` into false, `12:30` into 750 and `010` into 8. Here a word is a
-number, true/false or nothing only where nobody would read it otherwise, and text in all other
-cases.
+YAML 1.1 turns `no` into false, `12:30` into 750 and `010` into 8. Here a word is a number, boolean
+or null only if it is unambiguous, and a string otherwise.
 """
 
 from __future__ import annotations
@@ -38,39 +37,39 @@ _LARGEST = 2**63 - 1
 
 
 def unquoted(text: str) -> Scalar:
-    """The value of an unquoted word.
+    """Return the value of an unquoted scalar.
 
-    Raises `ValueError`, with a sentence for the reader, for numbers that are not finite, do not
-    fit in 64 bits, or begin with 0 (octal to some readers, decimal to others).
+    Raises `ValueError` for a number that is not finite, does not fit in 64 bits, or has a leading
+    zero (octal to some parsers, decimal to others).
     """
     if text in _WORDS:
         return _WORDS[text]
     if _NOT_FINITE.fullmatch(text):
         raise ValueError(f"{text} is not a finite number")
     if _INTEGER.fullmatch(text):
-        return _integer(text)
+        return _parse_integer(text)
     if _BASED.fullmatch(text):
-        return _fitting(int(text, 0)) if len(text) <= 24 else _too_large(len(text))
+        return _check_size(int(text, 0)) if len(text) <= 24 else _raise_too_large(len(text))
     if _FLOAT.fullmatch(text):
-        return _float(text)
+        return _parse_float(text)
     return text
 
 
-def joined_pairs(text: str) -> str:
-    """The text with whole characters, where JSON has written one as two escapes.
+def join_surrogates(text: str) -> str:
+    """Combine UTF-16 surrogate pairs into single characters.
 
-    RFC 8259, section 7: a character beyond U+FFFF is the escapes of its UTF-16 surrogate pair.
+    JSON escapes a character beyond U+FFFF as a surrogate pair (RFC 8259, section 7).
     """
     return _PAIR.sub(lambda pair: pair[0].encode("utf-16", "surrogatepass").decode("utf-16"), text)
 
 
 def check_characters(text: str) -> None:
-    """Raises `ValueError` if text holds a control character or half of a surrogate pair."""
+    """Raise `ValueError` if the text contains a control character or a lone surrogate."""
     if bad := _FORBIDDEN.search(text):
         raise ValueError(f"character U+{ord(bad.group()):04X} is not allowed in text")
 
 
-def _integer(text: str) -> int:
+def _parse_integer(text: str) -> int:
     digits = text.lstrip("+-")
     if len(digits) > 1 and digits.startswith("0"):
         hint = digits.lstrip("0")[:20] or "0"
@@ -78,18 +77,18 @@ def _integer(text: str) -> int:
             f"number {text[:20]} begins with 0; write {hint}, or quote it if it is text"
         )
     # Checked before int(), which takes quadratic time and refuses above 4,300 digits.
-    return _fitting(int(text)) if len(digits) <= 19 else _too_large(len(digits))
+    return _check_size(int(text)) if len(digits) <= 19 else _raise_too_large(len(digits))
 
 
-def _fitting(number: int) -> int:
-    return number if abs(number) <= _LARGEST else _too_large(len(str(abs(number))))
+def _check_size(number: int) -> int:
+    return number if abs(number) <= _LARGEST else _raise_too_large(len(str(abs(number))))
 
 
-def _too_large(digits: int) -> int:
+def _raise_too_large(digits: int) -> int:
     raise ValueError(f"a whole number of {digits:,} digits is too large (limit 2^63 - 1)")
 
 
-def _float(text: str) -> float:
+def _parse_float(text: str) -> float:
     number = float(text)
     if not math.isfinite(number):
         raise ValueError(f"{text[:20]} is too large for a number")

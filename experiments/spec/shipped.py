@@ -1,4 +1,4 @@
-"""The names of the designs and profiles that come with sengu: known before any spec is loaded."""
+"""The names of the shipped designs and profiles, available without loading any spec."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from typing import Literal
 Kind = Literal["design", "profile"]
 
 
-def folder_of(kind: Kind) -> Path:
-    """Return the folder of the shipped designs or profiles."""
+def shipped_directory(kind: Kind) -> Path:
+    """Return the directory of the shipped designs or profiles."""
     return Path(__file__).parents[1] / f"{kind}s"
 
 
 def shipped(kind: Kind) -> tuple[str, ...]:
-    """The names of the shipped designs or profiles, sorted."""
-    return tuple(sorted(file.stem for file in folder_of(kind).glob("*.yaml")))
+    """Return the sorted names of the shipped designs or profiles."""
+    return tuple(sorted(file.stem for file in shipped_directory(kind).glob("*.yaml")))

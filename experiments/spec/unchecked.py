@@ -1,6 +1,6 @@
-"""Questions to a design that nobody has checked yet: which stores it has, who watches them.
+"""Queries on a design before validation, such as which stores it has and what monitors them.
 
-What is written wrongly is passed over here, and told when the design is checked.
+Invalid values are ignored here; validation reports them later.
 """
 
 from __future__ import annotations
@@ -18,36 +18,38 @@ _SERVERS: Final = {
     "galera": ("members",),
     "postgresql": ("primary", "replicas"),
 }
-"""The blocks of data stores, each with the keys of its hosts."""
+"""The blocks of data stores, each with the keys that list its hosts."""
 
-_READERS: Final = frozenset({"role:slave", "/replica", "/slave", "/read-only", "/standby"})
-"""What HAProxy asks for that only a replica answers."""
+_REPLICA_CHECKS: Final = frozenset({"role:slave", "/replica", "/slave", "/read-only", "/standby"})
+"""HAProxy checks that select replicas."""
 
 
-def block_at(found: Any, *keys: str) -> Block:
+def block_at(node: Any, *keys: str) -> Block:
     """Return the mapping under these keys; empty if there is none."""
     for key in keys:
-        found = found.get(key) if isinstance(found, Mapping) else None
-    return found if isinstance(found, Mapping) else {}
+        node = node.get(key) if isinstance(node, Mapping) else None
+    return node if isinstance(node, Mapping) else {}
 
 
-def names_in(held: Any) -> list[str]:
-    """The names in a list, also of lists, or in a mapping, or the only one."""
-    items = held if isinstance(held, (list, Mapping)) else [held]
-    inner = (names_in(one) if isinstance(one, list) else [one] for one in items)
-    return [one for names in inner for one in names if isinstance(one, str)]
+def names_in(value: Any) -> list[str]:
+    """Return the names in a string, a possibly nested list, or the keys of a mapping."""
+    items = value if isinstance(value, (list, Mapping)) else [value]
+    inner = (names_in(item) if isinstance(item, list) else [item] for item in items)
+    return [name for names in inner for name in names if isinstance(name, str)]
 
 
 def called_in(design: Block) -> frozenset[str]:
-    """The applications that others call."""
+    """Return the applications that other applications call."""
     applications = block_at(design, "applications")
-    return frozenset(name for one in applications for name in block_at(applications, one, "calls"))
+    return frozenset(
+        name for caller in applications for name in block_at(applications, caller, "calls")
+    )
 
 
-class Around(NamedTuple):
+class BlockContext(NamedTuple):
     """The context of a missing value: the design, the path to the block, and the block.
 
-    ``called``: the applications that others call, which are asked for at each application.
+    ``called`` caches the result of `called_in`, which is needed for every application.
     """
 
     design: Block
@@ -65,41 +67,47 @@ class Around(NamedTuple):
         return block_at(self.design, *keys)
 
     def each(self, *keys: str) -> Iterator[tuple[str, Block]]:
-        """The blocks of a table by name."""
+        """Iterate over the names and blocks of a table."""
         table = self.under(*keys)
         return ((name, block_at(table, name)) for name in table)
 
     @property
     def stores(self) -> dict[str, str]:
-        """Each data store, and the block in which it stands."""
+        """The key of each data store's block, by store name."""
         return {name: block for block in _SERVERS for name in self.under(block)}
 
     def hosts_of(self, store: str) -> list[str]:
-        """The hosts of a store's servers, the first master before the others."""
+        """Return the hosts of a store's servers, starting with the initial master."""
         block = self.stores.get(store, "")
         group = self.under(block, store)
         return [host for key in _SERVERS.get(block, ()) for host in names_in(group.get(key))]
 
     def watched_by(self, monitor: str) -> str | None:
-        """The MySQL that a mysqlfailover names, or of its own name, or the only one."""
+        """Return the MySQL group of a mysqlfailover: its ``of``, its namesake, or the only one."""
         groups = [*self.under("mysql")]
-        own = monitor if monitor in groups else groups[0] if len(groups) == 1 else None
-        found = self.under("mysqlfailover", monitor).get("of", own)
-        return found if isinstance(found, str) else None
+        default = monitor if monitor in groups else groups[0] if len(groups) == 1 else None
+        group = self.under("mysqlfailover", monitor).get("of", default)
+        return group if isinstance(group, str) else None
 
     def monitors_of(self, store: str) -> list[Block]:
-        """The mysqlfailovers that watch a store."""
-        return [one for name, one in self.each("mysqlfailover") if self.watched_by(name) == store]
+        """Return the mysqlfailover blocks that monitor a store."""
+        return [
+            monitor
+            for name, monitor in self.each("mysqlfailover")
+            if self.watched_by(name) == store
+        ]
 
     def port_to(self, name: str) -> str | None:
-        """The port of a HAProxy that leads to an application, or to the master of a store."""
+        """Return the HAProxy port that routes to an application, or to the master of a store."""
         for proxy, _ in self.each("haproxy"):
             for port, section in self.each("haproxy", proxy, "listen"):
-                asks = {str(section.get(key)) for key in ("expect", "uri")}
-                if section.get("of", port) == name and not asks & _READERS:
+                checks = {str(section.get(key)) for key in ("expect", "uri")}
+                if section.get("of", port) == name and not checks & _REPLICA_CHECKS:
                     return port
         return None
 
-    def service_of(self, name: str) -> bool:
-        """Whether Consul has a service of a store or an application."""
-        return any(one.get("of", key) == name for key, one in self.each("consul", "services"))
+    def has_service(self, name: str) -> bool:
+        """Return whether Consul has a service for this store or application."""
+        return any(
+            service.get("of", key) == name for key, service in self.each("consul", "services")
+        )

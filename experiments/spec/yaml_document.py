@@ -1,8 +1,8 @@
-"""Reading a YAML file into nodes, trusting nothing in it.
+"""Parse untrusted YAML into nodes.
 
-A spec may come from a stranger: a file of a gigabyte, a thousand nested brackets, nine aliases of
-nine aliases. So the size is looked at before a byte is read, and the parser is taken as a stream
-of events: each limit is checked before the memory is spent, and no object is ever constructed.
+A spec may be hostile: a gigabyte in size, nested a thousand levels deep, or a "billion laughs" of
+aliases. The size is therefore checked before reading, and the parser is consumed as an event
+stream. Each limit is checked before memory is allocated, and no object is ever constructed.
 """
 
 from __future__ import annotations
@@ -16,8 +16,8 @@ from ruamel.yaml import YAML
 from ruamel.yaml import events as yaml
 
 from sengu.experiments.spec.nodes import Entry, ListNode, MappingNode, Node, ScalarNode, extent
-from sengu.experiments.spec.ranges import hidden, meant
-from sengu.experiments.spec.scalars import check_characters, joined_pairs, unquoted
+from sengu.experiments.spec.ranges import mask_ranges, unmask_ranges
+from sengu.experiments.spec.scalars import check_characters, join_surrogates, unquoted
 from sengu.models.base.files.contents import MAX_BYTES, read_bytes, too_big
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.syntax_errors import (
@@ -35,14 +35,14 @@ MAX_VALUES = 50_000
 
 
 def read_text(path: Path) -> str:
-    """The text of a spec file; raises `SpecError` as `read_bytes` does, or if it is not UTF-8."""
+    """Read a spec file; raise `SpecError` if it is unreadable, too large or not UTF-8."""
     return decode(read_bytes(path, MAX_BYTES), str(path))
 
 
 def decode(data: bytes, name: str) -> str:
-    """`data` as text without a byte order mark; raises `SpecError` at the first byte not UTF-8.
+    """Decode `data` without its byte order mark; raise `SpecError` at the first invalid byte.
 
-    UTF-16 is read where the first two bytes say so.
+    The encoding is UTF-8, unless a byte order mark indicates UTF-16.
     """
     try:
         return decoded(data)
@@ -55,7 +55,7 @@ def decode(data: bytes, name: str) -> str:
 
 
 def parse_document(text: str, name: str) -> MappingNode:
-    """The one mapping that a spec file holds; raises `SpecError` for anything else."""
+    """Parse a spec file; raise `SpecError` unless it contains exactly one mapping."""
     node = parse_value(text, name)
     if node is None:
         raise SpecError(name, 1, 1, "the file is empty")
@@ -69,26 +69,27 @@ def parse_document(text: str, name: str) -> MappingNode:
 
 @lru_cache(maxsize=4)
 def parse_value(text: str, name: str) -> Node | None:
-    """Any one YAML value, or None if the text holds none; raises `SpecError`.
+    """Parse one YAML value, or return None if there is none; raise `SpecError` if it is invalid.
 
-    A command asks for the same file several times, and a thousand hosts take a second.
+    Results are cached: a command reads the same file several times, and a thousand hosts take a
+    second to parse.
     """
     if len(text) > MAX_BYTES:
         raise too_big(name, f"has {len(text):,} characters", MAX_BYTES)
     text = text.removeprefix("\ufeff")
     check_text(text, name)
-    builder = _Builder(name, YAML(typ="safe", pure=True).parse(hidden(text)))
+    builder = _Builder(name, YAML(typ="safe", pure=True).parse(mask_ranges(text)))
     try:
         return builder.document()
     except SpecError:
         raise
-    # Besides its own errors, ruamel lets OverflowError, IndexError and others out on hostile text.
+    # On hostile input ruamel also raises OverflowError, IndexError and others.
     except Exception as error:
         raise odd_space(text, name) or syntax_error(error, builder.last, text) from None
 
 
 class _Builder:
-    """Builds nodes from parser events, counting as it goes."""
+    """Builds nodes from parser events and enforces the size limits."""
 
     def __init__(self, name: str, events: Iterator[Any]) -> None:
         self.name = name
@@ -104,7 +105,7 @@ class _Builder:
             if not isinstance(event, yaml.DocumentStartEvent):
                 continue
             if node is not None:
-                raise self.mark(event).error("a second document begins here; a spec file holds one")
+                raise self.mark(event).error("a second document begins here; only one is allowed")
             if event.version or event.tags:
                 raise self.mark(event).error("YAML directives (%) are not allowed")
             node = self.node(next(self.events), 1)
@@ -134,7 +135,7 @@ class _Builder:
 
     def scalar(self, event: Any, mark: Mark) -> ScalarNode:
         try:
-            text = joined_pairs(meant(event.value))
+            text = join_surrogates(unmask_ranges(event.value))
             check_characters(text)
             return ScalarNode(text if event.style else unquoted(text), mark)
         except ValueError as error:
@@ -151,20 +152,18 @@ class _Builder:
         following: Any = None
         while not isinstance(event := next(self.events), yaml.MappingEndEvent):
             key_mark = self.mark(event)
-            found = self.node(event, depth + 1)
+            key_node = self.node(event, depth + 1)
             before, following = following, next(self.events)
             if is_half_a_number(before, event, following):
                 number = f"{before.value}.{event.value}"
                 raise key_mark.error(f"a comma ends a value in {{ }}; write {number}")
-            key = self.key(found, key_mark)
+            key = self.key(key_node, key_mark)
             if key in entries:
                 first = entries[key].mark.line
-                raise key_mark.error(
-                    f"key {format_value(key)} is there twice, first on line {first}"
-                )
+                raise key_mark.error(f"duplicate key {format_value(key)}, first on line {first}")
             value = self.node(following, depth + 1)
             if isinstance(value, ScalarNode) and value.value is None:
-                # The parser places a value that is not there on some later line.
+                # The parser gives a missing value the position of a later line.
                 value = ScalarNode(None, key_mark)
             entries[key] = Entry(key_mark, value)
         return MappingNode(entries, mark)
@@ -193,9 +192,9 @@ class _Builder:
         self.values += values
         self.characters += characters
         if self.values > MAX_VALUES:
-            raise mark.error(f"more than {MAX_VALUES:,} values, aliases written out")
+            raise mark.error(f"more than {MAX_VALUES:,} values after expanding aliases")
         if self.characters > MAX_CHARACTERS:
-            raise mark.error(f"more than {MAX_CHARACTERS:,} characters, aliases written out")
+            raise mark.error(f"more than {MAX_CHARACTERS:,} characters after expanding aliases")
 
     def mark(self, event: Any) -> Mark:
         self.last = Mark(self.name, event.start_mark.line + 1, event.start_mark.column + 1)

@@ -272,4 +272,6 @@ def test_each_listed_command_shows_its_failure(failure: Failure, listed: str) ->
     words = shlex.split(listed.replace("\\\n", " "))
     seed = int(words[-1]) if words[-2] == "--seed" else 0
     assert words == replace(failure.command, seed=seed).words()
-    assert failure.shown_by(seed), f"try --seed {next(filter(failure.shown_by, range(100)), None)}"
+    assert failure.attach_to(seed), (
+        f"try --seed {next(filter(failure.attach_to, range(100)), None)}"
+    )

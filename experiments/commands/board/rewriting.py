@@ -16,11 +16,11 @@ from typing import Any, Final
 from ruamel.yaml import YAML
 from ruamel.yaml.comments import CommentedMap, CommentedSeq
 
-from sengu.experiments.spec.completion import completed
-from sengu.experiments.spec.load import overridden
+from sengu.experiments.spec.completion import complete_document
+from sengu.experiments.spec.load import override_value
 from sengu.experiments.spec.nodes import MappingNode, plain
-from sengu.experiments.spec.ranges import hidden, meant, ranges_written_out
-from sengu.experiments.spec.short_forms import in_full
+from sengu.experiments.spec.ranges import expand_ranges, mask_ranges, unmask_ranges
+from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.errors import SpecError
@@ -37,10 +37,10 @@ _LINE_WIDTH: Final = 1_000_000
 def with_settings(text: str, settings: Sequence[str]) -> str:
     """Apply settings as ``--set`` does; raises SpecError for an unknown path."""
     document = parse_document(text, "design")
-    short = completed(document, DesignSpec).short
+    short = complete_document(document, DesignSpec).short
     now = document
     for setting in settings:
-        now = overridden(now, DesignSpec, setting, short)
+        now = override_value(now, DesignSpec, setting, short)
     return _rewrite(text, _expand(document), _expand(now))
 
 
@@ -54,7 +54,7 @@ def edited(text: str, change: Callable[[Tree], object]) -> str:
     now = deepcopy(before)
     assumed = {
         path[0]: value
-        for path, value, _ in completed(document, DesignSpec).assumptions
+        for path, value, _ in complete_document(document, DesignSpec).assumptions
         if len(path) == 1 and path[0] not in now and isinstance(value, dict)
     }
     now |= deepcopy(assumed)
@@ -79,7 +79,7 @@ def place_in(tree: Tree, place: Path) -> tuple[Any, str | int]:
 
 
 def _expand(document: MappingNode) -> Tree:
-    tree = plain(in_full(ranges_written_out(document, DesignSpec), DesignSpec))
+    tree = plain(expand_short_forms(expand_ranges(document, DesignSpec), DesignSpec))
     assert isinstance(tree, dict)
     return tree
 
@@ -156,8 +156,8 @@ def _round_trip(text: str, change: Callable[[CommentedMap], object]) -> str:
     keys, dashes = (_indent(text, begins) for begins in (r"[^-\s#]", "- "))
     yaml.indent(mapping=keys or 2, sequence=dashes + 2, offset=dashes)
     out = StringIO()
-    yaml.dump(change(yaml.load(hidden(text))), out)
-    return meant(out.getvalue())
+    yaml.dump(change(yaml.load(mask_ranges(text))), out)
+    return unmask_ranges(out.getvalue())
 
 
 def _indent(text: str, begins: str) -> int:
@@ -188,9 +188,9 @@ def _merge(node: Any, before: Any, now: Any, shape: Shape) -> Any:
     if not (others and all((*actual, *others)) and actual == names):
         return _flow_style(now)
     has_range = any(
-        is_range(meant(str(item))) for item in (node if isinstance(node, list) else [node])
+        is_range(unmask_ranges(str(item))) for item in (node if isinstance(node, list) else [node])
     )
-    wanted = [hidden(item) for item in in_short(others)] if has_range else others
+    wanted = [mask_ranges(item) for item in in_short(others)] if has_range else others
     if not isinstance(node, CommentedSeq):
         return wanted[0] if len(wanted) == 1 else _flow_style(wanted)
     # Item by item, as each may have a comment.
@@ -208,16 +208,16 @@ def _merge(node: Any, before: Any, now: Any, shape: Shape) -> Any:
 def _merge_mapping(
     node: CommentedMap, before: dict[str, Any], now: dict[str, Any], shape: Shape
 ) -> Any:
-    for key in [item for item in node if is_range(meant(str(item)))]:
-        names = names_of(meant(str(key)))
+    for key in [item for item in node if is_range(unmask_ranges(str(item)))]:
+        names = names_of(unmask_ranges(str(key)))
         if any(before.get(name) != now.get(name) for name in names):
             place, comment = [*node].index(key), node.ca.items.pop(key, None)
             del node[key]
             each = folded({name: _short(now[name]) for name in names if name in now})
             for offset, (name, value) in enumerate(each.items()):
-                node.insert(place + offset, hidden(name), value)
+                node.insert(place + offset, mask_ranges(name), value)
             if each and comment:
-                node.ca.items[hidden([*each][-1])] = comment
+                node.ca.items[mask_ranges([*each][-1])] = comment
         before = {key: item for key, item in before.items() if key not in names}
         now = {key: item for key, item in now.items() if key not in names}
     written = {known_key(str(key), shape): key for key in node}
@@ -254,7 +254,7 @@ def _names(value: Any) -> Iterator[str]:
         for item in value:
             yield from _names(item)
     elif isinstance(value, str):
-        yield from names_of(meant(str(value)))
+        yield from names_of(unmask_ranges(str(value)))
     else:
         yield ""  # a number or null, which a list of names cannot express
 

@@ -53,7 +53,7 @@ def _open(board: BoardState, body: Body, send: Send) -> None:
         cards = [(new.name, new.title, svg(draw(new.spec, small=True))) for new in designs]
         send({"starters": cards})
         return
-    prices = [board.prices.typed(price) if price else "" for price in board.prices[:2]]
+    prices = [board.prices.format_argument(price) if price else "" for price in board.prices[:2]]
     send({"text": board.original, "session": {"prices": prices, **board.session}})
 
 

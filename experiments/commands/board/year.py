@@ -59,7 +59,7 @@ def yearly_rows(
     if prices.host or prices.minute:
         hosts = prices.host * len(list_paid_hosts(design))
         total = hosts + prices.minute * year.range_of("down_s").estimate
-        rows["cost"] = prices.short(total), f"hosts {short_number(hosts)}" if hosts else ""
+        rows["cost"] = prices.format_cell(total), f"hosts {short_number(hosts)}" if hosts else ""
     return rows
 
 

@@ -11,7 +11,7 @@ from typing import Final
 
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.spec.catalogue import Document, find, is_path
-from sengu.experiments.spec.completion import in_words
+from sengu.experiments.spec.completion import format_assumptions
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import Kind, shipped
@@ -33,7 +33,7 @@ def described(word: str) -> tuple[str, Design | None]:
         profile = Profile(replace(document, kind="profile"))
         return f"profile {profile.name}, {_profile_in_words(profile.spec)}", None
     design = Design(document).require_service()
-    assumed = in_words(design.assumptions)
+    assumed = format_assumptions(design.assumptions)
     summary = f"design {document.name}, {_design_in_words(design.spec)}"
     summary += f"\n    {design.read_as}" * bool(design.read_as)
     return f"{summary}\n    assumed: {assumed}" if assumed else summary, design

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.markdown import escaped, table
+from sengu.experiments.api.markdown import escape_markdown, table
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.explain.incident_report import IncidentReport
@@ -23,14 +23,15 @@ _TO_FILL_IN: Final = """## What went well, what did not
 
 def write_post_mortem(report: IncidentReport, day: str, notes: Sequence[str]) -> str:
     """Return the post-mortem of an incident; ``notes`` are remarks on the logs."""
-    rows = [[*map(escaped, row)] for row in report.timeline_rows()]
+    rows = [[*map(escape_markdown, row)] for row in report.timeline_rows()]
     inferences = (
-        f"- {escaped(sentence)}" + "".join(f"\n  - {escaped(detail)}" for detail in details)
+        f"- {escape_markdown(sentence)}"
+        + "".join(f"\n  - {escape_markdown(detail)}" for detail in details)
         for sentence, details in report.inferences()
     )
     parts = [
         f"# Post-mortem: {day}",
-        escaped(report.headline()),
+        escape_markdown(report.headline()),
         "## Observed",
         _bullets(report.observations()),
         table(("time", "host", "message", "line"), rows) if rows else "",
@@ -43,4 +44,4 @@ def write_post_mortem(report: IncidentReport, day: str, notes: Sequence[str]) ->
 
 
 def _bullets(sentences: Iterable[str]) -> str:
-    return "\n".join(f"- {escaped(sentence)}" for sentence in sentences)
+    return "\n".join(f"- {escape_markdown(sentence)}" for sentence in sentences)

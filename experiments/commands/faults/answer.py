@@ -119,7 +119,7 @@ def analyse_design(
             seed=read_integer("seed", seed),
             workers=read_workers(workers),
             dask=dask,
-            finished=progress.finished_of(number * (len(single) + len(double))),
+            finished=progress.make_counter(number * (len(single) + len(double))),
             known=known,
         )
     if pairs:
@@ -178,7 +178,7 @@ def single_faults(design: DesignSpec, trials: int, seed: int, how: Execution) ->
             seed=seed,
             workers=how.workers,
             dask=how.dask,
-            finished=progress.finished_of(len(possible) * trials),
+            finished=progress.make_counter(len(possible) * trials),
         )
 
 
@@ -196,7 +196,7 @@ def estimate_yearly_faults(
     chosen.require_service()
     first, processes = read_integer("seed", seed), read_workers(workers)
     with show_progress(0) as progress, worker_map(processes, dask) as map_over:
-        finished = progress.finished_of(REPLICATIONS)
+        finished = progress.make_counter(REPLICATIONS)
         found = yearly_faults(chosen.spec, under.spec, first, map_over, finished)
     return YearlyFaults(chosen, under, found)
 

@@ -84,7 +84,7 @@ def improved(
             map_over,
             told,
             lambda one, today: emit(f"Recommended: {describe_result(one, today)}"),
-            progress.finished_of,
+            progress.make_counter,
         )
         return Improvements(chosen, profile, search.found(worth), prices)
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from shlex import quote
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.api.markdown import as_code, escaped, table
+from sengu.experiments.api.markdown import as_code, escape_markdown, table
 from sengu.experiments.results.formatting import format_clock, format_elapsed, short_number
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
 from sengu.experiments.spec.phrases import pluralise
@@ -50,7 +50,7 @@ def post_mortem(
     """
     parts = [
         _head(incident),
-        f"**Simulated anew:** {escaped(difference)}." if difference else "",
+        f"**Simulated anew:** {escape_markdown(difference)}." if difference else "",
         _impact(incident),
         _causes(faults, start_ns, stages, incident["unserved_s"] - incident["downtime_s"]),
         _happened(timeline),
@@ -61,12 +61,12 @@ def post_mortem(
 
 
 def _head(row: Mapping[str, Any]) -> str:
-    began = escaped(began_with(row))
+    began = escape_markdown(began_with(row))
     told, others = how_it_began(row, began)
     return (
         f"# Post-mortem: {began}\n\n"
-        f"Incident {as_code(row['id'])}: design {escaped(row['design'])} under "
-        f"{escaped(row['profile'])}. {told} and was over after "
+        f"Incident {as_code(row['id'])}: design {escape_markdown(row['design'])} under "
+        f"{escape_markdown(row['profile'])}. {told} and was over after "
         f"{format_elapsed(row['duration_s'])}.{others} "
         "Times below are hours:minutes:seconds since then."
     )
@@ -105,8 +105,8 @@ def _causes(
     rows = [
         (
             format_clock(to_seconds(one.start_ns - start_ns)),
-            escaped(f"{one.kind} on {one.target}"),
-            escaped(one.cause),
+            escape_markdown(f"{one.kind} on {one.target}"),
+            escape_markdown(one.cause),
             _until(one.lasts_ns),
         )
         for one in faults
@@ -140,7 +140,9 @@ def _happened(timeline: Timeline) -> str:
         (float(time_s) - origin_s, "people" if lane == CLASS_LANE else lane, label)
         for lane, time_s, label in marks[["lane", "time_s", "label"]].itertuples(index=False)
     ]
-    told = [(at_s, escaped(str(who)), escaped(str(what))) for at_s, who, what in told]
+    told = [
+        (at_s, escape_markdown(str(who)), escape_markdown(str(what))) for at_s, who, what in told
+    ]
     told += [(at_s, "users", f"**{state}**") for at_s, state in _changes(timeline, "class")]
     rows = [
         (format_clock(at_s), who, what) for at_s, who, what in sorted(told, key=lambda one: one[0])
@@ -164,12 +166,14 @@ def _believed(timeline: Timeline) -> str:
         if kind not in BELIEVERS or of_lane["state"].nunique() < 2:
             continue
         states = [
-            f"{escaped(state)} ({format_clock(float(start_s) - timeline.origin_s)})"
+            f"{escape_markdown(state)} ({format_clock(float(start_s) - timeline.origin_s)})"
             for state, start_s in of_lane[["state", "start_s"]].itertuples(index=False)
         ]
         left = len(states) - MOST_STATES
         more = f", and {left} more" if left > 0 else ""
-        rows.append((BELIEVERS[kind], escaped(str(lane)), ", ".join(states[:MOST_STATES]) + more))
+        rows.append(
+            (BELIEVERS[kind], escape_markdown(str(lane)), ", ".join(states[:MOST_STATES]) + more)
+        )
     if not rows:
         return ""
     heads = ("kind", "observer", "what it held for true (from when on)")

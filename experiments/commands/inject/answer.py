@@ -153,7 +153,7 @@ class Trials(Answer):
             show_progress(0, silent=silent) as progress,
             worker_map(workers, short=True) as map_over,
         ):
-            finished = progress.finished_of(len(orders))
+            finished = progress.make_counter(len(orders))
             batches = [numbered[first::_BATCHES] for first in range(min(_BATCHES, len(orders)))]
             for batch_rows in map_over(_run_batch, batches):
                 rows |= batch_rows
@@ -216,11 +216,11 @@ class Trials(Answer):
         can serve as a drill. Logs from an earlier call are replaced; raises ArgumentError if the
         directory holds anything else.
         """
-        from sengu.experiments.api.outputs import generate_folder
+        from sengu.experiments.api.outputs import generate_directory
         from sengu.experiments.simulation.logs.folder import write_drill
 
         order = self._order(trial)
-        return generate_folder(
+        return generate_directory(
             "directory", Path(directory), lambda folder: write_drill(order, folder, self._form)
         )
 

@@ -96,7 +96,7 @@ def learn_profile(
                 chosen.spec,
                 read_integer("seed", seed),
                 read_workers(workers),
-                lambda more: progress.finished_of(progress.done + more),
+                lambda more: progress.make_counter(progress.done + more),
             )
             known = replace(
                 known,

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.markdown import as_code, escaped
+from sengu.experiments.api.markdown import as_code, escape_markdown
 from sengu.experiments.commands.plan.runbook import RunbookStep
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.world.planned_rounds import PATIENCE_S
@@ -33,17 +33,17 @@ _CODE_SPAN: Final = re.compile(r"(?<!`)(`[^`\n]+`)(?!`)")
 def render_runbook(plan: Plan) -> str:
     """Render the prediction, the prerequisites, and each step with its rollback."""
     steps = (part for line in plan.steps for part in _render_step(line, plan.suffer))
-    doubts = [f"- {escaped(doubt)}" for doubt in plan.beside.doubts]
+    doubts = [f"- {escape_markdown(doubt)}" for doubt in plan.beside.doubts]
     last = ["## What your files leave open\n", *doubts, ""] if doubts else []
     return "\n".join([*_render_head(plan), *steps, *last])
 
 
 def _render_head(plan: Plan) -> Iterator[str]:
-    yield f"# Runbook: {escaped(plan.beside.title)}\n"
+    yield f"# Runbook: {escape_markdown(plan.beside.title)}\n"
     yield f"{plan.foretold}\n"
     if plan.note:
         yield f"{plan.note}\n"
-    yield from (f"{escaped(limit)}\n" for limit in plan.limits)
+    yield from (f"{escape_markdown(limit)}\n" for limit in plan.limits)
     yield "Times are hours and minutes since the begin, if nobody pauses.\n"
     yield "## First\n"
     yield from (f"- [ ] {_escape_prose(item)}" for item in plan.first)
@@ -61,7 +61,7 @@ def _render_head(plan: Plan) -> Iterator[str]:
 def _escape_prose(text: str) -> str:
     """Escape a sentence that quotes the user's files, and keep its own code spans."""
     parts = _CODE_SPAN.split(text)
-    return "".join(part if index % 2 else escaped(part) for index, part in enumerate(parts))
+    return "".join(part if index % 2 else escape_markdown(part) for index, part in enumerate(parts))
 
 
 def _render_check(told: str) -> str:

@@ -72,7 +72,7 @@ def build_plan(
     work = work._replace(leader=_assume_consul_leader(design, work, leader))
     number, first = read_integer("trials", trials, 1, 10_000), read_integer("seed", seed)
     with show_progress(number * (1 + len(WITH_CARE))) as progress:
-        finished = progress.finished_of(number * (1 + len(WITH_CARE)))
+        finished = progress.make_counter(number * (1 + len(WITH_CARE)))
         careless, best = search_strategies(
             design, work, trials=number, seed=first, finished=finished
         )

@@ -18,7 +18,7 @@ from sengu.experiments.figures.drawings.html import environment
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.fmea.table import command as inject_command
 from sengu.experiments.results.formatting import format_seconds, short_number
-from sengu.experiments.spec.completion import in_words
+from sengu.experiments.spec.completion import format_assumptions
 from sengu.experiments.spec.phrases import capital, pluralise
 from sengu.experiments.study.version import program_version, source_digest
 
@@ -34,7 +34,7 @@ _HELPERS: Final = {
     "draw": draw,
     "fault_rows": fault_rows,
     "format_seconds": format_seconds,
-    "in_words": in_words,
+    "format_assumptions": format_assumptions,
     "inject_command": inject_command,
     "paid_hosts": list_paid_hosts,
     "pluralise": pluralise,

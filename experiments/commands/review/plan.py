@@ -128,7 +128,11 @@ def page_plan(
 
 def _costs(prices: Prices) -> list[str]:
     by_name = {"host": prices.host, "minute": prices.minute}
-    return [f"--{name}-costs={prices.typed(price)}" for name, price in by_name.items() if price]
+    return [
+        f"--{name}-costs={prices.format_argument(price)}"
+        for name, price in by_name.items()
+        if price
+    ]
 
 
 def _read_ranges(varied: Varied) -> dict[str, Sequence[str]]:

@@ -108,10 +108,10 @@ def headline_numbers(summary: DesignSummary) -> list[HeadlineNumber]:
 
 def yearly_cost(summary: DesignSummary, hosts: int, prices: Prices) -> str:
     """What downtime and hosts cost a year; empty without prices."""
-    parts = [f"{prices.told(hosts * prices.host)} for hosts"] if prices.host else []
+    parts = [f"{prices.format(hosts * prices.host)} for hosts"] if prices.host else []
     downtime = summary.told(DOWNTIME.number)
     if prices.minute and downtime is not None:
-        estimate, interval = downtime.scaled(prices.minute).text_parts(prices.short)
+        estimate, interval = downtime.scaled(prices.minute).text_parts(prices.format_cell)
         parts.insert(0, f"{estimate} for downtime ({interval})")
     return f"Cost a year: {join_words(parts)}." if parts else ""
 

@@ -102,7 +102,7 @@ def tuned(
     built, first = _Builder(chosen, time_outs), read_integer("seed", seed)
     with show_progress(0) as progress, worker_map(read_workers(workers)) as map_over:
         bench = Bench(
-            chosen.spec, built, profile.spec, today, first, map_over, progress.finished_of
+            chosen.spec, built, profile.spec, today, first, map_over, progress.make_counter
         )
         bench.find_touched(ends_of(bench, time_outs))
         (usual,) = bench.measured([today])

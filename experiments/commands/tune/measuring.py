@@ -89,7 +89,7 @@ class Bench:
 
     ``chosen`` is the design with today's values. ``built`` makes one of others, or None if the
     programs would refuse or change them.
-    ``finished_of`` hears how many pieces of work there will be, more or less; what it returns
+    ``make_counter`` hears how many pieces of work there will be, more or less; what it returns
     hears of each that is done.
     """
 
@@ -101,7 +101,7 @@ class Bench:
         today: Values,
         seed: int,
         map_over: MapOver,
-        finished_of: Callable[[int], Callable[[int], object]] = lambda total: lambda pieces: None,
+        make_counter: Callable[[int], Callable[[int], object]] = lambda total: lambda pieces: None,
     ) -> None:
         self.today, self.seed, self.map_over = today, seed, map_over
         self.profile = profile
@@ -110,8 +110,8 @@ class Bench:
         self.sources = sources_of(chosen, profile)
         self.touched = frozenset(one.number for one in self.sources)
         self._found: dict[tuple[Values, int], YearSample] = {}
-        self._finished_of = finished_of
-        self._finished = finished_of(0)
+        self._finished_of = make_counter
+        self._finished = make_counter(0)
 
     def takes(self, values: Values) -> bool:
         """Whether the programs take these values as they are, which today's may not be."""

@@ -23,7 +23,7 @@ def test_a_pipe_hears_once_how_long_it_will_take(
     now_s = START_S
     monkeypatch.setattr(time, "monotonic", lambda: now_s)
     with progress.show_progress(0) as shown:
-        finished = shown.finished_of(runs)
+        finished = shown.make_counter(runs)
         for number in range(runs):
             now_s += EACH_S if number else START_S
             finished(1)
@@ -37,7 +37,7 @@ def test_a_pipe_hears_when_it_will_take_much_longer(
     now_s = 0.0
     monkeypatch.setattr(time, "monotonic", lambda: now_s)
     with progress.show_progress(0) as shown:
-        finished = shown.finished_of(1000)
+        finished = shown.make_counter(1000)
         for number in range(1000):
             now_s += EACH_S if number < 300 else 5 * EACH_S
             finished(1)

@@ -67,7 +67,7 @@ def test_an_interrupted_cell_goes_on(
 def test_a_cell_tells_how_long_it_will_take(monkeypatch: pytest.MonkeyPatch) -> None:
     """It would be silent for minutes."""
     shown: list[Any] = []
-    monkeypatch.setattr(progress, "_SETTLED_S", 0.0)
+    monkeypatch.setattr(progress, "_WARM_UP_S", 0.0)
     monkeypatch.setattr(IPython, "get_ipython", lambda: SimpleNamespace(kernel=None))
     monkeypatch.setattr(
         IPython.display.DisplayHandle, "display", lambda self, data, raw: shown.append(data)

@@ -58,7 +58,7 @@ def _snapshot() -> dict[Path, bytes]:
         ("explain logs --out logs/a/syslog", "is also an input"),
         ("explain logs --out both --csv both", "is named for two outputs"),
         (f"inject shop.yaml --fault '{FAULT}' --csv shop.yaml", "is also an input"),
-        (f"inject shop.yaml --fault '{FAULT}' --logs logs", "holds a/syslog"),
+        (f"inject shop.yaml --fault '{FAULT}' --logs logs", "contains a/syslog"),
     ],
 )
 def test_a_command_refuses_before_it_works(
@@ -79,7 +79,7 @@ def test_python_is_guarded_too() -> None:
     for design in ("shop.yaml", sengu.design("shop.yaml")):
         with pytest.raises(sengu.ArgumentError, match=r"out: shop\.yaml: is also an input"):
             sengu.review(design, out="shop.yaml")
-    with pytest.raises(sengu.ArgumentError, match="holds a/syslog"):
+    with pytest.raises(sengu.ArgumentError, match="contains a/syslog"):
         sengu.inject("shop.yaml", FAULT).logs("logs")
     assert _snapshot() == before
 

@@ -53,13 +53,13 @@ def test_an_unknown_name_is_no_attribute() -> None:
         (lambda: sengu.run([], "cloud-2015"), "designs: there are none"),
         (lambda: sengu.run(["deck-redis"] * 2, "cloud-2015"), "two designs are called"),
         (lambda: sengu.run("deck-redis", "cloud-2015", horizon="2"), "horizon: "),
-        (lambda: sengu.run("deck-redis", "cloud-2015", horizon=5), "horizon: expected a text"),
+        (lambda: sengu.run("deck-redis", "cloud-2015", horizon=5), "horizon: expected a string"),
         (lambda: sengu.compare(["deck-redis"], "cloud-2015"), "needs two designs"),
         (lambda: sengu.sweep("deck-redis", "cloud-2015", {}), "nothing to vary"),
         (lambda: sengu.inject("deck-redis", []), "faults: at least one is required"),
         (lambda: sengu.inject("deck-redis", "kil redis@a01 at 60s"), "unknown verb 'kil'"),
         (lambda: sengu.inject("deck-redis", "kill redis@a01 at 60s", until="10s"), "until: "),
-        (lambda: sengu.design("deck-redis").set("sentinel.foo.quorum", object()), "a value is"),
+        (lambda: sengu.design("deck-redis").set("sentinel.foo.quorum", object()), "value must be"),
     ],
 )
 def test_a_wrong_argument_is_told_in_a_line(call: object, told: str) -> None:

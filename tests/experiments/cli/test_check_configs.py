@@ -217,7 +217,7 @@ def test_a_configuration_file_is_no_design(capsys: pytest.CaptureFixture[str]) -
     """Whoever simulates `patroni.yml` itself would be told that 18 keys are missing."""
     Path("patroni.yml").write_text("scope: shop\nname: db1\nbootstrap: {dcs: {ttl: 30}}\n")
     assert main(["faults", "patroni.yml"]) == 2
-    said = "patroni.yml: is a configuration file of Patroni, and no design; make one of it: "
+    said = "patroni.yml: is a configuration file of Patroni, not a design; to convert it, run: "
     assert capsys.readouterr().err == f"{said}sengu design patroni.yml > my-design.yaml\n"
 
 

@@ -317,12 +317,12 @@ def test_what_an_override_makes_wrong_is_the_overrides(
     ("word", "said"),
     [
         ("my-desing", "there is no such design; did you mean 'my-design.yaml'?"),
-        ("x.json", "there is no such design, nor a file 'x.json' here; there are "),
-        ("frob", "there is no such design, nor a file 'frob.yaml' here; there are "),
+        ("x.json", "there is no such design, nor a file 'x.json' here; choose from "),
+        ("frob", "there is no such design, nor a file 'frob.yaml' here; choose from "),
         ("other.json", "there is no such design; did you mean the file './other.json'?"),
-        ("outages.csv", "this is a table; if it lists your outages, make a profile: sengu learn"),
+        ("outages.csv", "this is a CSV file; to build a profile from a list of outages"),
         ("my-design", "there is no such design; did you mean the file 'my-design.yaml'?"),
-        ("results", "there is no such design, and a directory of that name; name one YAML file"),
+        ("results", "this is a directory, not a design; name a YAML file"),
         ("x" * 300, "there is no such design, nor a file 'xxxxx"),
     ],
 )

@@ -64,7 +64,7 @@ def test_programs_get_the_same_profile_as_json(capsys: pytest.CaptureFixture[str
 def test_what_is_missing_is_asked_for(capsys: pytest.CaptureFixture[str]) -> None:
     """A user would get a traceback, or a profile of nothing."""
     assert main(["cuts.csv"]) == 2
-    assert "make a profile: sengu learn cuts.csv --design my-des" in capsys.readouterr().err
+    assert "outages, run: sengu learn cuts.csv --design my-des" in capsys.readouterr().err
     assert main(["learn", "cuts.csv", *YEARS]) == 2
     asked = "'network between zones' struck one of your sites, and how many are there? Say --design"
     assert asked in capsys.readouterr().err

@@ -137,7 +137,7 @@ WRONG_DOCUMENTS = [
     (
         "two documents",
         "name: two\n---\nname: three\n",
-        "2:1: a second document begins here; a spec file holds one",
+        "2:1: a second document begins here; only one is allowed",
     ),
     ("directive", "%YAML 1.1\n---\nname: two\n", "2:1: YAML directives (%) are not allowed"),
     (
@@ -163,12 +163,12 @@ WRONG_DOCUMENTS = [
             "a0: &a0 [x,x,x,x,x,x,x,x,x]\n"
             + "".join(f"a{i}: &a{i} [{','.join([f'*a{i - 1}'] * 9)}]\n" for i in range(1, 10))
         ),
-        "5:30: more than 50,000 values, aliases written out",
+        "5:30: more than 50,000 values after expanding aliases",
     ),
     (
         "long text in many aliases",
         "a: &a " + "x" * 10_000 + "\nb: [" + ",".join(["*a"] * 200) + "]\n",
-        "2:299: more than 1,000,000 characters, aliases written out",
+        "2:299: more than 1,000,000 characters after expanding aliases",
     ),
     (
         "depth by aliases",
@@ -186,12 +186,12 @@ WRONG_DOCUMENTS = [
     (
         "many values",
         "a: [" + "1," * 60_000 + "]\n",
-        "1:99999: more than 50,000 values, aliases written out",
+        "1:99999: more than 50,000 values after expanding aliases",
     ),
     (
         "many keys",
         "".join(f"k{i}: 1\n" for i in range(30_000)),
-        "25000:9: more than 50,000 values, aliases written out",
+        "25000:9: more than 50,000 values after expanding aliases",
     ),
     ("long text", "x" * 1_000_001, "has 1,000,001 characters; the limit is 1,000,000"),
 ]

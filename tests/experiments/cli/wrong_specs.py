@@ -16,7 +16,7 @@ WRONG_SPECS = [
     (
         "unknown key without a near one",
         HEAD + "    colour: red\n",
-        "4:5: unknown key 'colour' in host 'a01'; the keys here are name, site, disk, weights",
+        "4:5: unknown key 'colour' in host 'a01'; valid keys are name, site, disk, weights",
     ),
     (
         "unknown key at the top",
@@ -47,12 +47,12 @@ WRONG_SPECS = [
     (
         "duplicate key",
         HEAD + "note: a\nname: b\n",
-        "5:1: key 'name' is there twice, first on line 1",
+        "5:1: duplicate key 'name', first on line 1",
     ),
     (
         "duplicate key in a flow mapping",
         HEAD + "sentinels: {foo: {quorum: 1, quorum: 2}}\n",
-        "4:30: key 'quorum' is there twice, first on line 4",
+        "4:30: duplicate key 'quorum', first on line 4",
     ),
     ("number as a key", HEAD + "3: x\n", "4:1: key 3 must be text; write it in quotes"),
     (

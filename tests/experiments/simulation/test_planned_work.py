@@ -175,7 +175,7 @@ def test_a_patch_day_is_shrunk_to_the_reboots_that_count(tmp_path: Path) -> None
 def test_planned_work_comes_once_a_day_at_most() -> None:
     """If this fails, a profile plans rounds that never end, or at 25 o'clock."""
     for words, told in {
-        "every: 1h": "once a day at most",
+        "every: 1h": "must be at least 1d",
         "every: 30d, at: 25h": "less than 24h",
     }.items():
         text = f"title: t\nplanned:\n  patch-day: {{{words}, source: chosen}}\n"

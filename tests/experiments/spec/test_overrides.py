@@ -105,7 +105,9 @@ def test_what_a_new_value_contradicts_is_gone(overrides: list[str], law: Law) ->
 )
 def test_two_overrides_that_contradict_each_other_are_refused(overrides: list[str]) -> None:
     """The later one would count without a word, and the study be told with the earlier one."""
-    with pytest.raises(SpecError, match="says otherwise; leave one of them out") as caught:
+    with pytest.raises(
+        SpecError, match=r"conflicts with --set .*; leave one of them out"
+    ) as caught:
         load_profile("evidence-2026", [f"faults.{one}" for one in overrides])
     assert all(f"faults.{one.partition('=')[0]}" in str(caught.value) for one in overrides)
 
@@ -114,7 +116,7 @@ def test_two_overrides_that_contradict_each_other_are_refused(overrides: list[st
     ("given", "told"),
     [
         ("every: {mean: 7d,\nlaw: exponential, events: 2,\nyears: 462}", "(lines 5, 6 and 7)"),
-        ("every: 7d\n, at-boot: 10%", "every or at-boot, and not both (lines 5 and 6)"),
+        ("every: 7d\n, at-boot: 10%", "every or at-boot, not both (lines 5 and 6)"),
         ("every: {law: exponential, mean: 7d,\nmedian: 8d}", "got mean + median (lines 5 and 6)"),
     ],
 )
@@ -170,7 +172,7 @@ def test_values_are_yaml() -> None:
         ("name", "name: expected path=value, such as sentinel.foo.quorum=2"),
         ("=3", ": expected path=value, such as sentinel.foo.quorum=2"),
         ("a..b=3", "a..b: expected path=value, such as sentinel.foo.quorum=2"),
-        ("name=", "name: no value after '='; write null for nothing, '' for empty text"),
+        ("name=", "name: no value after '='; write null for no value, or '' for an empty string"),
         (
             "name=[1",
             "name: this [ is not closed where it should be, before 1:3 (in the value '[1')",

@@ -16,7 +16,7 @@ from pydantic import ValidationError
 import sengu
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.spec.catalogue import find
-from sengu.experiments.spec.completion import completed
+from sengu.experiments.spec.completion import complete_document
 from sengu.experiments.spec.json_schema import editor_schema
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.nodes import plain
@@ -98,7 +98,7 @@ def spec_of(text: str, *overrides: str) -> DesignSpec:
 
 def assumed(text: str) -> dict[str, Any]:
     """What is assumed of a design, by its path."""
-    found = completed(parse_document(text, "d.yaml"), DesignSpec).assumptions
+    found = complete_document(parse_document(text, "d.yaml"), DesignSpec).assumptions
     return {".".join(one.path): one.value for one in found}
 
 
@@ -149,7 +149,7 @@ def test_short_and_long_forms_mix(short: str, long: str) -> None:
 def test_nothing_is_assumed_of_a_design_that_says_all(name: str) -> None:
     """Designs of earlier versions would change their meaning."""
     document = parse_document(find("design", name).text, name)
-    found = completed(document, DesignSpec)
+    found = complete_document(document, DesignSpec)
     assert found.assumptions == ()
     assert found.document == document
 
@@ -277,7 +277,7 @@ def test_a_changed_value_changes_no_other_assumption() -> None:
 @pytest.mark.parametrize("text", WHITEBOARDS.values(), ids=WHITEBOARDS)
 def test_an_assumed_value_that_is_written_down_changes_nothing(text: str) -> None:
     """Who writes down what was assumed anyway would get another system."""
-    spec, found = spec_of(text), completed(parse_document(text, "d.yaml"), DesignSpec)
+    spec, found = spec_of(text), complete_document(parse_document(text, "d.yaml"), DesignSpec)
     # All hosts are a list of names in a short design, and so are instances.
     whole = plain(found.document)
     short = {**plain(parse_document(text, "d.yaml")), "title": whole["title"]}
@@ -309,7 +309,7 @@ applications:
              retry-interval: 1s}
 """
     complete = f"{text}network: {{within-site: {NETWORK['within-site']}}}\n"
-    assert not completed(parse_document(complete, "d.yaml"), DesignSpec).short
+    assert not complete_document(parse_document(complete, "d.yaml"), DesignSpec).short
     assert spec_of(complete) == spec_of(text)
 
 
@@ -406,7 +406,7 @@ def test_editors_take_short_designs(text: str) -> None:
     validator = editor()
     document = parse_document(text, "d.yaml")
     assert not [*validator.iter_errors(plain(document))]
-    assert not [*validator.iter_errors(plain(completed(document, DesignSpec).document))]
+    assert not [*validator.iter_errors(plain(complete_document(document, DesignSpec).document))]
     assert [*validator.iter_errors({**plain(document), "hosts": 5})]
 
 
@@ -431,9 +431,9 @@ def test_a_range_stands_for_each_of_its_names() -> None:
         ("app[20-01]: x", "2:3: 'app[20-01]': the range ends before it begins; write [01-20]"),
         ("app[1-3: x", "2:3: 'app[1-3': write a range as app[01-20] or app[1-3,7]"),
         ("app[01-100]: x", "2:3: 'app[01-100]': 01 and 100 must have as many digits"),
-        ("app[1-3]: [a, b]\n  app2: x", "3:3: 'app2' is there twice, first on line 2"),
-        ("app[1-3]: x[1-2]", "2:13: 'x[1-2]' stands for 2 names, and the key for 3"),
-        ("a[1-9999]: {also: [b[1-9]]}", "2:14: the ranges up to here stand for more than 50,000"),
+        ("app[1-3]: [a, b]\n  app2: x", "3:3: duplicate name 'app2', first on line 2"),
+        ("app[1-3]: x[1-2]", "2:13: 'x[1-2]' expands to 2 names, but its key to 3"),
+        ("a[1-9999]: {also: [b[1-9]]}", "2:14: the ranges so far expand to more than 50,000"),
         ("a[1-999][1-999]: x", "2:3: 'a[1-999][1-999]' stands for 998,001 names"),
     ],
 )

@@ -63,7 +63,7 @@ class Failure(NamedTuple):
     command: Command
     shows: Shows
 
-    def shown_by(self, seed: int) -> bool:
+    def attach_to(self, seed: int) -> bool:
         """Return whether the command shows the failure with this seed."""
         ((done, log),) = trials(replace(self.command, seed=seed), 1)
         return self.shows(done, log)

@@ -495,18 +495,21 @@ def test_a_profile_may_have_these_troubles(fault: str, options: FaultOptions) ->
             "'resolv-conf' needs either every or at-boot",
         ),
         ("fault: resolv-conf; on: hosts; at-boot: 10%", "needs either lasts or repaired-by: crew"),
-        ("fault: kill; on: mysql; at-boot: 10%", "'kill' is over before anything runs again"),
+        (
+            "fault: kill; on: mysql; at-boot: 10%",
+            "'kill' is instantaneous, so it cannot occur at boot",
+        ),
         (
             "fault: cut; on: site-paths; at-boot: 10%; lasts: 1h",
-            "'cut' strikes paths here, which never boot",
+            "'cut' affects links here, and links do not boot",
         ),
         (
             "fault: resolv-conf; on: hosts; at-boot: 10%; lasts: 1h; together: yes",
-            "each host boots by itself; 'at-boot' strikes it alone",
+            "'together' cannot be combined with 'at-boot'",
         ),
         (
             "fault: latent; on: mysql; every: 365d; lasts: 30d; noticed: at-once",
-            "'noticed' pages a crew, and this fault has none",
+            "'noticed' requires repaired-by: crew",
         ),
         (
             "fault: resolv-conf; on: hosts; every: 30d; repaired-by: crew; noticed: at-once",

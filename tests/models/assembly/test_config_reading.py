@@ -387,8 +387,16 @@ bootstrap:
         ("m", "2026-12-15T03:12:11.1Z 0 [ERROR] [MY-010584] [Repl] a", "this is a log of MySQL"),
         ("k", "Dec 15 03:12:11 a Keepalived_vrrp[9]: (a) Entering MASTER STATE", "of keepalived"),
         ("app.log", "2026-12-15 03:12:11 cannot reach postgres://db1/shop", "this is a log;"),
-        ("out.csv", "start,end,cause\n2026-01-03 03:12,2026-01-03 03:55,net\n", "this is a table"),
-        ("outages", "start;end;cause\n03.01.2026 03:12;03.01.2026 03:55;net\n", "this is a table"),
+        (
+            "out.csv",
+            "start,end,cause\n2026-01-03 03:12,2026-01-03 03:55,net\n",
+            "this is a CSV file",
+        ),
+        (
+            "outages",
+            "start;end;cause\n03.01.2026 03:12;03.01.2026 03:55;net\n",
+            "this is a CSV file",
+        ),
     ],
 )
 def test_what_is_no_configuration_is_called_by_its_name(

@@ -75,7 +75,7 @@ def find_chains(
         show_progress(0) as progress,
         worker_map(read_workers(workers), dask, short=True) as map_over,
     ):
-        search.run(budget, map_over, progress.finished_of(budget))
+        search.run(budget, map_over, progress.make_counter(budget))
         findings = search.experiment.map(map_over, partial(_analyse, rates.spec), search.found)
         findings.sort(key=lambda found: (len(found.run.chain.steps), -found.run.harm))
         runs = [finding.run for finding in findings]

@@ -122,6 +122,6 @@ def test_a_host_that_is_left_over_goes() -> None:
 
 def test_a_price_is_a_number() -> None:
     """A typing error would make a change look as if it paid for itself."""
-    with pytest.raises(ValueError, match="host_costs: expected a number from 0"):
+    with pytest.raises(ValueError, match="host_costs: expected a non-negative price"):
         read_prices(-1, 3)
     assert main(["improve", "deck-redis", "--minute-costs", "x"]) == 2
