@@ -1,8 +1,8 @@
 """The `sengu` command line: parses arguments, calls the public functions, prints their answers.
 
 Most commands are generated from questions (`api/question.py`). Each imports what it needs when it
-runs, so ``--help`` never waits for pandas. A user's mistake ends in one line on stderr and exit
-code 2; exit code 1 means that the command ran and the result is bad. Any other exception is a bug.
+runs, so ``--help`` never waits for pandas. A user error prints one line on stderr and exits with
+code 2. Exit code 1 means that the command ran and the result is bad. Any other exception is a bug.
 """
 
 from __future__ import annotations
@@ -35,16 +35,17 @@ PANELS: Final[Mapping[str, Sequence[str]]] = {
     "Analyse real outages": ("explain", "learn"),
     "Inspect stored results (--out)": ("resume", "incidents", "replay", "shrink"),
 }
-"""The groups of ``sengu --help``, in order. Commands that are in none work, but are not listed."""
+"""The groups of ``sengu --help``, in order. Other commands are named only in its epilog."""
 
 
 def application(only: str = "") -> typer.Typer:
-    """Build the application; if ``only`` names a question, with just that command, for speed."""
+    """Build the application; if ``only`` names a question, register just that one, for speed."""
     app = typer.Typer(
         name="sengu",
         cls=CommandGroup,
         rich_markup_mode="markdown",
         context_settings={"help_option_names": ["--help", "-h"]},
+        epilog="Advanced commands: `adjust`, `schema`, `validate`. Each has its own `--help`.",
     )
     app.callback()(sengu)
     selected = [question for question in questions.QUESTIONS if question.name == only]
@@ -61,8 +62,8 @@ def application(only: str = "") -> typer.Typer:
     return app
 
 
-def _print_version(wanted: bool) -> None:
-    if wanted:
+def _print_version(requested: bool) -> None:
+    if requested:
         from sengu.experiments.study.version import program_version
 
         typer.echo(f"sengu {program_version()}")
@@ -88,7 +89,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     if arguments is None:
         # The command owns this process, so it may tune the garbage collector as a worker does.
         collect_between_runs()
-        # pydantic would read the list of all installed packages to find plug-ins.
+        # Otherwise pydantic scans all installed packages for plugins.
         os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     words = sys.argv[1:] if arguments is None else arguments
     prepare_streams()
@@ -100,7 +101,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         return report_os_error(error)
     except Exception as error:
         if arguments is not None:
-            raise  # Called from Python, which wants the traceback.
+            raise  # A Python caller needs the traceback.
         return report_bug(error, words)
     finally:
         if arguments is None:
@@ -115,12 +116,12 @@ def _run_command(words: Sequence[str]) -> int:
         result = typer.main.get_command(application(*words[:1])).main(
             args=[*words], prog_name="sengu", standalone_mode=False
         )
-    except typer.Exit as end:
-        return end.exit_code
-    except SystemExit as end:
-        if not end.code:  # after shell completion
+    except typer.Exit as stop:
+        return stop.exit_code
+    except SystemExit as stop:
+        if not stop.code:  # after shell completion
             return 0
-        # Typer exits, even outside its standalone mode, when the reader of the output has gone.
+        # Typer exits on a broken pipe, even outside its standalone mode.
         raise BrokenPipeError(errno.EPIPE, os.strerror(errno.EPIPE)) from None
     except KeyboardInterrupt:
         result = 130

@@ -20,18 +20,18 @@ SPLITS: Final = "1,8,8"
 """The defaults of those functions, repeated here because importing them is slow."""
 
 _EXECUTION: Final = {
-    "on_error": ("record", "--on-error", "record|raise", "If a run fails: go on, or end the study"),
-    "chunk_runs": (None, "--chunk-runs", "N", "Runs in a chunk"),
+    "on_error": ("record", "--on-error", "record|raise", "Record a failed run, or abort the study"),
+    "chunk_runs": (None, "--chunk-runs", "N", "Runs per chunk"),
 }
 _ENGINE: Final = {
-    "engine": ("fast", "--engine", "fast|naive|audit", "naive and audit check sengu itself"),
+    "engine": ("fast", "--engine", "fast|naive|audit", "naive and audit are for testing sengu"),
 }
 _ESTIMATORS: Final = {
     "estimator": (
         "years",
         "--estimator",
         "NAME",
-        "years; or for the mean of rare events, incident (importance sampling) or splitting",
+        "years or, for the mean of rare events, incident (importance sampling) or splitting",
     ),
     "incidents": (
         INCIDENTS,
@@ -47,7 +47,7 @@ _OPTIONS_READ: Final = {
     "splitting": {"designs", "profile", "metrics", "splits", "seed", "workers", "dask"}
     | {"years", "horizon"},
 }
-"""The options that each estimator reads, beside `_ALWAYS`."""
+"""The options that each estimator reads, in addition to `_ALWAYS`."""
 _ALWAYS: Final = {"estimator", "settings", "scripts", "as_json"}
 
 
@@ -79,11 +79,11 @@ def add_execution_options(command: Callable[..., None]) -> Callable[..., None]:
 
         word = read_choice("on_error", on_error, get_args(OnError))
         advanced = ADVANCED_OPTIONS.get()._replace(on_error=word, chunk_runs=chunk_runs)
-        before = ADVANCED_OPTIONS.set(advanced)
+        token = ADVANCED_OPTIONS.set(advanced)
         try:
             command(**options)
         finally:
-            ADVANCED_OPTIONS.reset(before)
+            ADVANCED_OPTIONS.reset(token)
 
     return extend_options(command, with_execution, _build_options(_EXECUTION, hidden=True))
 
@@ -112,13 +112,13 @@ def add_estimator_options(command: Callable[..., None]) -> Callable[..., None]:
             return
         chosen = read_choice("engine", engine, get_args(Engine))
         only_years = is_given(context, "estimator")
-        before = ADVANCED_OPTIONS.set(
+        token = ADVANCED_OPTIONS.set(
             ADVANCED_OPTIONS.get()._replace(engine=chosen, only_years=only_years)
         )
         try:
             command(context=context, **options)
         finally:
-            ADVANCED_OPTIONS.reset(before)
+            ADVANCED_OPTIONS.reset(token)
 
     return extend_options(
         command,
@@ -148,17 +148,19 @@ def _run_estimator(estimator: str, context: typer.Context, options: Mapping[str,
 
     metric, *others = options["metrics"] or ["downtime"]
     if others:
-        raise UsageError(f"--metric: this estimator takes one; run {others[0][:60]} by itself")
-    named = {
+        raise UsageError(
+            f"--metric: this estimator takes one metric; run {others[0][:60]} separately"
+        )
+    arguments = {
         name: options[name]
         for name in _OPTIONS_READ[estimator] - {"metrics"}
         if is_given(context, name)
     }
-    if "splits" in named:
-        named["splits"] = _parse_integers("--splits", named["splits"])
-    named |= {"metric": metric, "settings": options["settings"] or ()}
+    if "splits" in arguments:
+        arguments["splits"] = _parse_integers("--splits", arguments["splits"])
+    arguments |= {"metric": metric, "settings": options["settings"] or ()}
     with report_early_end(), send_output_to(None if options["as_json"] else lambda part: None):
-        means: Any = (incident_mode if estimator == "incident" else splitting)(**named)
+        means: Any = (incident_mode if estimator == "incident" else splitting)(**arguments)
     if options["as_json"]:
         show_json(means.json())
     else:
@@ -170,5 +172,5 @@ def _parse_integers(option: str, text: str) -> list[int]:
         return [int(word) for word in text.split(",")]
     except ValueError:
         raise UsageError(
-            f"{option}: expected whole numbers from 1 up, for example 1,8,8; got '{text[:60]}'"
+            f"{option}: expected positive whole numbers, for example 1,8,8; got '{text[:60]}'"
         ) from None

@@ -1,6 +1,6 @@
-"""Command dispatch: resolves the first word, which may be a command, a file or a guess.
+"""Command dispatch: resolves the first word, which may be a command, a file or a mistake.
 
-Files go to the command without a name, ``help`` and ``version`` are answered, and an empty command
+Files go to the default command, ``help`` and ``version`` work as commands, and an empty command
 line prints first steps.
 """
 
@@ -32,20 +32,19 @@ _SUGGESTIONS: Final = {
 _SUFFIXES: Final = (".conf", ".cfg", ".cnf", ".yml", ".yaml", ".json", ".hcl")
 _TABLES: Final = (".csv", ".tsv")
 _MAX_FILES, _MAX_BYTES, _MAX_NAMED = 200, 1_000_000, 4
-"""Limits of the search for configuration files when ``sengu`` is typed alone."""
+"""Limits on the search for configuration files when ``sengu`` has no arguments."""
 
 _FIRST_STEPS: Final = """\
-sengu shows how a high-availability design will fail, before you build it. Type
+sengu shows how a high-availability design will fail, before you build it. Try:
 
 {examples}
   sengu --help
       all commands
 """
 _EXAMPLES: Final = {
-    "patroni.yml haproxy.cfg": "your configuration files: what is wrong with them, what each "
-    "failure does",
-    "demo": "a first result without any file, in a minute",
-    "design --template patroni > my-design.yaml": "an example to change",
+    "patroni.yml haproxy.cfg": "check your configuration files and simulate each failure",
+    "demo": "get a first result in a minute, without any files",
+    "design --template patroni > my-design.yaml": "start from an example design",
 }
 
 
@@ -66,7 +65,7 @@ class Command(TyperCommand):
 
 
 class CommandGroup(TyperGroup):
-    """All commands: a signal ends each in one line, and no option is silently dropped."""
+    """The command group: reports a signal in one line, and never drops an option silently."""
 
     def get_params(self, ctx: Any) -> Any:
         """Return the global options, with ``--help``."""
@@ -86,15 +85,15 @@ class CommandGroup(TyperGroup):
         name, command, rest = super().resolve_command(ctx, args)
         if not ctx.resilient_parsing:
             refuse_repeated_options(command, ctx, rest)
-        # A file stands where the name of a command would.
+        # The first argument is a file, so the command has no name.
         return "" if name == FILES else name, command, rest
 
     def _interpret(self, ctx: Any, args: list[str]) -> list[str]:
         word, *rest = args
         if Path(word).suffix.lower() in _TABLES and Path(word).is_file():
-            typed = f"sengu learn {shlex.quote(word)} --design my-design.yaml"
+            command = f"sengu learn {shlex.quote(word)} --design my-design.yaml"
             raise UsageError(
-                f"{word}: is a table; if it lists your outages, make a profile: {typed}"
+                f"{word}: is a table; to build a profile from a list of outages, run: {command}"
             )
         if _is_known(word):
             return [FILES, *args]
@@ -113,15 +112,17 @@ class CommandGroup(TyperGroup):
         if word in _SUGGESTIONS:
             raise UsageError(f"there is no command '{word}'; try sengu {_SUGGESTIONS[word]}")
         if (Path(word) / "spec.json").is_file():
-            raise UsageError(f"{word}: is a study; to read it: sengu resume {shlex.quote(word)}")
+            raise UsageError(
+                f"{word}: is a results directory; to read it, run: sengu resume {shlex.quote(word)}"
+            )
         if Path(word).is_dir():
             return [FILES, *args]
         if Path(word).suffix in _SUFFIXES or "/" in word:
             from sengu.models.base.files.errors import without_secrets
             from sengu.models.base.spec.quantities import did_you_mean
 
-            near = did_you_mean(word, [*map(str, _list_candidates())])
-            raise UsageError(f"{without_secrets(word)}: no such file{near}")
+            hint = did_you_mean(word, [*map(str, _list_candidates())])
+            raise UsageError(f"{without_secrets(word)}: no such file{hint}")
         return self._refuse_misspelt(args)
 
     def _refuse_misspelt(self, args: list[str]) -> list[str]:
@@ -130,9 +131,9 @@ class CommandGroup(TyperGroup):
         from sengu.models.base.spec.quantities import nearest
 
         known = [*shipped("design"), *shipped("profile")]
-        if near := nearest(args[0], known):
+        if suggestion := nearest(args[0], known):
             raise UsageError(
-                f"there is no command or design '{args[0][:60]}'; did you mean '{near}'?"
+                f"there is no command or design '{args[0][:60]}'; did you mean '{suggestion}'?"
             )
         return args
 
@@ -141,13 +142,13 @@ class CommandGroup(TyperGroup):
         return [item for item in super().shell_complete(ctx, incomplete) if item.value != FILES]
 
     def invoke(self, ctx: Any) -> Any:
-        """Run the command, and end it in one line if a signal comes."""
+        """Run the command, and report a terminating signal in one line."""
         try:
             with terminations_raised(), warnings.catch_warnings():
                 warnings.showwarning = _print_warning
                 return super().invoke(ctx)
-        except Terminated as end:
-            raise StoppedError("terminated", end.exit_code) from None
+        except Terminated as termination:
+            raise StoppedError("terminated", termination.exit_code) from None
         except KeyboardInterrupt:
             raise StoppedError("interrupted", 130) from None
 
@@ -155,16 +156,16 @@ class CommandGroup(TyperGroup):
 def format_first_steps() -> str:
     """Return first steps, with the configuration files of this directory if there are any."""
     examples = dict(_EXAMPLES)
-    own = [*islice(filter(_is_configuration, _list_candidates()), _MAX_NAMED)]
-    if own:
+    local_files = [*islice(filter(_is_configuration, _list_candidates()), _MAX_NAMED)]
+    if local_files:
         purpose = examples.pop("patroni.yml haproxy.cfg")
-        examples = {shlex.join(map(str, own)): purpose, **examples}
+        examples = {shlex.join(map(str, local_files)): purpose, **examples}
     lines = "\n".join(f"  sengu {words}\n      {purpose}" for words, purpose in examples.items())
     return _FIRST_STEPS.format(examples=lines).rstrip()
 
 
 def _is_known(word: str) -> bool:
-    """Whether it is a file, or the name of a design or profile."""
+    """Return whether the word is a file, or the name of a shipped design or profile."""
     if Path(word).is_file():
         return True
     from sengu.experiments.spec.shipped import shipped
@@ -174,8 +175,8 @@ def _is_known(word: str) -> bool:
 
 def _list_candidates() -> Iterator[Path]:
     """Yield the files of this directory that may be configuration, sorted."""
-    found = (path for path in Path().iterdir() if path.suffix in _SUFFIXES and path.is_file())
-    yield from sorted(islice(found, _MAX_FILES))
+    paths = (path for path in Path().iterdir() if path.suffix in _SUFFIXES and path.is_file())
+    yield from sorted(islice(paths, _MAX_FILES))
 
 
 def _is_configuration(path: Path) -> bool:
@@ -189,5 +190,5 @@ def _is_configuration(path: Path) -> bool:
 
 
 def _print_warning(message: Warning | str, *_: object, **__: object) -> None:
-    """Print a warning as one line, without the place in the source that raised it."""
+    """Print a warning on one line, without its source location."""
     typer.echo(f"sengu: note: {message}", err=True)

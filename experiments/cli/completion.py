@@ -1,6 +1,6 @@
 """Shell completion of design and profile names, and of YAML files.
 
-``sengu --install-completion`` switches it on.
+``sengu --install-completion`` enables it.
 """
 
 from __future__ import annotations
@@ -30,14 +30,14 @@ def _match_shipped(kind: Kind, incomplete: str) -> list[str]:
 
 
 def _match_files(incomplete: str) -> Iterator[str]:
-    """Yield the YAML files and folders with this prefix, spelled as it was typed."""
-    folder = incomplete.rpartition("/")[0]
-    directory = Path(folder or ("/" if incomplete.startswith("/") else "."))
+    """Yield the YAML files and directories with this prefix, spelled as it was typed."""
+    parent = incomplete.rpartition("/")[0]
+    directory = Path(parent or ("/" if incomplete.startswith("/") else "."))
     if not directory.is_dir():
         return
-    typed = incomplete.removesuffix(incomplete.rpartition("/")[2])
+    prefix = incomplete.removesuffix(incomplete.rpartition("/")[2])
     for path in sorted(islice(directory.iterdir(), _MAX_ENTRIES)):
-        name = f"{typed}{path.name}"
+        name = f"{prefix}{path.name}"
         if name.startswith(incomplete) and not path.name.startswith("."):
             if path.is_dir():
                 yield f"{name}/"

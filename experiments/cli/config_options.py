@@ -44,7 +44,7 @@ Clients = Annotated[
 
 
 def parse_clients(names: list[str]) -> list[str]:
-    """Parse ``--client``; raises ArgumentError for an unknown client library."""
+    """Parse ``--client``; raise ArgumentError for an unknown client library."""
     from sengu.experiments.api.arguments import read_choice
     from sengu.models.application.clients import CLIENTS
 

@@ -1,6 +1,6 @@
 """``sengu demo``: a first result without any input, and the next commands to try.
 
-Two designs that differ in one setting meet the same faults (common random numbers). The conclusions
+Two designs that differ in one setting get the same faults (common random numbers). The conclusions
 are computed from the tables.
 """
 
@@ -28,21 +28,21 @@ DESIGNS: Final = ("deck-redis", "deck-redis-never-moved")
 PROFILE: Final = "cloud-2015"
 YEARS: Final = 100
 FIRST_YEARS: Final = 5
-"""A few seconds' work, so that a first number is there before the reader wonders."""
+"""The size of a first pass that takes a few seconds, so that output appears early."""
 
 OUT: Final = Path("demo-output")
 FAULT: Final = "cut east-west at 60s for 45s"
 
-_WHAT: Final = f"""\
-Redis with a master and a replica at two sites, watched by three Sentinels.
-Hosts and programs crash, and the link between the sites fails now and then.
+_INTRODUCTION: Final = f"""\
+Redis with a master and a replica at two sites, monitored by three Sentinels.
+Hosts and programs crash, and the link between the sites fails occasionally.
 
   {DESIGNS[0]}
       After each failover an operator moves a Sentinel to the other site.
   {DESIGNS[1]}
-      Nobody does. Nothing else differs, and both meet the same faults.
+      The Sentinels are never moved. Otherwise the designs and their faults are identical.
 
-What is that work worth?
+Is that manual step worth it?
 """
 
 COMPARED: Final = ("downtime", "failovers-false", "split-brain")
@@ -87,37 +87,37 @@ def demo(
     # The demo has no --force: it replaces its own earlier results, and never another study.
     force = out == OUT or (out / "incident.png").exists() or not (out / SPEC).exists()
     claim_directory(out, force=force, study=build_study(DESIGNS, PROFILE, years=years))
-    how = build_execution(workers)
+    execution = build_execution(workers)
     with stream_output():
-        show([_WHAT])
-        first, _ = simulate_designs(DESIGNS, PROFILE, how, years=FIRST_YEARS)
+        show([_INTRODUCTION])
+        first, _ = simulate_designs(DESIGNS, PROFILE, execution, years=FIRST_YEARS)
         show(
             [
                 _summarise_first_years(first),
                 f"Now {years} years of each, for narrower confidence intervals ...\n",
             ]
         )
-        result, _ = simulate_designs(DESIGNS, PROFILE, how, out, force=force, years=years)
+        result, _ = simulate_designs(DESIGNS, PROFILE, execution, out, force=force, years=years)
     results = Results(result)
     show([*results.parts(), "", *draw_conclusions(result.tables.runs, result.summaries()), ""])
     downtime = results.figure("ccdf").save(out / "downtime.png")
     incident = inject(DESIGNS[0], FAULT, until="300s").timeline().save(out / "incident.png")
     show(
         [
-            f"{downtime}: how bad a year can get",
+            f"{downtime}: the distribution of annual downtime",
             f"{incident}: what happens when the link fails for 45 s",
             "",
             "Next steps",
             f"  sengu compare {' '.join(DESIGNS)} --profile {PROFILE} --decide downtime",
-            "      which one is down less, however long it takes to know",
+            "      simulate until it is clear which design has less downtime",
             f"  sengu incidents {quote(str(out))}",
-            "      the worst outages of these years, and what began each",
+            "      list the worst outages and their causes",
             f'  sengu inject {DESIGNS[0]} --fault "kill redis@a01 at 60s"',
-            "      one crash of the master, second by second",
+            "      follow one crash of the master, second by second",
             '  sengu inject patroni-3-hosts --fault "down a at 60s for 5min"',
-            "      the same for PostgreSQL with Patroni; sengu list has all designs",
+            "      the same for PostgreSQL with Patroni; sengu list shows all designs",
             f"  sengu show {DESIGNS[0]} > my-design.yaml",
-            f"      a design to change; sengu run my-design.yaml --profile {PROFILE} tries it",
+            f"      edit this copy, then: sengu run my-design.yaml --profile {PROFILE}",
         ]
     )
     ending = derive_exit_status(result)
@@ -127,12 +127,12 @@ def demo(
 
 
 def _summarise_first_years(result: StudyResult) -> str:
-    """Return only the confidence interval of each design's downtime: too few years for a mean."""
+    """Format each design's downtime as an interval only; there are too few years for a mean."""
     from sengu.experiments.results.metrics import DOWNTIME
 
     lines = (
-        f"\n  {one.design}: {one.numbers[DOWNTIME.number].ci(format_minutes) + ' a year'}"
-        for one in result.summaries()
+        f"\n  {summary.design}: {summary.numbers[DOWNTIME.number].ci(format_minutes) + ' a year'}"
+        for summary in result.summaries()
     )
     return f"A first look at {FIRST_YEARS} years, too few to rank the downtime:{''.join(lines)}"
 
@@ -143,5 +143,7 @@ def draw_conclusions(runs: pd.DataFrame, summaries: Sequence[DesignSummary] = ()
     from sengu.experiments.study.analysis.paired_comparison import ranking_by
     from sengu.experiments.study.analysis.verdict import verdicts
 
-    found = (ranking_by(runs, summaries, metric_of(word)) for word in COMPARED)
-    return [f"{one.text()}." for ranking in found if ranking for one in verdicts(ranking)]
+    rankings = (ranking_by(runs, summaries, metric_of(word)) for word in COMPARED)
+    return [
+        f"{verdict.text()}." for ranking in rankings if ranking for verdict in verdicts(ranking)
+    ]

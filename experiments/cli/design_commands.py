@@ -64,8 +64,8 @@ def show(
 ) -> None:
     """Print a design with every default filled in and every assumption marked.
 
-    The output is a design file again: save it, change it, run it. With `--profile`, comments at its
-    end list each fault with its targets, its rate and the source of that rate.
+    The output is itself a design file, which you can save, edit and run. With `--profile`, trailing
+    comments list each fault with its targets, its rate and the source of that rate.
 
     For a results directory it prints the designs and profiles that were run; for a profile, its
     file.
@@ -82,7 +82,7 @@ def show(
 
     if design not in shipped("design") and os.path.isfile(os.path.join(design, SPEC)):
         if overrides:
-            raise UsageError(f"--set: changes a design, and {design} holds a study")
+            raise UsageError(f"--set: applies to a design, but {design} is a results directory")
         typer.echo("\n---\n".join(_format_study(Path(design), profile)))
         return
     document = document_of(design)
@@ -94,10 +94,10 @@ def show(
     refuse_repeated_paths("--set", overrides or [])
     for_design, for_profile = split_overrides(overrides or [])
     if for_profile and not profile:
-        raise UsageError("--set profile...: is for --profile, which is not given")
+        raise UsageError("--set profile...: requires --profile")
     document = find("design", design)
-    spec, whole = read_spec(document.root(), DesignSpec, for_design, folder=document.folder)
-    lines = list(_format_design(document.name, spec, assumption_comments(whole.assumptions)))
+    spec, completed = read_spec(document.root(), DesignSpec, for_design, folder=document.folder)
+    lines = list(_format_design(document.name, spec, assumption_comments(completed.assumptions)))
     if profile:
         lines += _format_profile(*load_profile(profile, for_profile), spec)
     typer.echo("\n".join(lines))
@@ -115,22 +115,24 @@ def _format_study(directory: Path, profile: str) -> Iterator[str]:
         points = tuple(point for point in points if point.profile_name == profile)
     while points:
         name, design = points[0].design_name, points[0].design
-        same = [point for point in points if (point.design_name, point.design) == (name, design)]
-        points = tuple(point for point in points if point not in same)
+        matching = [
+            point for point in points if (point.design_name, point.design) == (name, design)
+        ]
+        points = tuple(point for point in points if point not in matching)
         lines = list(_format_design(name, design))
-        for point in same:
+        for point in matching:
             lines += _format_profile(point.profile_name, point.profile, design)
         yield "\n".join(lines)
 
 
 def _format_design(
-    name: str, design: DesignSpec, beside: Mapping[tuple[str, ...], str] | None = None
+    name: str, design: DesignSpec, comments: Mapping[tuple[str, ...], str] | None = None
 ) -> tuple[str, str]:
     from sengu.experiments.spec.resolved import resolved_yaml
 
-    own = "; where it says assumed, put in your own values" if beside else ""
-    head = f"# design {name}, every default filled in{own}"
-    return head, resolved_yaml(design, beside, ranges=True).rstrip("\n")
+    hint = "; replace the values marked as assumed with your own" if comments else ""
+    head = f"# design {name}, every default filled in{hint}"
+    return head, resolved_yaml(design, comments, ranges=True).rstrip("\n")
 
 
 def _format_profile(name: str, profile: ProfileSpec, design: DesignSpec) -> Iterator[str]:
@@ -153,9 +155,9 @@ def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec) -> Iterator[
     yield ""
     yield f"{cause}: {fault.in_words}"
     targets = targets_of(fault, design)
-    at_once = ", all at once" if fault.together and len(targets) > 1 else ""
-    struck = f"{', '.join(targets)}{at_once}" if targets else "nothing in this design"
-    yield f"  strikes {struck}"
+    together = ", all at once" if fault.together and len(targets) > 1 else ""
+    affected = f"{', '.join(targets)}{together}" if targets else "nothing in this design"
+    yield f"  affects {affected}"
     yield f"  {', '.join(filter(None, (fault.begins, fault.ends)))}"
     yield f"  source: {fault.source}"
 
@@ -166,7 +168,7 @@ def _format_people(people: PeopleSpec) -> Iterator[str]:
 
     yield ""
     yield f"people: a crew of {people.crew}"
-    yield from (f"  {what}: {law_to_text(law)}" for what, law in operator_tasks(people).items())
+    yield from (f"  {task}: {law_to_text(law)}" for task, law in operator_tasks(people).items())
     yield f"  source: {people.source}"
 
 
@@ -190,5 +192,5 @@ def schema(
         "profile": ProfileSpec,
     }
     if kind not in models:
-        raise UsageError(f"schema of what? expected design or profile, got '{kind[:60]}'")
+        raise UsageError(f"schema: expected design or profile, got '{kind[:60]}'")
     show_json(editor_schema(models[kind]))

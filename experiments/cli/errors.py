@@ -23,7 +23,7 @@ from sengu.models.base.errors import SenguError
 
 
 class UsageError(SenguError):
-    """A command line that cannot be used."""
+    """An invalid command line."""
 
 
 class StoppedError(SenguError):
@@ -39,7 +39,7 @@ def report_error(error: Exception) -> int | None:
     if isinstance(error, SenguError):
         return _fail(_format_error(error), error.exit_code)
     if isinstance(error, MemoryError):
-        return _fail("sengu: there is not enough memory; fewer --workers need less", 1)
+        return _fail("sengu: out of memory; try fewer --workers", 1)
     # Typer's own errors (unknown option, bad value), wherever this version of typer defines them.
     format_message = getattr(error, "format_message", None)
     return None if format_message is None else _report_usage(error, str(format_message()))
@@ -58,7 +58,7 @@ def _report_usage(error: Exception, message: str) -> int:
         # Called without a command: the help has been printed.
         return 2
     context, parameter = getattr(error, "ctx", None), getattr(error, "param", None)
-    # These two options take any text, so their only error is to be missing.
+    # These two options accept any string, so they can only be wrong by being missing.
     suggest = {"profile": _suggest_profile, "faults": _suggest_fault}
     if parameter is not None and parameter.name in suggest:
         message += suggest[parameter.name](_find_design(context))
@@ -82,11 +82,11 @@ def _suggest_profile(design: str | None) -> str:
     from sengu.models.base.files.errors import SpecError
 
     try:
-        fits = sites_of(load_design(design or "patroni-3-sites")[1])
+        match = sites_of(load_design(design or "patroni-3-sites")[1])
     except SpecError:
-        fits = sites_of(load_design("patroni-3-sites")[1])
-    why = f", as {fits.why}" if fits.why else ""
-    return f" It says what goes wrong, and how often: try --profile {fits.profile}{why}."
+        match = sites_of(load_design("patroni-3-sites")[1])
+    why = f", as {match.why}" if match.why else ""
+    return f" It sets the faults and their rates: try --profile {match.profile}{why}."
 
 
 def _suggest_fault(design: str | None) -> str:
@@ -99,7 +99,7 @@ def _suggest_fault(design: str | None) -> str:
         host = first_store(load_design(design)[1]) if design else ""
     except SpecError:
         host = ""
-    return f' It says what goes wrong: try --fault "down {host or "a01"} at 60s for 5min".'
+    return f' It names the fault to inject: try --fault "down {host or "a01"} at 60s for 5min".'
 
 
 def _fail(text: str, code: int) -> int:
@@ -110,8 +110,7 @@ def _fail(text: str, code: int) -> int:
 def prepare_streams() -> None:
     """Replace closed standard streams, and escape characters that their encoding lacks.
 
-    Writing to a closed standard output fails, as for any closed file; error messages that nobody
-    can read are dropped.
+    Writing to a closed stdout then fails with an OSError; messages to a closed stderr are dropped.
     """
     if cast("TextIO | None", sys.stdout) is None:
         sys.stdout = _open_unwritable()
@@ -123,7 +122,7 @@ def prepare_streams() -> None:
 
 
 def _open_unwritable() -> TextIO:
-    """Open a stream that rejects writes; it also keeps other files off the closed descriptor."""
+    """Open a stream that rejects writes, and so stop other files from reusing the descriptor."""
     return open(os.open(os.devnull, os.O_RDONLY), "w", encoding="utf-8")
 
 
@@ -136,9 +135,9 @@ def report_os_error(error: OSError) -> int:
     if error.errno == errno.EPIPE:
         return 141
     reason = (error.strerror or str(error)).lower()
-    where = "the output" if error.filename is None else os.fsdecode(error.filename)
+    subject = "the output" if error.filename is None else os.fsdecode(error.filename)
     with suppress(OSError):
-        typer.echo(f"sengu: {where}: {reason}", err=True)
+        typer.echo(f"sengu: {subject}: {reason}", err=True)
     return 1 if error.filename is None else 2
 
 
@@ -148,21 +147,21 @@ def report_bug(error: Exception, words: Sequence[str]) -> int:
     from sengu.models.base.files.errors import without_secrets
 
     summary = f"{type(error).__name__}: {' '.join(str(error).split())[:200]}"
-    typed = without_secrets(shlex.join(["sengu", *words]))
+    command = without_secrets(shlex.join(["sengu", *words]))
     report = (
         f"sengu {program_version()}, Python {sys.version.split()[0]}, {sys.platform}\n"
-        f"{typed}\n\n{''.join(traceback.format_exception(error))}"
+        f"{command}\n\n{''.join(traceback.format_exception(error))}"
     )
     try:
-        number, place = tempfile.mkstemp(prefix="sengu-error-", suffix=".txt")
-        with open(number, "w", encoding="utf-8", errors="backslashreplace") as file:
+        descriptor, location = tempfile.mkstemp(prefix="sengu-error-", suffix=".txt")
+        with open(descriptor, "w", encoding="utf-8", errors="backslashreplace") as file:
             file.write(report)
     except OSError:
         typer.echo(report, err=True)
-        place = "the text above"
+        location = "the text above"
     typer.echo(
-        f"sengu: a defect of sengu, not of your files ({summary}). Please report it, with {place} "
-        "and the files that you gave",
+        f"sengu: internal error ({summary}). This is a bug in sengu, not in your files. "
+        f"Please report it, with {location} and your input files",
         err=True,
     )
     return 1
@@ -177,7 +176,7 @@ def flush_stderr() -> None:
 
 
 def _discard(stream: TextIO) -> None:
-    """Send what is still buffered to the null device: Python would retry, and complain, at exit."""
+    """Send buffered output to the null device, or Python would retry and complain at exit."""
     with suppress(OSError, ValueError):
         null = os.open(os.devnull, os.O_WRONLY)
         os.dup2(null, stream.fileno())

@@ -1,6 +1,6 @@
 """Common option types, and the parsing and checking of their values.
 
-An option that takes one value is refused if it is given twice: nobody could say which was meant.
+An option that takes one value is rejected if it is given twice, because the intent is ambiguous.
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ def profile_option(*, multiple: bool, optional: bool) -> Any:
 
 
 def is_given(context: typer.Context, option: str) -> bool:
-    """Whether an option was typed."""
+    """Return whether an option was given on the command line."""
     source = context.get_parameter_source(option)
     return source is not None and source.name == "COMMANDLINE"
 
@@ -80,45 +80,45 @@ def extend_options(
 ) -> Callable[..., None]:
     """Give ``wrapper`` the signature of ``command``, with more options.
 
-    ``added``: the annotation and the default of each.
+    ``added`` has the annotation and the default of each new option.
     """
-    plain = inspect.signature(command, eval_str=True)
+    original = inspect.signature(command, eval_str=True)
     kind = inspect.Parameter.KEYWORD_ONLY
-    more = [
+    extra = [
         inspect.Parameter(name, kind, default=default, annotation=annotation)
         for name, (annotation, default) in added.items()
     ]
-    made = wraps(command)(wrapper)
-    signature = plain.replace(parameters=[*plain.parameters.values(), *more])
-    made.__signature__ = signature  # type: ignore[attr-defined]
-    made.__annotations__ = {
+    extended = wraps(command)(wrapper)
+    signature = original.replace(parameters=[*original.parameters.values(), *extra])
+    extended.__signature__ = signature  # type: ignore[attr-defined]
+    extended.__annotations__ = {
         name: parameter.annotation for name, parameter in signature.parameters.items()
     }
-    return made
+    return extended
 
 
 def read_share(option: str, text: str) -> float:
-    """Parse ``5%`` or ``0.05``, also with a decimal comma; raises UsageError for other text."""
+    """Parse ``5%`` or ``0.05``, also with a decimal comma; raise UsageError for other text."""
     words = text.strip()[:60]
     number = words.removesuffix("%").replace(",", ".")
     try:
         share = float(number)
     except ValueError:
-        raise UsageError(f"{option}: expected a share such as 5%, got '{words}'") from None
-    # 99.95 without a sign means percent.
+        raise UsageError(f"{option}: expected a percentage such as 5%, got '{words}'") from None
+    # A number above 1, such as 99.95, is a percentage even without the sign.
     return share / 100.0 if words.endswith("%") or share > 1 else share
 
 
 def refuse_repeated_options(command: Any, parent: Any, words: Sequence[str]) -> None:
     """Raise UsageError for an option among ``words`` that takes one value and was given several."""
     context = command.context_class(command, info_name=command.name, parent=parent)
-    given = command.make_parser(context).parse_args(args=[*words])[2]
-    for option in given:
-        counts_once = option.param_type_name == "option" and not option.multiple
-        if counts_once and not option.is_flag and given.count(option) > 1:
+    parsed = command.make_parser(context).parse_args(args=[*words])[2]
+    for option in parsed:
+        is_single = option.param_type_name == "option" and not option.multiple
+        if is_single and not option.is_flag and parsed.count(option) > 1:
             raise UsageError(
-                f"{command.name} {option.opts[0]}: is given {given.count(option)} times, but takes "
-                "one value"
+                f"{command.name} {option.opts[0]}: is given {parsed.count(option)} times, "
+                "but takes one value"
             )
 
 

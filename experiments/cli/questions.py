@@ -1,4 +1,4 @@
-"""Commands generated from questions: a new one is a package, and an entry in `QUESTIONS`."""
+"""Commands generated from questions. To add one, write its package and list it in `QUESTIONS`."""
 
 from __future__ import annotations
 
@@ -104,27 +104,31 @@ def _build_command(question: Question) -> Callable[..., None]:
     """Build the function that typer calls, with a parameter for each argument of the question."""
     subject, *options = arguments = question.arguments
 
-    def command(*, context: typer.Context, as_json: bool = False, **typed: Any) -> None:
+    def command(*, context: typer.Context, as_json: bool = False, **raw: Any) -> None:
         given = [option for option in options if is_given(context, option.name)]
-        files: Any = typed[subject.name] or []
-        wanted = {file: path for file in question.writes if (path := typed[_parameter_of(file)])}
-        _check_options(options, given, typed)
-        for file in wanted:
+        files: Any = raw[subject.name] or []
+        outputs = {file: path for file in question.writes if (path := raw[_parameter_of(file)])}
+        _check_options(options, given, raw)
+        for file in outputs:
             _check_file_option(file, files, [option.name for option in given])
-        # An optional argument that was not typed is left for the question to choose.
+        # For an omitted optional argument, the question chooses the value.
         values = {option.name: None for option in options if option.type.is_optional}
-        values |= {option.name: _parse(option, typed[option.name]) for option in given}
-        with _guard_files(wanted), _name_flags_in_errors(options), collect_provenance() as read:
+        values |= {option.name: _parse(option, raw[option.name]) for option in given}
+        with (
+            _guard_files(outputs),
+            _name_flags_in_errors(options),
+            collect_provenance() as provenance,
+        ):
             if _accepts_configs(subject):
-                files = _load_design(files, {name: typed[name] or [] for name in _PARSERS})
+                files = _load_design(files, {name: raw[name] or [] for name in _PARSERS})
             with stream_output(silent=as_json) as printed:
                 answer = question.ask(*(files if subject.is_variadic else [files]), **values)
-                views = (view.made for view in question.prints if typed[view.made])
+                views = (view.made for view in question.prints if raw[view.made])
                 if as_json:
-                    show_json(with_provenance(answer.json(), read))
+                    show_json(with_provenance(answer.json(), provenance))
                 else:
                     _print_answer(answer, next(views, "printed"), printed)
-                _write_files(answer, wanted)
+                _write_files(answer, outputs)
         code, reasons = answer.ending
         for line in reasons if code or not as_json else ():
             print_note(line)
@@ -144,12 +148,12 @@ def _build_command(question: Question) -> Callable[..., None]:
 
 
 def _accepts_configs(argument: Argument) -> bool:
-    """Whether the command takes configuration files where the function takes one design."""
+    """Return whether the command takes configuration files where the function takes a design."""
     return argument.name == "of" and argument.type.role is Role.DESIGN
 
 
 def _load_design(files: list[str], described: Mapping[str, list[str]]) -> object:
-    """Return the one word that names a design, or the design drafted from files and folders."""
+    """Return the name of a design, or a design drafted from configuration files."""
     from sengu.experiments.api.design_input import DesignInput
     from sengu.experiments.api.designs import parse_design
     from sengu.experiments.spec.configs.drafts.every import drafted
@@ -161,8 +165,8 @@ def _load_design(files: list[str], described: Mapping[str, list[str]]) -> object
         return files[0]
     parsed = {name: _PARSERS[name](values) for name, values in described.items()}
     deployment = DesignInput.of(files, **parsed).deployment
-    assert deployment is not None  # beside a design, these options are refused
-    print_note(f"what is assumed stands on top of: sengu design {join(words)} > {_DRAFT_NAME}")
+    assert deployment is not None  # these options are rejected with a design
+    print_note(f"to see what was assumed, run: sengu design {join(words)} > {_DRAFT_NAME}")
     return parse_design(drafted(deployment), _DRAFT_NAME).named("design")
 
 
@@ -219,7 +223,7 @@ def _build_view_parameter(view: ViewOption) -> inspect.Parameter:
 
 
 def _parameter_of(file: FileOption) -> str:
-    """Name the parameter of a file option; the question may have an argument of its plain name."""
+    """Name the parameter of a file option; the suffix avoids a clash with the question's own."""
     return f"{file.name.replace('-', '_')}_file"
 
 
@@ -228,26 +232,26 @@ def _keyword(name: str, annotation: Any, default: Any) -> inspect.Parameter:
     return inspect.Parameter(name, kind, default=default, annotation=annotation)
 
 
-def _parse(option: Argument, typed: Any) -> Any:
-    """Convert what was typed into the value that the question takes."""
+def _parse(option: Argument, raw: Any) -> Any:
+    """Convert a command-line value to the value that the question takes."""
     if option.type.role is Role.SHARE:
-        return read_share(option.flag, typed)
-    return _PARSERS[option.name](typed) if option.name in _PARSERS and not option.is_own else typed
+        return read_share(option.flag, raw)
+    return _PARSERS[option.name](raw) if option.name in _PARSERS and not option.is_own else raw
 
 
 def _check_options(
-    options: Sequence[Argument], given: Sequence[Argument], typed: Mapping[str, Any]
+    options: Sequence[Argument], passed: Sequence[Argument], raw: Mapping[str, Any]
 ) -> None:
     """Raise UsageError for an option that lacks its companion, or that repeats a path."""
     flags = {option.name: option.flag for option in options}
-    names = {option.name for option in given}
-    for option in given:
+    names = {option.name for option in passed}
+    for option in passed:
         needed = [name for name in NEEDS.get(option.name, ()) if name in flags]
         if needed and not option.is_own and names.isdisjoint(needed):
             companions = " or ".join(flags[name] for name in needed)
-            raise UsageError(f"{option.flag}: is for {companions}, which is not given")
+            raise UsageError(f"{option.flag}: requires {companions}")
         if option.name == "settings" or option.type.role is Role.VARIATIONS:
-            refuse_repeated_paths(option.flag, typed[option.name])
+            refuse_repeated_paths(option.flag, raw[option.name])
 
 
 def _check_file_option(file: FileOption, inputs: Any, given: Sequence[str]) -> None:
@@ -260,24 +264,24 @@ def _check_file_option(file: FileOption, inputs: Any, given: Sequence[str]) -> N
 
         words = as_list(inputs)
         if not Path(words[0]).is_dir() and is_design(words):
-            raise UsageError(f"{file.flag}: is for configuration files, and this is a design")
+            raise UsageError(f"{file.flag}: applies to configuration files, not to a design")
 
 
-def _guard_files(wanted: Mapping[FileOption, Path]) -> AbstractContextManager[None]:
+def _guard_files(outputs: Mapping[FileOption, Path]) -> AbstractContextManager[None]:
     from sengu.experiments.api.outputs import guard_outputs
 
-    return guard_outputs([(file.name, path, file.kind) for file, path in wanted.items()])
+    return guard_outputs([(file.name, path, file.kind) for file, path in outputs.items()])
 
 
-def _write_files(answer: Answer, wanted: Mapping[FileOption, Path]) -> None:
+def _write_files(answer: Answer, outputs: Mapping[FileOption, Path]) -> None:
     """Write the requested files, and print the next steps."""
     from sengu.experiments.api.arguments import writing_to
 
-    if wanted and answer.has_files:
-        for file, path in wanted.items():
+    if outputs and answer.has_files:
+        for file, path in outputs.items():
             with writing_to(file.name, path):
                 _write_file(answer, file, path)
-        for line in answer.next_steps({file.name: path for file, path in wanted.items()}):
+        for line in answer.next_steps({file.name: path for file, path in outputs.items()}):
             print_note(line)
 
 

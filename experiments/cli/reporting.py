@@ -25,12 +25,12 @@ def print_note(line: str) -> None:
 def stream_output(*, silent: bool = False) -> Iterator[list[Part]]:
     """Print parts of the answer as the block emits them, and report an early end in one line.
 
-    Yields the parts that were printed; with ``silent`` only the result is wanted.
+    Yields the parts that were printed. With ``silent``, nothing is printed early.
     """
 
     def print_at_once(part: Part) -> None:
         show([part])
-        sys.stdout.flush()  # for a reader behind a pipe
+        sys.stdout.flush()  # stdout may be a pipe
 
     with (
         report_early_end(),
@@ -51,19 +51,19 @@ def report_early_end() -> Iterator[None]:
         raise
     except StudyError as error:
         raise StoppedError(f"{error}{_suggest_resume(error)}", 1) from None
-    except Terminated as end:
-        raise StoppedError(f"terminated{_suggest_resume(end)}", end.exit_code) from None
-    except KeyboardInterrupt as end:
-        raise StoppedError(f"interrupted{_suggest_resume(end)}", 130) from None
+    except Terminated as stop:
+        raise StoppedError(f"terminated{_suggest_resume(stop)}", stop.exit_code) from None
+    except KeyboardInterrupt as stop:
+        raise StoppedError(f"interrupted{_suggest_resume(stop)}", 130) from None
 
 
-def _suggest_resume(end: BaseException) -> str:
+def _suggest_resume(stop: BaseException) -> str:
     from sengu.experiments.study.chunk_files import runs_in
     from sengu.experiments.study.storage import is_unfinished
     from sengu.models.script.code import given_files, option_for
 
-    place: Path | None = getattr(end, "place", None)
-    if place is None or not is_unfinished(place):
+    directory: Path | None = getattr(stop, "place", None)
+    if directory is None or not is_unfinished(directory):
         return ""
-    again = join(["sengu", "resume", str(place), *option_for(given_files())])
-    return f"; {runs_in(place)} runs are kept, and `{again}` goes on"
+    command = join(["sengu", "resume", str(directory), *option_for(given_files())])
+    return f"; {runs_in(directory)} runs are saved, and `{command}` continues the study"

@@ -20,10 +20,10 @@ _MAX_YEARS: Final = 10_000_000
 _Text = str | None
 
 
-def _build_option(typed: str, kind: Any, meaning: str, **more: Any) -> Any:
-    """Build a typer option; ``typed`` gives its flags and placeholder: ``--slo|--sla 99%``."""
-    flags, _, metavar = typed.partition(" ")
-    option = typer.Option(*flags.split("|"), metavar=metavar or None, help=meaning, **more)
+def _build_option(usage: str, kind: Any, meaning: str, **options: Any) -> Any:
+    """Build a typer option; ``usage`` gives its flags and placeholder: ``--slo|--sla 99%``."""
+    flags, _, metavar = usage.partition(" ")
+    option = typer.Option(*flags.split("|"), metavar=metavar or None, help=meaning, **options)
     return Annotated[kind, option]
 
 
@@ -54,7 +54,7 @@ SHARED: Final = {
     "force": _build_option(
         "--force",
         bool,
-        "Write to DIR even if it holds another study or other files.",
+        "Write to DIR even if it contains another study or other files.",
         rich_help_panel=MORE,
     ),
     "decide": _build_option(
@@ -115,7 +115,7 @@ SHARED: Final = {
         "Split-brain risk is the probability of a year with a split brain longer than this.",
     ),
 }
-"""By the name of the parameter."""
+"""The shared options, by parameter name."""
 
 NEEDS: Final = {
     "worth": ("decide",),
@@ -125,4 +125,4 @@ NEEDS: Final = {
     "at_most": ("promise",),
     "force": ("study", "out"),
 }
-"""Options that require one of these others, by the names of the parameters."""
+"""For each dependent option, the options of which it requires at least one."""

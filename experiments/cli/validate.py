@@ -12,7 +12,7 @@ from sengu.experiments.cli.options import Workers
 from sengu.experiments.cli.reporting import report_early_end
 
 NAMES: Final = {
-    "redis-sentinel": "measured failovers, public ones and our own, step by step. A step with at "
+    "redis-sentinel": "public and own failover measurements, step by step. A step with at "
     "least 40 measurements is *ok* if the medians differ by at most 60 ms, and the 90th "
     "percentiles by at most 120 ms.",
     "mysqlfailover": "detection times (within 2 % or 0.5 s; exits within 0.3 points) and false "
@@ -22,11 +22,11 @@ NAMES: Final = {
     "clients": "whether and when connection pools recover after their server moves. *ok* within "
     "1.5 s or a tenth of the measured times.",
     "client-advice": "real clients with the settings that `sengu check` recommends recover within "
-    "150 s from a silent server. As root on Debian it measures them again, in ten minutes.",
+    "150 s from a silent server. As root on Debian it repeats the measurements, in ten minutes.",
     "source-rules": "the decisions of Patroni, HAProxy, keepalived and Sentinel, function by "
-    "function: which are compared, equal, or left out.",
+    "function: which were compared, which match, and which are not modelled.",
     "run-sheets": "the runbooks of `sengu plan`, run verbatim on real servers, against the "
-    "predicted impact. As root on Debian, in half an hour.",
+    "predicted impact. Needs root on Debian; takes half an hour.",
     "advice": "the real programs accept the settings that `sengu check` and `sengu tune` "
     "recommend. Linux only.",
     "exact": "reliability models with closed-form answers; *ok* within 3 standard errors.",
@@ -38,12 +38,12 @@ NAMES: Final = {
     "stages": "the stages of outages add up to the downtime.",
     "adjusted": "means adjusted by control variates against those of independent years, and the "
     "variance reduction.",
-    "incident-mode": "its means against those of whole years, and its speed-up. Two hours on two "
-    "CPUs.",
-    "splitting": "its means against those of plain runs, and its speed-up. Half an hour on two "
-    "CPUs.",
+    "incident-mode": "incident-mode means against those of whole years, and the speed-up. Takes two"
+    " hours on two CPUs.",
+    "splitting": "splitting means against those of plain runs, and the speed-up. Takes half an "
+    "hour on two CPUs.",
     "improvements": "for ten small designs, whether the best single change is among the first "
-    "three of `sengu improve`. A quarter of an hour.",
+    "three of `sengu improve`. Takes 15 minutes.",
     "interruptions": "studies that are killed and resumed give identical results.",
 }
 """Each validation with its help; the implementations are in `tests/validation`."""
@@ -53,8 +53,8 @@ _HELP: Final = "\n\n".join(
         "Validate sengu against measurements of the real programs, and against exact answers.",
         "WHAT is one of:",
         *(f"* `{name}`: {description}" for name, description in NAMES.items()),
-        "*sample* means: within the sampling error of the measurements (99 %). *MISS* means: "
-        "outside it; the exit code is then 1.",
+        "*sample* marks a difference within the sampling error of the measurements (99 %). *MISS* "
+        "marks a larger one, and sets the exit code to 1.",
         "Example: `sengu validate mysqlfailover --trials 400`",
     )
 )
@@ -65,7 +65,7 @@ def register(app: typer.Typer) -> None:
     app.command(name="validate", help=_HELP)(validate)
 
 
-_Model = Annotated[str, typer.Argument(metavar="WHAT", help="One of those above.")]
+_Model = Annotated[str, typer.Argument(metavar="WHAT", help="One of the names above.")]
 _Trials = Annotated[
     int | None,
     typer.Option(
@@ -100,20 +100,20 @@ def validate(
     from sengu.experiments.api.arguments import read_workers
 
     if model not in NAMES:
-        raise UsageError(f"'{model[:60]}' has no validation; there is {', '.join(NAMES)}")
+        raise UsageError(f"unknown validation '{model[:60]}'; choose from {', '.join(NAMES)}")
     try:
         from tests.validation.real_programs.redis_measurements import MeasurementsMissing
         from tests.validation.registry import VALIDATIONS, Settings
         from tests.validation.report import WIDTH, print_reports
     except ModuleNotFoundError:
         raise UsageError(
-            f"validate {model} needs a checkout of sengu's repository; what it runs, "
-            "tests/validation, is not installed"
+            f"validate {model} needs a checkout of sengu's repository, because "
+            "tests/validation is not installed"
         ) from None
     validation = VALIDATIONS[model]
     settings = Settings(read_workers(workers), trials, seed, data)
     for name in validation.unread(settings):
-        raise UsageError(f"validate {model}: --{name} would change nothing; leave it out")
+        raise UsageError(f"validate {model}: --{name} has no effect; leave it out")
     try:
         with report_early_end():
             reports = validation.carry_out(settings)

@@ -101,4 +101,4 @@ def test_an_option_that_a_validation_does_not_read_is_refused(
 ) -> None:
     """If this fails, somebody believes that another seed has confirmed a result."""
     assert main(["validate", "mysqlfailover", "--seed", "3"]) == 2
-    assert "--seed would change nothing" in capsys.readouterr().err
+    assert "--seed has no effect" in capsys.readouterr().err

@@ -1,4 +1,4 @@
-"""What a pipe hears of long work: one line, with a time that is about right."""
+"""Progress of long work: time estimates in a pipe, and progress bars in a terminal."""
 
 from __future__ import annotations
 
@@ -13,31 +13,31 @@ from sengu.experiments.cli import main
 START_S, EACH_S = 5.0, 0.1
 
 
-@pytest.mark.parametrize(("runs", "said"), [
+@pytest.mark.parametrize(("runs", "expected"), [
     (1000, "sengu: 1,000 runs, about 1.6 min\n"), (50, ""),
 ])  # fmt: skip
-def test_a_pipe_hears_once_how_long_it_will_take(
-    runs: int, said: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+def test_pipe_gets_one_time_estimate(
+    runs: int, expected: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """CI would show nothing for minutes, or count the start of processes for every run."""
+    """CI would show nothing for minutes, or count the workers' start-up time for every run."""
     now_s = START_S
     monkeypatch.setattr(time, "monotonic", lambda: now_s)
-    with progress.show_progress(0) as shown:
-        finished = shown.make_counter(runs)
+    with progress.show_progress(0) as tracker:
+        finished = tracker.make_counter(runs)
         for number in range(runs):
             now_s += EACH_S if number else START_S
             finished(1)
-    assert capsys.readouterr().err == said
+    assert capsys.readouterr().err == expected
 
 
-def test_a_pipe_hears_when_it_will_take_much_longer(
+def test_pipe_gets_a_new_estimate_after_a_slowdown(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Somebody would wait for the two minutes that were told, and then for six more."""
+    """A user would be promised two minutes, and wait for eight."""
     now_s = 0.0
     monkeypatch.setattr(time, "monotonic", lambda: now_s)
-    with progress.show_progress(0) as shown:
-        finished = shown.make_counter(1000)
+    with progress.show_progress(0) as tracker:
+        finished = tracker.make_counter(1000)
         for number in range(1000):
             now_s += EACH_S if number < 300 else 5 * EACH_S
             finished(1)
@@ -47,10 +47,10 @@ def test_a_pipe_hears_when_it_will_take_much_longer(
     assert others[-1] == "sengu: about 5.2 min left"
 
 
-def test_a_terminal_shows_the_first_faults_while_others_are_tried(
+def test_terminal_shows_interim_faults(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Somebody with a large design would look at a bar, though the worst is known."""
+    """With a large design, the user would see only a bar although the worst fault is known."""
     monkeypatch.setenv("TERM", "xterm")
     monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
     monkeypatch.setattr("sengu.experiments.api.progress._REFRESH_S", 0.0)  # however fast it runs
@@ -60,7 +60,7 @@ def test_a_terminal_shows_the_first_faults_while_others_are_tried(
     assert "so far" not in printed.out
 
 
-def test_a_terminal_shows_how_long_many_trials_will_take(
+def test_terminal_shows_progress_of_trials(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """A thousand trials would be half a minute of silence."""

@@ -29,8 +29,8 @@ def test_a_name_never_becomes_a_formula() -> None:
     assert {tuple(row[1:]) for row in rows} == {("-1.5", "2")}
 
 
-def test_an_announcement_reaches_stderr_beside_json(capsys: pytest.CaptureFixture[str]) -> None:
-    """`sengu board --no-browser --json`, or a program, would wait for ever for the address."""
+def test_announcement_goes_to_stderr_with_json(capsys: pytest.CaptureFixture[str]) -> None:
+    """A caller of `sengu board --no-browser --json` would never learn the address."""
     with send_output_to(None):
         announce("at one address")
     announce("at another")

@@ -1,4 +1,4 @@
-"""What Python tells of arguments and designs: their own text, once, at their own line."""
+"""Errors, warnings and notes in the Python API."""
 
 from __future__ import annotations
 
@@ -22,27 +22,27 @@ print(sengu.run([base, calm], "no-faults", years=1, workers=1, horizon="1d").sum
 
 
 @pytest.mark.parametrize("text", ["--two", "it's --set x"])
-def test_an_error_repeats_what_was_written(text: str) -> None:
-    """Somebody would look for a text in their program that is not there."""
+def test_error_quotes_the_input_unchanged(text: str) -> None:
+    """The error would quote a string that is not in the user's program."""
     with pytest.raises(sengu.SpecError) as refused:
         sengu.design("deck-redis").set("sentinel.foo.quorum", text)
     assert f"got '{text}'" in str(refused.value)
 
 
 @pytest.mark.slow
-def test_a_warning_comes_once_and_names_the_line_that_caused_it(tmp_path: Path) -> None:
-    """A notebook would show lines of pydantic in red, again for each table."""
+def test_warning_is_raised_once_at_the_calling_line(tmp_path: Path) -> None:
+    """A notebook would show a warning from inside pydantic for every table."""
     program = tmp_path / "program.py"
     program.write_text(PROGRAM, "utf-8")
     words = [sys.executable, str(program)]
-    done = subprocess.run(words, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stderr
-    assert done.stderr.count("Patroni wants") == 1
-    assert f"{program}:5: UserWarning" in done.stderr
+    process = subprocess.run(words, capture_output=True, text=True, check=False)
+    assert process.returncode == 0, process.stderr
+    assert process.stderr.count("Patroni wants") == 1
+    assert f"{program}:5: UserWarning" in process.stderr
 
 
 def test_a_metric_has_the_same_name_everywhere(capsys: pytest.CaptureFixture[str]) -> None:
-    """The word of one command would be an error in the next."""
+    """A metric name that one command accepts would be an error in another."""
     assert metric_of("false-failovers") == metric_of("failovers-false")
     words = ["sensitivity", "sentinel-2-hosts", "--profile", "no-faults", "--workers", "1"]
     words += ["--vary", "sentinel.foo.quorum=1,2", "--years", "1", "--horizon", "1d"]
@@ -51,8 +51,8 @@ def test_a_metric_has_the_same_name_everywhere(capsys: pytest.CaptureFixture[str
 
 
 @pytest.mark.slow
-def test_remarks_reach_those_who_use_python() -> None:
-    """A design that nobody fails over would be compared without a word."""
+def test_notes_reach_python_callers() -> None:
+    """A design that no fault affects would be compared without a warning."""
     name, profile = "patroni-2-sites", "clean-lab"
     note = "PostgreSQL never crashes in patroni-2-sites: no fault of clean-lab kills it"
     studied = sengu.run([name, "sentinel-2-hosts"], profile, years=1, workers=1, horizon="1d")

@@ -1,4 +1,4 @@
-"""Cells of a notebook: while they simulate, after an interruption, and as people guess them."""
+"""Use in a notebook: progress, interruption, and hints for guessed names."""
 
 from __future__ import annotations
 
@@ -20,52 +20,52 @@ ARGUMENTS: Any = {"designs": "deck-redis", "profiles": "cloud-2015", "years": 6,
 
 
 class Interrupting(progress.Progress):
-    """Somebody presses the stop button once the first chunk is there."""
+    """Simulates pressing the stop button after the first chunk."""
 
-    kept = 0
+    saved = 0
 
     def finished(self, runs: int) -> None:
         super().finished(runs)
-        type(self).kept = self.done
+        type(self).saved = self.done
         signal.raise_signal(signal.SIGINT)
 
 
 @pytest.fixture(autouse=True)
-def handler_of_a_terminal() -> Iterator[None]:
-    """What a kernel has, whatever the suite was started by."""
-    before = signal.signal(signal.SIGINT, signal.default_int_handler)
+def default_sigint_handler() -> Iterator[None]:
+    """Install the SIGINT handler of a Jupyter kernel, however the suite was started."""
+    previous = signal.signal(signal.SIGINT, signal.default_int_handler)
     yield
-    signal.signal(signal.SIGINT, before)
+    signal.signal(signal.SIGINT, previous)
 
 
 @pytest.mark.parametrize("out", [None, "results"])
-def test_an_interrupted_cell_goes_on(
+def test_interrupted_cell_resumes(
     out: str | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """What was simulated for an hour would be lost."""
+    """An hour of simulation would be lost."""
     arguments = {**ARGUMENTS, "out": out and tmp_path / out}
     monkeypatch.setattr(sys, "ps1", "In : ", raising=False)
     with monkeypatch.context() as patch:
         patch.setattr(progress, "Progress", Interrupting)
         with pytest.raises(KeyboardInterrupt) as interrupted:
             sengu.run(**arguments)
-    assert 0 < Interrupting.kept < 6
+    assert 0 < Interrupting.saved < 6
     assert len(interrupted.traceback) == 3
     assert interrupted.value.__notes__ == [
-        f"{Interrupting.kept} runs are kept: the same call goes on with them"
+        f"{Interrupting.saved} runs are kept: the same call goes on with them"
     ]
-    begun = []
-    monkeypatch.setattr(progress.Progress, "finished", lambda self, runs: begun.append(runs))
-    # Another study leaves it alone.
+    reported = []
+    monkeypatch.setattr(progress.Progress, "finished", lambda self, runs: reported.append(runs))
+    # A different study does not discard the saved runs.
     sengu.run("deck-redis", "clean-lab", years=1, **SHORT)
-    begun.clear()
+    reported.clear()
     results = sengu.run(**arguments)
-    assert begun[0] == Interrupting.kept and sum(begun) == 6
+    assert reported[0] == Interrupting.saved and sum(reported) == 6
     assert results.tables.runs.equals(sengu.run(**ARGUMENTS).tables.runs)
 
 
-def test_a_cell_tells_how_long_it_will_take(monkeypatch: pytest.MonkeyPatch) -> None:
-    """It would be silent for minutes."""
+def test_cell_shows_a_time_estimate(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A cell would be silent for minutes."""
     shown: list[Any] = []
     monkeypatch.setattr(progress, "_WARM_UP_S", 0.0)
     monkeypatch.setattr(IPython, "get_ipython", lambda: SimpleNamespace(kernel=None))
@@ -79,12 +79,12 @@ def test_a_cell_tells_how_long_it_will_take(monkeypatch: pytest.MonkeyPatch) -> 
     texts = [data.get("text/plain", "") for data in shown]
     assert texts[0] == "0 of 6 runs, estimating"
     assert "of 6 runs, about " in texts[-2] and texts[-2].endswith(" left")
-    # Nothing of it stays in the notebook.
+    # The bar is removed at the end.
     assert shown[-1] == {}
 
 
-def test_python_goes_on_with_a_study_of_the_shell(tmp_path: Path) -> None:
-    """The advice was `sengu resume` and `--force`, which are no Python."""
+def test_python_resumes_a_stored_study(tmp_path: Path) -> None:
+    """An error would suggest `sengu resume` and `--force` to a Python caller."""
     results = sengu.run(**ARGUMENTS, out=tmp_path)
     assert sengu.resume(tmp_path).tables.runs.equals(results.tables.runs)
     with pytest.raises(sengu.StudyRefused) as refused:
@@ -98,11 +98,11 @@ def results() -> sengu.Results:
     return sengu.run(**{**ARGUMENTS, "horizon": "60d", "years": 2})
 
 
-def test_an_incident_is_an_id_a_row_or_a_place_among_the_worst(results: sengu.Results) -> None:
-    """Only the id worked, and the others ended in an error of pandas."""
+def test_incident_is_selected_by_id_row_or_rank(results: sengu.Results) -> None:
+    """Only an id would work, and a row or rank would raise a pandas error."""
     worst = results.incidents()
     identity = worst["id"][1]
-    for given in (
+    for selector in (
         identity,
         1,
         worst["id"].index[1],
@@ -110,7 +110,7 @@ def test_an_incident_is_an_id_a_row_or_a_place_among_the_worst(results: sengu.Re
         worst.iloc[1:],
         dict(worst.iloc[1]),
     ):
-        assert results.replay(given).incident["id"] == identity
+        assert results.replay(selector).incident["id"] == identity
     assert results.replay().incident["id"] == worst["id"][0]
     with pytest.raises(ValueError, match="incident: must be from 0 to"):
         results.replay(len(worst))
@@ -119,7 +119,7 @@ def test_an_incident_is_an_id_a_row_or_a_place_among_the_worst(results: sengu.Re
 
 
 @pytest.mark.parametrize(
-    ("name", "told"),
+    ("name", "hint"),
     [
         ("plot", "figure('ccdf') is a picture"),
         ("df", "tables.runs, tables.incidents and others are data frames"),
@@ -127,17 +127,15 @@ def test_an_incident_is_an_id_a_row_or_a_place_among_the_worst(results: sengu.Re
         ("to_csv", "results.tables.incidents.to_csv('incidents.csv')"),
     ],
 )
-def test_what_other_libraries_have_is_pointed_to(
-    results: sengu.Results, name: str, told: str
-) -> None:
-    """An AttributeError alone leaves a reader with the documentation."""
+def test_pandas_style_attributes_give_a_hint(results: sengu.Results, name: str, hint: str) -> None:
+    """A bare AttributeError would send the user to the documentation."""
     with pytest.raises(AttributeError) as caught:
         getattr(results, name)
-    assert told in str(caught.value)
+    assert hint in str(caught.value)
 
 
-def test_a_picture_takes_one_design_as_text(results: sengu.Results) -> None:
-    """It was taken letter by letter: no design 'd'."""
+def test_figure_accepts_one_design_as_a_string(results: sengu.Results) -> None:
+    """The name would be iterated letter by letter: no design 'd'."""
     assert results.figure("ccdf", designs="deck-redis")
     with pytest.raises(ValueError, match="by: expected one of stage, cause"):
         results.figure("waterfall", by="causes")

@@ -51,11 +51,11 @@ def test_each_error_has_its_exit_code(error: Exception, exit_code: int | None) -
 
 
 def test_outputs_are_declared_as_their_help_describes_them() -> None:
-    """A wrong suffix would be refused after the work, or a folder taken for a file."""
+    """A wrong suffix would be rejected only after the work, or a directory taken for a file."""
     for question in QUESTIONS:
         for option in question.writes:
-            is_folder = option.kind in (Output.FOLDER, Output.GENERATED_FOLDER)
-            assert is_folder == option.typed.endswith(" DIR"), option
+            is_directory = option.kind in (Output.FOLDER, Output.GENERATED_FOLDER)
+            assert is_directory == option.typed.endswith(" DIR"), option
             assert (option.kind is Output.PICTURE) == (".png" in option.meaning), option
         files = {argument.name for argument in question.arguments if argument.metavar == "FILE"}
         assert files == {*question.outputs}, question.name

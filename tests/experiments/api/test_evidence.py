@@ -1,11 +1,11 @@
-"""The levels of evidence at the foot of an answer."""
+"""The levels of evidence at the end of an answer."""
 
 import sengu
 from sengu.experiments.api.evidence import describe_evidence
 
 
 def test_models_are_grouped_by_their_evidence() -> None:
-    """A model that was never run would look as well known as one that was measured."""
+    """A model that was never measured would look as reliable as one that was."""
     text = describe_evidence(sengu.design("mysql-orchestrator").spec)
     assert "MySQL, Orchestrator, database clients (fitted); ProxySQL (source only)" in text
     assert "predicted" not in text

@@ -1,4 +1,4 @@
-"""No command or function overwrites a file that it reads, or a folder of the user's."""
+"""No command or function overwrites its own input, or a directory with user data."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ QUICK = "--years 1 --horizon 1d --workers 1"
 
 
 @pytest.fixture(autouse=True)
-def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+def workdir(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """A working directory with a design, profiles, configuration files and a real log."""
     monkeypatch.chdir(tmp_path)
     files = {
@@ -95,8 +95,8 @@ def test_simulated_logs_replace_only_simulated_logs() -> None:
         sengu.inject("sentinel-2-hosts", FAULT).logs("drill")
 
 
-def test_a_report_in_an_input_folder_can_be_written_again() -> None:
-    """The same command would work once only."""
+def test_report_in_an_input_directory_can_be_rewritten() -> None:
+    """The same command would work only once."""
     Path("conf/runbook.md").write_text("# earlier\n")
     assert main(["plan", "conf", "--repeat", "1", "--out", "conf/runbook.md"]) == 0
     assert "earlier" not in Path("conf/runbook.md").read_text()
@@ -115,15 +115,15 @@ def test_a_stored_study_is_not_overwritten(capsys: pytest.CaptureFixture[str]) -
 
 
 @pytest.mark.parametrize(
-    ("start", "given"), [(".", "conf"), ("conf", "."), (".", "conf/timers.conf")]
+    ("start", "argument"), [(".", "conf"), ("conf", "."), (".", "conf/timers.conf")]
 )
-def test_a_draft_never_lands_in_an_input_folder(
-    folder: Path, monkeypatch: pytest.MonkeyPatch, start: str, given: str
+def test_draft_is_never_written_to_an_input_directory(
+    workdir: Path, monkeypatch: pytest.MonkeyPatch, start: str, argument: str
 ) -> None:
     """Patroni would read the draft as a part of its configuration."""
     monkeypatch.chdir(start)
-    monkeypatch.setattr(tempfile, "tempdir", str(folder / "logs"))
-    path, _ = written_design(deployment_of([folder / "conf/timers.conf"]), None, [given])
+    monkeypatch.setattr(tempfile, "tempdir", str(workdir / "logs"))
+    path, _ = written_design(deployment_of([workdir / "conf/timers.conf"]), None, [argument])
     assert Path(path).is_file()
-    assert not [*(folder / "conf").rglob("*.yaml")]
+    assert not [*(workdir / "conf").rglob("*.yaml")]
     assert (path == "my-design.yaml") == (start == ".")

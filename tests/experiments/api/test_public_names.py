@@ -1,4 +1,4 @@
-"""What `import sengu` offers: complete, documented, cheap to import, and clear about mistakes."""
+"""The public API: complete, documented, quick to import, and with clear errors."""
 
 from __future__ import annotations
 
@@ -13,40 +13,40 @@ import sengu
 from tests.support.paths import ROOT
 
 
-def test_every_public_name_is_there_and_says_what_it_is() -> None:
-    """A name would be listed that nobody can use, or that explains nothing."""
+def test_every_public_name_exists_and_has_a_docstring() -> None:
+    """An exported name would be missing or undocumented."""
     for name in sengu.__all__:
-        thing = getattr(sengu, name)
-        assert name == "__version__" or thing.__doc__, name
+        member = getattr(sengu, name)
+        assert name == "__version__" or member.__doc__, name
     assert sorted(sengu.__all__, key=str.lower) == sorted(dir(sengu), key=str.lower)
 
 
 def test_every_public_name_is_in_the_documentation() -> None:
-    """A reader would not find it, or would look for one that is gone."""
+    """The reference would omit a public name, or list one that was removed."""
     text = (ROOT / "docs" / "reference" / "python.md").read_text(encoding="utf-8")
     heads = re.findall(r"^\| (`.*?`) \|", text, re.MULTILINE)
     documented = {name for head in heads for name in re.findall(r"`(\w+)`", head)}
     assert documented == set(sengu.__all__)
 
 
-def test_importing_costs_next_to_nothing() -> None:
+def test_import_loads_no_heavy_packages() -> None:
     """Every script would wait for matplotlib, whether it draws or not."""
     code = (
         "import sengu, sys; print(any(m in sys.modules for m in ('numpy', 'pandas', 'pydantic')))"
     )
-    done = subprocess.run(
+    process = subprocess.run(
         [sys.executable, "-c", code], capture_output=True, text=True, check=True, cwd=ROOT
     )
-    assert done.stdout == "False\n"
+    assert process.stdout == "False\n"
 
 
-def test_an_unknown_name_is_no_attribute() -> None:
-    """`hasattr` and `from sengu import` would end in an error of our own."""
+def test_unknown_name_raises_attribute_error() -> None:
+    """`hasattr` and `from sengu import` would raise the wrong exception."""
     assert not hasattr(sengu, "simulate_everything")
 
 
 @pytest.mark.parametrize(
-    ("call", "told"),
+    ("call", "message"),
     [
         (lambda: sengu.run("deck-redis", "cloud-2015", years=0), "years: must be from 1 to"),
         (lambda: sengu.run("deck-redis", "cloud-2015", years=2.5), "expected a whole number"),
@@ -62,9 +62,9 @@ def test_an_unknown_name_is_no_attribute() -> None:
         (lambda: sengu.design("deck-redis").set("sentinel.foo.quorum", object()), "value must be"),
     ],
 )
-def test_a_wrong_argument_is_told_in_a_line(call: object, told: str) -> None:
-    """A caller would read ten frames of ours to find a typing error of theirs."""
-    with pytest.raises(ValueError, match=told) as caught:
+def test_invalid_argument_gives_a_one_line_error(call: object, message: str) -> None:
+    """A caller would have to read ten internal frames to find a typo."""
+    with pytest.raises(ValueError, match=message) as caught:
         call()  # type: ignore[operator]
     assert "\n" not in str(caught.value)
 
@@ -78,8 +78,8 @@ def test_a_changed_copy_leaves_the_original_alone() -> None:
     assert changed.set("sentinel.foo.quorum", 2).spec == redis.spec
 
 
-def test_what_is_shown_in_jupyter_is_escaped() -> None:
-    """A design of somebody else's could run a script in the reader's notebook."""
+def test_jupyter_output_is_escaped() -> None:
+    """An untrusted design could run a script in the reader's notebook."""
     text = sengu.design("deck-redis").yaml.replace(
         "title: Redis with Sentinel and Consul", "title: <script>alert(1)</script>"
     )
@@ -87,8 +87,8 @@ def test_what_is_shown_in_jupyter_is_escaped() -> None:
     assert "<script>" not in shown and "&lt;script&gt;" in shown and "<b>bold</b>" not in shown
 
 
-def test_trials_show_themselves() -> None:
-    """A table of milestones would be a list of dictionaries to the reader."""
+def test_trials_have_text_and_html_forms() -> None:
+    """A table of milestones would be displayed as a list of dicts."""
     trials = sengu.inject("sentinel-2-hosts", "kill redis@a at 60s", trials=2)
     assert repr(trials) == "<2 trials of sentinel-2-hosts>"
     assert "sdown_first" in str(trials) and "<table>" in trials._repr_html_()
@@ -100,7 +100,7 @@ def test_trials_show_themselves() -> None:
 
 
 def test_notes_are_shown_with_the_numbers() -> None:
-    """A monitor that is never restarted would be found out from its downtime."""
+    """The user would have to infer from the downtime that a monitor is never restarted."""
     results = sengu.run("deck-mysql", "cloud-2015", years=1, horizon="2d")
     assert any("stays dead" in note for note in results.notes)
     assert "Note: " in str(results) and "Note: " in results._repr_html_()
@@ -120,22 +120,22 @@ def test_notes_are_shown_with_the_numbers() -> None:
         lambda **profile: sengu.splitting("deck-redis", **profile),
     ],
 )
-def test_the_profile_has_one_name_and_its_earlier_ones(call: Callable[..., object]) -> None:
-    """A program of 0.1.0 would end in a TypeError; and nobody remembers three names."""
+def test_profile_argument_accepts_its_old_names(call: Callable[..., object]) -> None:
+    """A program written for 0.1.0 would raise a TypeError."""
     for name in ("profile", "profiles", "under"):
         with pytest.raises(sengu.SpecError, match="did you mean 'cloud-2015'"):
             call(**{name: "clod-2015"})
 
 
 def test_errors_name_arguments_and_not_options() -> None:
-    """A reader would look for a command that they have not typed."""
+    """A Python error would mention a command-line option."""
     with pytest.raises(sengu.SpecError) as caught:
         sengu.design("deck-redis").set("sentinel.foo.quorom", 1)
     assert str(caught.value).startswith("sentinel.foo.quorom: unknown key")
 
 
 @pytest.mark.parametrize("name", ["load", "open"])
-def test_a_name_that_people_guess_leads_to_what_does_it(name: str) -> None:
-    """A study of the shell would seem to be out of reach."""
+def test_guessed_name_suggests_open_study(name: str) -> None:
+    """A user would not find out how to open a stored study from Python."""
     with pytest.raises(AttributeError, match=r"open_study\(directory\) opens a study"):
         getattr(sengu, name)

@@ -1,4 +1,4 @@
-"""Thread safety: calls from several threads give the numbers of calls in turn."""
+"""Thread safety: concurrent calls give the same results as serial ones."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def test_threads_get_the_results_of_serial_calls(call: Callable[[int], object]) 
 
 
 def _is_locked() -> bool:
-    """Whether another thread would have to wait for the lock now."""
+    """Return whether another thread would have to wait for the lock."""
 
     def probe() -> bool:
         if is_free := PROCESS_LOCK.acquire(blocking=False):
@@ -102,7 +102,7 @@ _PLAIN_DATA = {"designs", "profiles", "Findings", "Interval", "__version__"}
 
 @pytest.mark.parametrize("name", sorted({*sengu.__all__} - _PLAIN_DATA))
 def test_every_public_name_takes_the_lock(name: str) -> None:
-    """A new function or result class would be the one way to wrong numbers."""
+    """A new function or result class would give wrong numbers under threads."""
     public = getattr(sengu, name)
     if not inspect.isclass(public):
         waiting = threading.Thread(target=_call_wrongly, args=(public,))

@@ -1,4 +1,4 @@
-"""What the tests of the command share: a page to look at, and somebody who presses Ctrl-C."""
+"""Fixtures for the command-line tests: a review page, and a simulated Ctrl-C."""
 
 from __future__ import annotations
 
@@ -19,28 +19,28 @@ from tests.support.few_trials import one_trial_each
 
 @pytest.fixture(scope="module", autouse=True)
 def _few_trials() -> Iterator[None]:
-    """These are tests of words, not of numbers."""
+    """Run one trial per fault: these tests check wording, not numbers."""
     with one_trial_each():
         yield
 
 
 @pytest.fixture(scope="session")
 def write_page() -> Callable[..., Path]:
-    """Writes the review of two designs, on a day that stays the same."""
+    """Return a function that writes the review of two designs, with a fixed date."""
 
-    def written(out: Path, *more: str) -> Path:
+    def write(out: Path, *options: str) -> Path:
         words = ["review", "deck-redis", "deck-redis-never-moved", "--profile", "cloud-2015"]
         words += ["--years", "4", "--horizon", "30d", "--incidents", "1", "--out", str(out)]
-        words += [] if "--workers" in more else ["--workers", "1"]
+        words += [] if "--workers" in options else ["--workers", "1"]
         with pytest.MonkeyPatch.context() as patch:
             patch.setenv("SOURCE_DATE_EPOCH", "1440201600")
-            # With one trial of each fault, the answer would be about another one.
+            # With one trial per fault, a different fault would lead the findings.
             patch.setattr(review, "TRIALS", 2)
             patch.setattr(preview, "BUDGET", 24)
-            assert main([*words, *more]) == 0
+            assert main([*words, *options]) == 0
         return out
 
-    return written
+    return write
 
 
 @pytest.fixture(scope="session")
@@ -51,21 +51,21 @@ def page(write_page: Callable[..., Path], tmp_path_factory: pytest.TempPathFacto
 
 @pytest.fixture
 def ctrl_c_after() -> Callable[[int], AbstractContextManager[None]]:
-    """A context in which a study of this process is interrupted after so many chunks."""
+    """Return a context manager that interrupts an in-process study after that many chunks."""
 
     @contextmanager
-    def ending(chunks: int) -> Iterator[None]:
-        left = [None] * chunks
-        whole = execution.packed_chunk
+    def interrupt_after(chunks: int) -> Iterator[None]:
+        remaining = [None] * chunks
+        original = execution.packed_chunk
 
-        def some(orders: tuple[RunOrder, ...]) -> PackedChunk:
-            if not left:
+        def pack_or_interrupt(orders: tuple[RunOrder, ...]) -> PackedChunk:
+            if not remaining:
                 raise KeyboardInterrupt
-            left.pop()
-            return whole(orders)
+            remaining.pop()
+            return original(orders)
 
         with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(execution, "packed_chunk", some)
+            patch.setattr(execution, "packed_chunk", pack_or_interrupt)
             yield
 
-    return ending
+    return interrupt_after

@@ -288,7 +288,7 @@ def test_a_url_needs_no_file(capsys: pytest.CaptureFixture[str]) -> None:
             for command in (["check"], ["tune"], [])
             for told in (["--version", "redis=5"], ["--site", "a=b"], ["--client", "jedis"])
         ),
-        (["sentinel-3-hosts", "--out", "b.yaml"], "--out: is for configuration files"),
+        (["sentinel-3-hosts", "--out", "b.yaml"], "--out: applies to configuration files"),
     ],
 )
 def test_what_changes_nothing_is_refused(

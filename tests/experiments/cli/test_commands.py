@@ -19,8 +19,8 @@ from sengu.models.assembly.design.design import DesignSpec
 from tests.support.parameters import one_in
 from tests.validation.registry import VALIDATIONS
 
-UNDER = ["--profile", "cloud-2015"]
-SHORT = [*UNDER, "--years", "3", "--horizon", "20d", "--workers", "1"]
+PROFILE = ["--profile", "cloud-2015"]
+SHORT = [*PROFILE, "--years", "3", "--horizon", "20d", "--workers", "1"]
 
 
 def test_help_imports_nothing_heavy() -> None:
@@ -30,14 +30,16 @@ def test_help_imports_nothing_heavy() -> None:
         "heavy = {'pandas', 'numpy', 'scipy', 'matplotlib', 'pydantic', 'pyarrow'};"
         "sys.exit(', '.join(heavy & {*sys.modules}) or 0)"
     )
-    done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=False)
-    assert (done.returncode, done.stderr) == (0, "")
+    process = subprocess.run(
+        [sys.executable, "-c", code], capture_output=True, text=True, check=False
+    )
+    assert (process.returncode, process.stderr) == (0, "")
     for command in ("list", "show", "check", "run", "resume", "inject", "faults", "explain"):
-        assert f" {command} " in done.stdout
+        assert f" {command} " in process.stdout
 
 
 def test_check_of_a_file_loads_no_spec(tmp_path: Path) -> None:
-    """Every check would wait for the specs of all systems, for the kernel and for tables."""
+    """Every check would wait for the specs of all systems, the kernel and rich to load."""
     file = tmp_path / "sentinel.conf"
     file.write_text("sentinel monitor shop 10.0.0.1 6379 2\nsentinel failover-timeout shop 9000\n")
     code = (
@@ -46,23 +48,23 @@ def test_check_of_a_file_loads_no_spec(tmp_path: Path) -> None:
         "sys.exit(', '.join(heavy & {*sys.modules}) or 0)"
     )
     words = [sys.executable, "-c", code, file]
-    done = subprocess.run(words, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stderr
-    assert "sentinel.conf (Redis Sentinel)" in done.stdout
+    process = subprocess.run(words, capture_output=True, text=True, check=False)
+    assert process.returncode == 0, process.stderr
+    assert "sentinel.conf (Redis Sentinel)" in process.stdout
 
 
 def test_check_of_a_design_does_not_load_numpy() -> None:
-    """Every check would wait for it, though a quiet minute draws a few numbers only."""
+    """Every check would wait for numpy, although it needs only a few random numbers."""
     code = (
         "import sys; from sengu.experiments.cli import main; main(['check', 'patroni-haproxy']);"
         "sys.exit('numpy' in sys.modules)"
     )
-    done = subprocess.run([sys.executable, "-c", code], capture_output=True, check=False)
-    assert done.returncode == 0
+    process = subprocess.run([sys.executable, "-c", code], capture_output=True, check=False)
+    assert process.returncode == 0
 
 
 def test_list_names_everything_shipped(capsys: pytest.CaptureFixture[str]) -> None:
-    """A design would be in the package and nobody would know."""
+    """A shipped design could not be discovered."""
     assert main(["list"]) == 0
     listed = capsys.readouterr().out
     for name in (*shipped("design"), *shipped("profile")):
@@ -70,21 +72,21 @@ def test_list_names_everything_shipped(capsys: pytest.CaptureFixture[str]) -> No
 
 
 def test_help_names_every_validation(capsys: pytest.CaptureFixture[str]) -> None:
-    """A validation would exist, and only who reads the source could ask for it."""
+    """A validation could be discovered only by reading the source."""
     assert main(["validate", "--help"]) == 0
-    told = capsys.readouterr().out
-    assert [name for name in VALIDATIONS if f"{name}:" not in told] == []
+    help_text = capsys.readouterr().out
+    assert [name for name in VALIDATIONS if f"{name}:" not in help_text] == []
 
 
 def test_version(capsys: pytest.CaptureFixture[str]) -> None:
-    """A report could not say which program its numbers come from."""
+    """A report could not state which version produced its numbers."""
     assert main(["--version"]) == 0
     assert capsys.readouterr().out.startswith("sengu ")
 
 
 @pytest.mark.parametrize("name", one_in(2, shipped("design")))
 def test_show_reads_back_as_the_same_design(name: str, capsys: pytest.CaptureFixture[str]) -> None:
-    """What is shown would not be what is run, or could not be saved and changed."""
+    """The shown design would differ from the simulated one, or could not be saved and edited."""
     assert main(["show", name, "--profile", "cloud-2015"]) == 0
     shown = capsys.readouterr().out
     assert parse_spec(shown, "x.yaml", DesignSpec) == load_design(name)[1]
@@ -110,7 +112,7 @@ def test_schema_is_json(kind: str, capsys: pytest.CaptureFixture[str]) -> None:
 def test_run_writes_a_study(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Hours of simulation would leave no tables, or none that say what was run."""
+    """Hours of simulation would leave no tables, or no record of what was run."""
     monkeypatch.setenv("COLUMNS", "100")
     out = tmp_path / "results"
     assert main(["run", "deck-redis", "sentinel-2-hosts", *SHORT, "--out", str(out)]) == 0
@@ -138,27 +140,27 @@ def test_run_writes_a_study(
 
 
 @pytest.mark.slow
-def test_finished_work_is_neither_done_again_nor_lost(
+def test_finished_study_is_neither_repeated_nor_overwritten(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Another command into the same folder would delete hours of simulation as it begins."""
+    """A second command with the same directory would delete hours of simulation."""
     words = ["sentinel-3-hosts", *SHORT, "--out", str(tmp_path / "results")]
     assert main(["run", *words]) == 0
     first, table = capsys.readouterr().out, tmp_path / "results" / "runs.parquet"
     written_ns = table.stat().st_mtime_ns
     assert main(["run", *words]) == 0
-    again = capsys.readouterr()
-    assert again.out == first and "has this study already" in again.err
+    second = capsys.readouterr()
+    assert second.out == first and "has this study already" in second.err
     assert main(["run", *words, "--seed", "1"]) == 2
-    told = capsys.readouterr().err
-    assert "holds another study, which is complete: seed: 0 there, 1 here" in told
+    errors = capsys.readouterr().err
+    assert "holds another study, which is complete: seed: 0 there, 1 here" in errors
     assert table.stat().st_mtime_ns == written_ns
     assert main(["run", *words, "--seed", "1", "--force"]) == 0
     assert table.stat().st_mtime_ns != written_ns
 
 
 def test_run_prints_json(capsys: pytest.CaptureFixture[str]) -> None:
-    """A script could not read the result: progress or a table would be among the JSON."""
+    """A script could not parse the result, because progress or a table is mixed into it."""
     assert main(["run", "deck-redis", *SHORT, "--json"]) == 0
     captured = capsys.readouterr()
     document = json.loads(captured.out)
@@ -167,10 +169,10 @@ def test_run_prints_json(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 @pytest.mark.parametrize("command", ["run", "compare"])
-def test_json_says_which_study_it_is_of(
+def test_json_identifies_its_study(
     command: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A figure in a report could not be led back to its seed, its designs or its sengu."""
+    """A number in a report could not be traced to its seed, its designs or its sengu version."""
     designs = ["sentinel-2-hosts", "sentinel-3-hosts"]
     assert main([command, *designs, *SHORT, "--seed", "3", "--json", "--out", str(tmp_path)]) == 0
     document = json.loads(capsys.readouterr().out)
@@ -178,13 +180,13 @@ def test_json_says_which_study_it_is_of(
     for name in ("version", "source", "seed", "years", "horizon_s", "engine"):
         assert document[name] == spec[name]
     assert document["spec"] == json.loads((tmp_path / "complete.json").read_text())["spec"]
-    assert document["points"] == [{"design": one, "profile": "cloud-2015"} for one in designs]
+    assert document["points"] == [{"design": name, "profile": "cloud-2015"} for name in designs]
 
 
-def test_run_keeps_out_of_other_peoples_directories(
+def test_run_refuses_a_foreign_directory(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Results would be strewn over a directory that holds something else."""
+    """Results would be mixed into a directory with other files."""
     (tmp_path / "thesis.tex").write_text("x")
     command = ["run", "deck-redis", *SHORT, "--out", str(tmp_path)]
     assert main(command) == 2
@@ -194,16 +196,16 @@ def test_run_keeps_out_of_other_peoples_directories(
 
 
 @pytest.mark.parametrize("name", ["complete.json", "runs.parquet", "spec.json"])
-def test_a_file_that_is_called_as_a_studys_makes_no_study(
+def test_one_familiar_file_name_does_not_make_a_study(
     name: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """If this fails, somebody's own chunks and tables are gone without a question."""
-    mine = tmp_path / name
-    mine.write_text("mine", encoding="utf-8")
+    """The user's own files would be replaced without a warning."""
+    own_file = tmp_path / name
+    own_file.write_text("mine", encoding="utf-8")
     words = ["run", "deck-redis", "--profile", "no-faults", "--years", "1", "--out", str(tmp_path)]
     assert main(words) == 2
     assert "is not empty and holds no study" in capsys.readouterr().err
-    assert mine.read_text(encoding="utf-8") == "mine"
+    assert own_file.read_text(encoding="utf-8") == "mine"
 
 
 def test_a_failed_run_is_a_row(
@@ -212,12 +214,12 @@ def test_a_failed_run_is_a_row(
     """One failed run of ten thousand would end the study, or be counted as a good year."""
     from sengu.experiments.simulation.recording import simulation
 
-    sound = simulation.simulate
+    original = simulation.simulate
 
     def broken(order: simulation.RunOrder) -> simulation.RunRecord:
         if order.replication == 1:
             raise RuntimeError("the second run is broken")
-        return sound(order)
+        return original(order)
 
     monkeypatch.setattr(simulation, "simulate", broken)
     assert main(["run", "deck-redis", *SHORT, "--out", str(tmp_path)]) == 1
@@ -227,16 +229,19 @@ def test_a_failed_run_is_a_row(
     assert list(read_tables(tmp_path).runs["status"]) == ["ok", "failed", "ok"]
 
 
-WRONG = [
+INVALID_COMMANDS = [
     (["run", "deck-reds", *SHORT], "design 'deck-reds': there is no such design; did you mean"),
-    (["run", "deck-redis"], "sengu run: Missing option '--profile'. It says what goes wrong"),
+    (["run", "deck-redis"], "sengu run: Missing option '--profile'. It sets the faults"),
     (["run", "deck-redis", "--profile", "cloud2015"], "profile 'cloud2015': there is no such"),
-    (["run", "deck-redis", *UNDER, "--years", "x"], "sengu run: Invalid value for '--years'"),
-    (["run", "deck-redis", *UNDER, "--years", "0"], "sengu run: Invalid value for '--years'"),
+    (["run", "deck-redis", *PROFILE, "--years", "x"], "sengu run: Invalid value for '--years'"),
+    (["run", "deck-redis", *PROFILE, "--years", "0"], "sengu run: Invalid value for '--years'"),
     (["run", "deck-redis", *SHORT, "--seed", "-1"], "sengu run: Invalid value for '--seed'"),
-    (["run", "deck-redis", *UNDER, "--workers", "-1"], "sengu run: Invalid value for '--workers'"),
-    (["run", "deck-redis", *UNDER, "--horizon", "30"], 'sengu: --horizon: "30" has no unit'),
-    (["run", "deck-redis", *UNDER, "--horizon", "0s"], "sengu: --horizon: must be longer"),
+    (
+        ["run", "deck-redis", *PROFILE, "--workers", "-1"],
+        "sengu run: Invalid value for '--workers'",
+    ),
+    (["run", "deck-redis", *PROFILE, "--horizon", "30"], 'sengu: --horizon: "30" has no unit'),
+    (["run", "deck-redis", *PROFILE, "--horizon", "0s"], "sengu: --horizon: must be longer"),
     (["run", "deck-redis", *SHORT, "--engine", "fst"], "sengu: --engine: expected one of"),
     (["run", "deck-redis", *SHORT, "--set", "x"], "--set x: expected path=value"),
     (
@@ -248,20 +253,22 @@ WRONG = [
         "--set profile.faults.vpnflap.lasts: no 'vpnflap' under 'faults'; did you mean 'vpn-flap'?",
     ),
     (["run", "deck-redis", "deck-redis", *SHORT], "sengu: two designs are called 'deck-redis'"),
-    (["run", "deck-redis", *SHORT, "--force"], "sengu: --force: is for --out"),
+    (["run", "deck-redis", *SHORT, "--force"], "sengu: --force: requires --out"),
     (["run", "deck-redis", *SHORT, "--on-error", "stop"], "sengu: --on-error: expected one of"),
     (["run", "deck-redis", *SHORT, "--nope"], "sengu run: No such option: --nope"),
     (
         ["show", "deck-redis", "--set", "profile.people.crew=1"],
-        "sengu: --set profile...: is for",
+        "sengu: --set profile...: requires --profile",
     ),
-    (["schema", "desing"], "sengu: schema of what?"),
+    (["schema", "desing"], "sengu: schema: expected"),
     (["rn"], "sengu: No such command 'rn'"),
     (["show"], "sengu show: Missing argument"),
 ]
 
 
-@pytest.mark.parametrize(("command", "message"), WRONG, ids=[" ".join(case[0]) for case in WRONG])
+@pytest.mark.parametrize(
+    ("command", "message"), INVALID_COMMANDS, ids=[" ".join(case[0]) for case in INVALID_COMMANDS]
+)
 def test_a_wrong_command_is_one_line(
     command: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -273,10 +280,10 @@ def test_a_wrong_command_is_one_line(
     assert captured.err.count("\n") == 1
 
 
-def test_a_fault_on_what_the_design_lacks_is_said_before_the_runs(
+def test_unknown_fault_target_is_reported_before_the_runs(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A mistyped target would be a thousand failed runs with a traceback each."""
+    """A mistyped target would cause a thousand failed runs, each with a traceback."""
     path = tmp_path / "p.yaml"
     path.write_text(find("profile", "clean-lab").text.replace("on: hosts", "on: [a99]"))
     assert main(["run", "deck-redis", "--profile", str(path), "--years", "1"]) == 2
@@ -289,7 +296,7 @@ def test_a_fault_on_what_the_design_lacks_is_said_before_the_runs(
 
 
 @pytest.mark.parametrize(
-    ("setting", "said"),
+    ("setting", "message"),
     [
         ("hosts=[]", "--set hosts: 'hosts' in design: needs at least 1 item"),
         (
@@ -303,18 +310,18 @@ def test_a_fault_on_what_the_design_lacks_is_said_before_the_runs(
         ),
     ],
 )
-def test_what_an_override_makes_wrong_is_the_overrides(
-    setting: str, said: str, capsys: pytest.CaptureFixture[str]
+def test_error_is_attributed_to_its_override(
+    setting: str, message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The reader would look for his mistake in a shipped file, where it is not."""
+    """The user would look for the mistake in a shipped file."""
     words = ["run", "deck-redis", "--profile", "clean-lab", "--years", "1", "--set", setting]
     assert main(words) == 2
     captured = capsys.readouterr()
-    assert captured.err.startswith(said) and captured.err.count("\n") == 1
+    assert captured.err.startswith(message) and captured.err.count("\n") == 1
 
 
 @pytest.mark.parametrize(
-    ("word", "said"),
+    ("word", "message"),
     [
         ("my-desing", "there is no such design; did you mean 'my-design.yaml'?"),
         ("x.json", "there is no such design, nor a file 'x.json' here; choose from "),
@@ -326,25 +333,25 @@ def test_what_an_override_makes_wrong_is_the_overrides(
         ("x" * 300, "there is no such design, nor a file 'xxxxx"),
     ],
 )
-def test_a_design_that_is_nowhere_says_what_was_looked_for(
+def test_unknown_design_error_says_what_was_tried(
     word: str,
-    said: str,
+    message: str,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """A newcomer could not tell whether a name or a file was wrong, nor what the file is called."""
+    """A new user could not tell whether a name or a path was wrong, or how to correct it."""
     monkeypatch.chdir(tmp_path)
     Path("results").mkdir()
     for name in ("my-design.yaml", "other.json", "outages.csv"):
         Path(name).write_text(find("design", "deck-redis").text)
     assert main(["show", word]) == 2
-    assert said in capsys.readouterr().err
+    assert message in capsys.readouterr().err
     assert main(["show", "./other.json"]) == 0
 
 
-def test_a_sweep_remarks_once(capsys: pytest.CaptureFixture[str]) -> None:
-    """A remark would stand there once a point, and the screen be full of it."""
+def test_sweep_prints_each_note_once(capsys: pytest.CaptureFixture[str]) -> None:
+    """A note would be repeated for each point of the sweep."""
     words = ["--profile", "cloud-2015", "--years", "1", "--horizon", "1d", "--workers", "1"]
     assert main(["sweep", "deck-mysql", *words, "--vary", "operator.alert-after=1min,2min"]) == 0
     notes = [line for line in capsys.readouterr().err.splitlines() if "stays dead" in line]
@@ -352,13 +359,13 @@ def test_a_sweep_remarks_once(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 @pytest.mark.parametrize("command", ["show", "sweep", "sensitivity", "inject", "run"])
-def test_every_command_says_alike_what_a_design_is(
+def test_help_describes_the_design_argument(
     command: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Who reads the help of one command would not know that it takes files, too."""
+    """The help of one command would not say that it accepts files too."""
     assert main([command, "--help"]) == 0
-    told = " ".join(capsys.readouterr().out.replace("│", " ").split())
-    assert "sengu list" in told and "YAML file" in told
+    help_text = " ".join(capsys.readouterr().out.replace("│", " ").split())
+    assert "sengu list" in help_text and "YAML file" in help_text
 
 
 def test_resolved_yaml_shows_defaults() -> None:

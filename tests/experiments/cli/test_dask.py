@@ -162,4 +162,4 @@ def test_a_scheduler_that_dies_is_one_line(cluster: Cluster, tmp_path: Path) -> 
     _, errors = process.communicate(timeout=600)
     (line,) = errors.splitlines()
     assert process.returncode == 1
-    assert "Dask" in line and f"`sengu resume {out}` goes on" in line
+    assert "Dask" in line and f"`sengu resume {out}` continues" in line

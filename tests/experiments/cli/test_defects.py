@@ -1,4 +1,4 @@
-"""What a user sees of an error that is sengu's own."""
+"""Reports of internal errors."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from sengu.experiments.cli import main
 from sengu.experiments.cli.errors import report_bug
 
 
-def test_one_line_says_whose_fault_it_is_and_what_to_send(capsys) -> None:
-    """If this fails, users read sixty lines of traceback, and look for a mistake of their own."""
+def test_internal_error_is_one_line_with_a_report_file(capsys) -> None:
+    """Users would get a long traceback, and look for a mistake of their own."""
     try:
         raise IndexError("tuple index out of range")
     except IndexError as error:
         assert report_bug(error, ["run", "my design.yaml", "mysql://u:hunter2@db"]) == 1
     line = capsys.readouterr().err
     assert line.count("\n") == 1
-    assert "a defect of sengu, not of your files (IndexError: tuple index out of range)" in line
+    assert "internal error (IndexError: tuple index out of range). This is a bug in sengu" in line
     report = Path(line.split("with ")[1].split(" and ")[0])
     text = report.read_text(encoding="utf-8")
     report.unlink()
@@ -31,21 +31,19 @@ def test_one_line_says_whose_fault_it_is_and_what_to_send(capsys) -> None:
 def test_a_url_is_refused_without_its_password(
     words: list[str], url: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The log of a build would hold the password of the database."""
+    """A CI log would contain the database password."""
     main([*words, url, *(["--profile", "clean-lab"] if words == ["run"] else [])])
     assert "hunter2" not in "".join(capsys.readouterr())
 
 
-def test_want_of_memory_is_no_defect(
+def test_out_of_memory_is_not_reported_as_a_bug(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Whoever runs it in a small container would report a defect of sengu."""
+    """A user with a small container would be asked to report a bug."""
 
-    def greedy(*_: object) -> None:
+    def exhaust_memory(*_: object) -> None:
         raise MemoryError
 
-    monkeypatch.setattr("sengu.experiments.spec.catalogue.shipped", greedy)
+    monkeypatch.setattr("sengu.experiments.spec.catalogue.shipped", exhaust_memory)
     assert main(["list"]) == 1
-    assert capsys.readouterr().err == (
-        "sengu: there is not enough memory; fewer --workers need less\n"
-    )
+    assert capsys.readouterr().err == ("sengu: out of memory; try fewer --workers\n")

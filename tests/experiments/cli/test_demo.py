@@ -1,4 +1,4 @@
-"""The sentences of the demo: which design has more, in the years that both have finished."""
+"""The demo's conclusions, computed from the years that both designs finished."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ YEAR_S = 365.25 * 86_400
 
 
 def runs(extra_s: float) -> pd.DataFrame:
-    """Sixty years of two designs; the second is down for so much more in nine of twelve."""
+    """Return sixty years of two designs; the second has extra downtime in 9 of every 12."""
     rows = []
     for number in range(60):
         year = number % 12
@@ -34,8 +34,8 @@ def runs(extra_s: float) -> pd.DataFrame:
     return pd.DataFrame(rows)
 
 
-def test_what_differs_is_said_with_how_sure_it_is() -> None:
-    """A year that one design lacks, or the years' own spread, would decide the answer."""
+def test_difference_is_reported_with_its_interval() -> None:
+    """An unpaired year, or the variance between years, would decide the answer."""
     downtime, failovers, _ = draw_conclusions(runs(extra_s=3000.0))
     assert downtime.startswith(f"{DESIGNS[0]} has less downtime than {DESIGNS[1]}, by ")
     low, high = map(float, re.findall(r"CI ([\d.]+) to ([\d.]+) min", downtime)[0])
@@ -43,8 +43,8 @@ def test_what_differs_is_said_with_how_sure_it_is() -> None:
     assert failovers.startswith("No difference in false failovers between ")
 
 
-def test_what_is_hardly_different_cannot_be_told() -> None:
-    """A sentence would name a difference that there is not."""
+def test_insignificant_difference_is_undecided() -> None:
+    """The demo would claim a difference that the data do not show."""
     few = runs(extra_s=3000.0)
     downtime, *_ = draw_conclusions(few[few["replication"].isin([0, 11])])
     pair = " and ".join(DESIGNS)

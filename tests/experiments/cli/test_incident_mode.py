@@ -68,7 +68,10 @@ def test_the_table_and_json_tell_the_same_study(capsys: pytest.CaptureFixture[st
         (("--out", "x"), "--out has no effect"),
         (("--precision", "5%"), "--precision has no effect"),
         (("--metric", "page"), "got 'page'; did you mean 'pages'?"),
-        (("--metric", "pages", "--metric", "downtime"), "takes one; run downtime by itself"),
+        (
+            ("--metric", "pages", "--metric", "downtime"),
+            "takes one metric; run downtime separately",
+        ),
         (("--incidents", "0"), "--incidents"),
         (("--estimator", "incidnet"), "did you mean 'incident'?"),
         (("--profile", "no-faults"), "no fault of the profile strikes anything"),

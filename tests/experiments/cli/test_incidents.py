@@ -104,7 +104,10 @@ def test_shrinking_names_the_faults(study: Path, capsys: pytest.CaptureFixture[s
         (["replay", "STUDY", "deck-redis/cloud-2015/9/9"], "no incident"),
         (["replay", "STUDY", "deck-redis/cloud-2015/0/1", "--timeline", "x.gif"], ".png or .svg"),
         (["replay", "STUDY", "deck-redis/cloud-2015/0/1", "--trace", "no/x"], "no such directory"),
-        (["shrink", "STUDY", "deck-redis/cloud-2015/0/1", "--least", "half"], "a share such as"),
+        (
+            ["shrink", "STUDY", "deck-redis/cloud-2015/0/1", "--least", "half"],
+            "a percentage such as",
+        ),
         (["shrink", "STUDY", "deck-redis/cloud-2015/0/1", "--least", "0%"], "above 0 and at"),
     ],
 )

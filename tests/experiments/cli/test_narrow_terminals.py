@@ -1,4 +1,4 @@
-"""Tables in terminals of other widths: whole lines, and no number broken in two."""
+"""Tables in narrow terminals: no line overflows, and no number is split."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def test_a_table_fits_the_terminal(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """A reader would take half of a number for the whole, or look for its other half."""
+    """A number would be split across lines and misread."""
     monkeypatch.setenv("COLUMNS", str(columns))
     monkeypatch.chdir(STUDY.parent)
     assert main(words) == 0
@@ -40,8 +40,8 @@ def test_a_table_fits_the_terminal(
     assert [line for line in lines if line.count("[") != line.count("]")] == []
 
 
-def test_what_fits_nowhere_becomes_a_list() -> None:
-    """A long path would push the numbers beside it out of the terminal."""
+def test_table_that_cannot_fit_becomes_a_list() -> None:
+    """A long label would push its numbers off the screen."""
     table = number_table("what matters", ("at low", "at high"))
     table.add_row("profile.faults.vpn-flap.every.mean", "104 [93, 123]", "12 [9, 15]")
     assert render_text([table], width=40).splitlines() == [

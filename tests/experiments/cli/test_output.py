@@ -1,4 +1,4 @@
-"""Whatever the output goes to, the command ends in at most one line, and never in a traceback."""
+"""Failing output streams: the command prints at most one line, and never a traceback."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ PRINTING = [
 
 
 def through_shell(redirection: str, words: list[str]) -> subprocess.CompletedProcess[str]:
-    """The command with its streams as a shell sets them."""
+    """Run the command with a shell redirection."""
     line = f'exec "$0" -m sengu "$@" {redirection}'
     return subprocess.run(
         ["sh", "-c", line, sys.executable, *words], capture_output=True, text=True, check=False
@@ -32,18 +32,18 @@ def through_shell(redirection: str, words: list[str]) -> subprocess.CompletedPro
 @pytest.mark.parametrize("words", PRINTING)
 def test_a_full_disk_is_one_line(words: list[str]) -> None:
     """A script would take half a JSON document for a result, or its log would be a traceback."""
-    done = through_shell(">/dev/full", words)
-    assert (done.returncode, done.stderr) == (1, "sengu: the output: no space left on device\n")
+    result = through_shell(">/dev/full", words)
+    assert (result.returncode, result.stderr) == (1, "sengu: the output: no space left on device\n")
 
 
 @pytest.mark.parametrize("words", PRINTING)
 def test_a_closed_output_is_one_line(words: list[str]) -> None:
-    """The command would end in a traceback, or say that all is well though nothing was printed."""
-    done = through_shell(">&-", words)
-    assert (done.returncode, done.stderr) == (1, "sengu: the output: bad file descriptor\n")
+    """The command would print a traceback, or report success although nothing was printed."""
+    result = through_shell(">&-", words)
+    assert (result.returncode, result.stderr) == (1, "sengu: the output: bad file descriptor\n")
 
 
-def test_a_reader_who_has_seen_enough_is_no_error() -> None:
+def test_broken_pipe_is_silent() -> None:
     """``sengu ... | head -1`` would complain."""
     process = subprocess.Popen(
         [sys.executable, "-m", "sengu", "list"],
@@ -57,22 +57,22 @@ def test_a_reader_who_has_seen_enough_is_no_error() -> None:
     process.stderr.close()
 
 
-def test_a_mistake_is_told_by_the_exit_code_where_nobody_reads_errors() -> None:
-    """A script that throws messages away could not tell a mistake from a defect."""
+def test_exit_code_survives_a_closed_stderr() -> None:
+    """A script that discards errors could not distinguish a user error from a bug."""
     assert through_shell("2>&-", ["show", "deck-reds"]).returncode == 2
 
 
-def test_letters_that_the_terminal_lacks_are_escaped(tmp_path: Path) -> None:
-    """A file's name with an accent would be a traceback where the terminal knows ASCII only."""
+def test_unencodable_characters_are_escaped(tmp_path: Path) -> None:
+    """An accented file name would cause a traceback in an ASCII terminal."""
     path = tmp_path / "\u00e9.yaml"
     path.write_text(find("design", "sentinel-3-hosts").text, encoding="utf-8")
     words = ["inject", str(path), "--fault", "kill redis@a at 1s", "--until", "2s", "--repeat", "2"]
-    done = subprocess.run(
+    result = subprocess.run(
         [sys.executable, "-m", "sengu", *words],
         capture_output=True,
         text=True,
         check=False,
         env={**os.environ, "PYTHONIOENCODING": "ascii"},
     )
-    assert (done.returncode, done.stderr) == (0, "")
-    assert "2 trials of \\xe9, " in done.stdout
+    assert (result.returncode, result.stderr) == (0, "")
+    assert "2 trials of \\xe9, " in result.stdout

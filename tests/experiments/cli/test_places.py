@@ -1,4 +1,4 @@
-"""Where results cannot be written is said before the work, and nothing is left half done."""
+"""Unwritable output paths are reported before the work starts, and leave nothing behind."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from sengu.experiments.cli import main
 
 LONG = "x" * 300
 FAULT = ["--fault", "kill redis@a01 at 60s", "--until", "61s"]
-UNDER = ["deck-redis", "--profile", "no-faults", "--years", "1", "--workers", "1"]
-WRITING = [
+STUDY = ["deck-redis", "--profile", "no-faults", "--years", "1", "--workers", "1"]
+OUTPUT_OPTIONS = [
     (["inject", "deck-redis", *FAULT], "--csv", ".csv"),
     (["inject", "deck-redis", *FAULT], "--timeline", ".png"),
-    (["review", *UNDER], "--out", ".html"),
+    (["review", *STUDY], "--out", ".html"),
 ]
-BAD = [
+UNWRITABLE = [
     ("nowhere/x", "no such directory"),
     ("file/x", "no such directory"),
     (LONG, "file name too long"),
@@ -26,46 +26,48 @@ BAD = [
 ]
 
 
-@pytest.mark.parametrize(("place", "said"), BAD, ids=[case[0][:9] for case in BAD])
-@pytest.mark.parametrize(("words", "option", "end"), WRITING, ids=[case[1] for case in WRITING])
-def test_a_file_that_cannot_be_written_is_said_first(
+@pytest.mark.parametrize(("stem", "reason"), UNWRITABLE, ids=[case[0][:9] for case in UNWRITABLE])
+@pytest.mark.parametrize(
+    ("words", "option", "suffix"), OUTPUT_OPTIONS, ids=[case[1] for case in OUTPUT_OPTIONS]
+)
+def test_unwritable_file_is_reported_before_the_work(
     words: list[str],
     option: str,
-    end: str,
-    place: str,
-    said: str,
+    suffix: str,
+    stem: str,
+    reason: str,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """Hours of work would end with nothing, or directories be made for a file that is not."""
+    """Hours of work would produce nothing, or leave empty directories behind."""
     monkeypatch.chdir(tmp_path)
     Path("file").touch()
     monkeypatch.setattr("sengu.experiments.study.chunk_work.run_chunk", None)
     monkeypatch.setattr("sengu.experiments.commands.inject.answer.run_trial", None)
-    assert main([*words, option, place + end]) == 2
+    assert main([*words, option, stem + suffix]) == 2
     captured = capsys.readouterr()
     assert captured.out == ""
-    assert captured.err == f"sengu: {option}: {place}{end}: {said}\n"
+    assert captured.err == f"sengu: {option}: {stem}{suffix}: {reason}\n"
     assert [path.name for path in tmp_path.iterdir()] == ["file"]
 
 
-def test_a_directory_is_no_file(
+def test_directory_is_rejected_as_an_output_file(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The page would be made, and then find a directory in its place."""
+    """The review would be computed, and then fail to write its page."""
     monkeypatch.chdir(tmp_path)
     Path("d.html").mkdir()
-    assert main(["review", *UNDER, "--out", "d.html"]) == 2
+    assert main(["review", *STUDY, "--out", "d.html"]) == 2
     assert "--out: d.html: is a directory" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(
     "words",
     [
-        ["run", *UNDER, "--out", LONG],
-        ["run", *UNDER, "--out", f"{LONG}/x"],
-        ["review", *UNDER, "--study", LONG],
+        ["run", *STUDY, "--out", LONG],
+        ["run", *STUDY, "--out", f"{LONG}/x"],
+        ["review", *STUDY, "--study", LONG],
         ["incidents", LONG],
         ["replay", LONG, "x/y/0/0"],
         ["adjust", LONG],
@@ -81,7 +83,7 @@ def test_a_name_that_is_too_long_is_one_line(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """A slip of the clipboard would be a traceback."""
+    """Pasting the wrong text as a path would cause a traceback."""
     monkeypatch.chdir(tmp_path)
     assert main(words) == 2
     captured = capsys.readouterr()
@@ -91,7 +93,7 @@ def test_a_name_that_is_too_long_is_one_line(
 
 
 def test_a_pipe_is_written_to(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """``--csv /dev/stdout`` would be refused, or put a file in the place of a device."""
+    """``--csv /dev/stdout`` would be rejected, or replace the device with a file."""
     pipe = tmp_path / "pipe"
     os.mkfifo(pipe)
     reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
@@ -105,8 +107,8 @@ def test_a_pipe_is_written_to(tmp_path: Path, capsys: pytest.CaptureFixture[str]
 def test_a_printed_command_can_be_pasted(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A folder with a space in its name would be two words of the next command."""
+    """A directory name with a space would be two arguments in the suggested command."""
     monkeypatch.chdir(tmp_path)
-    assert main(["run", *UNDER, "--out", "our study"]) == 0
+    assert main(["run", *STUDY, "--out", "our study"]) == 0
     _, _, command = capsys.readouterr().out.partition("sengu ")
     assert shlex.split(command)[:3] == ["resume", "our study", "--all"]

@@ -121,7 +121,7 @@ def test_a_signal_leaves_a_study_to_go_on_with(
         os.kill(process.pid, number)
     output, errors = process.communicate(timeout=PATIENCE_S)
     kept = runs_kept(out)
-    told = f"sengu: {word}; {kept} runs are kept, and `sengu resume {out}` goes on\n"
+    told = f"sengu: {word}; {kept} runs are saved, and `sengu resume {out}` continues the study\n"
     assert (process.returncode, output, errors) == (code, "", told)
     assert kept > 0
     assert not list((out / "chunks").glob(".*"))
@@ -153,7 +153,9 @@ def test_ctrl_c_reaches_no_worker_of_dask(tmp_path: Path, in_terminal: Start) ->
     os.killpg(process.pid, signal.SIGINT)
     _, errors = process.communicate(timeout=PATIENCE_S)
     kept = runs_kept(out)
-    told = f"sengu: interrupted; {kept} runs are kept, and `sengu resume {out}` goes on\n"
+    told = (
+        f"sengu: interrupted; {kept} runs are saved, and `sengu resume {out}` continues the study\n"
+    )
     # A slow disk may make Dask warn before.
     assert process.returncode == 130 and errors.endswith(told) and kept > 0
     assert "Traceback" not in errors
@@ -195,7 +197,7 @@ def test_the_first_failure_can_end_the_command(
         assert main(["resume", out, "--workers", "1", "--on-error", "raise"]) == 1
     first, _, second = capsys.readouterr().err.splitlines()
     failed = "sengu: run deck-redis/cloud-2015/1 failed: RuntimeError: the second run is broken"
-    assert first == f"{failed}; 1 runs are kept, and `sengu resume {tmp_path}` goes on"
+    assert first == f"{failed}; 1 runs are saved, and `sengu resume {tmp_path}` continues the study"
     assert second.startswith(failed)
     assert main(["resume", out, "--workers", "1"]) == 0
 

@@ -50,7 +50,7 @@ def test_it_is_refused_without_its_code_and_goes_on_as_told(
     told: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Whoever typed what sengu said would have each further year fail, and the study spoilt."""
-    assert "3 runs are kept, and `sengu resume kept --script 'my own.py'` goes on" in told
+    assert "3 runs are saved, and `sengu resume kept --script 'my own.py'` continues" in told
     Path("other.py").write_text(f"{CODE}    # another\n")
     for given in ([], ["--script", "other.py"]):
         assert main(["resume", "kept", *given]) == 2

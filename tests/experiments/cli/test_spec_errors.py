@@ -1,4 +1,4 @@
-"""What the writer of a broken YAML file reads: one line, with the place and a way out."""
+"""Errors in YAML files: one line, with the position and a suggested correction."""
 
 from __future__ import annotations
 
@@ -26,12 +26,12 @@ CASES = WRONG_SPECS + WRONG_DOCUMENTS
 
 
 def load(path: Path) -> Design:
-    """The design in a file."""
+    """Load the design in a file."""
     return parse_spec(read_text(path), str(path), Design, folder=path.parent)
 
 
 def error_of(path: Path) -> SpecError:
-    """The error of loading a file that must not load."""
+    """Return the error from loading an invalid file."""
     with pytest.raises(SpecError) as caught:
         load(path)
     return caught.value
@@ -39,7 +39,7 @@ def error_of(path: Path) -> SpecError:
 
 @pytest.mark.parametrize(("text", "expected"), [c[1:] for c in CASES], ids=[c[0] for c in CASES])
 def test_error_of_a_broken_document(text: str, expected: str) -> None:
-    """A writer would get a wrong place, a traceback or pydantic's jargon for this mistake."""
+    """The user would get a wrong position, a traceback or pydantic's jargon."""
     with pytest.raises(SpecError) as caught:
         parse_spec(text, "d.yaml", Design)
     message = str(caught.value)
@@ -51,8 +51,8 @@ def test_error_of_a_broken_document(text: str, expected: str) -> None:
 
 
 @pytest.mark.parametrize("law", [{"law": "weibul", "mean": "4h"}, {"law": "fixed", "value": 4}])
-def test_error_of_a_law(law: dict[str, object]) -> None:
-    """What is wrong with a law, which only sengu.sim.laws knows, would not reach the writer."""
+def test_error_of_a_distribution(law: dict[str, object]) -> None:
+    """The message from the distribution parser would not reach the user."""
     with pytest.raises(ValueError, match=r".") as reason:
         law_from_mapping(law)
     text = f"{HEAD}    disk:\n      size-gb: 1\n      failures: {json.dumps(law)}\n"
@@ -61,8 +61,8 @@ def test_error_of_a_law(law: dict[str, object]) -> None:
     assert str(caught.value) == f"d.yaml:6:7: 'failures' in disk of host 'a01': {reason.value}"
 
 
-def test_a_sound_document_is_read() -> None:
-    """The reader would refuse, or misread, the very file that the documentation shows."""
+def test_valid_document_is_read() -> None:
+    """A valid file would be rejected or misread."""
     text = HEAD + (
         "    disk: {size-gb: 4, failures: {law: exponential, mean: 4h}}\n"
         "sentinels:\n"
@@ -83,27 +83,27 @@ def test_a_sound_document_is_read() -> None:
 
 
 def test_aliases_within_the_limits_are_read() -> None:
-    """An honest file that writes a block once and uses it twice would be refused."""
+    """A file that reuses a block through an alias would be rejected."""
     text = HEAD + "sentinels:\n  foo: &s {quorum: 2}\n  bar: *s\n"
     design = parse_spec(text, "d.yaml", Design)
     assert design.sentinels["foo"] == design.sentinels["bar"]
 
 
 def test_error_inside_an_alias_points_at_the_anchor() -> None:
-    """A fault in a block used twice would be looked for where nothing is written."""
+    """The error would point at the alias, where the value is not written."""
     text = HEAD + "sentinels:\n  foo: &s\n    quorum: x\n  bar: *s\n"
     with pytest.raises(SpecError, match=r"^d\.yaml:6:13: 'quorum' in sentinel 'foo'"):
         parse_spec(text, "d.yaml", Design)
 
 
 def test_old_yaml_words_stay_text() -> None:
-    """A note saying `no`, a time or a date would silently become false, a number, an object."""
+    """A note such as `no`, a time or a date would silently become a bool, number or object."""
     for word in ("no", "12:30:00", "2015-06-01", "1_000", "0x"):
         assert parse_spec(f"{HEAD}note: {word}\n", "d.yaml", Design).note == word
 
 
 def test_an_emoji_is_read_as_json_tools_write_it() -> None:
-    """A design from a program would be refused, for half a character."""
+    """A generated design would be rejected because of an escaped surrogate pair."""
     text = HEAD + f"note: {json.dumps('two 😀 and é')}\n"
     assert "\\ud83d\\ude00" in text
     assert parse_spec(text, "d.yaml", Design).note == "two 😀 and é"
@@ -128,8 +128,8 @@ def test_missing_file_suggests_its_neighbours(tmp_path: Path) -> None:
     assert "(and no directory " in error_of(tmp_path / "none" / "x.yaml").message
 
 
-def test_what_is_not_a_regular_file_is_refused(tmp_path: Path) -> None:
-    """A directory would give a traceback; a pipe would block the command for ever."""
+def test_irregular_files_are_rejected(tmp_path: Path) -> None:
+    """A directory would cause a traceback; a pipe would block the command forever."""
     assert error_of(tmp_path).message == "is a directory; name one YAML file in it"
     pipe = tmp_path / "pipe.yaml"
     os.mkfifo(pipe)
@@ -138,7 +138,7 @@ def test_what_is_not_a_regular_file_is_refused(tmp_path: Path) -> None:
 
 
 def test_oversized_file_is_refused_unread(tmp_path: Path) -> None:
-    """A file of a terabyte (here: without content on the disk) would be read into memory."""
+    """A terabyte file (sparse, here) would be read into memory."""
     path = tmp_path / "d.yaml"
     with path.open("wb") as file:
         file.truncate(10**12)
@@ -146,7 +146,7 @@ def test_oversized_file_is_refused_unread(tmp_path: Path) -> None:
 
 
 def test_file_in_another_encoding(tmp_path: Path) -> None:
-    """A Latin-1 file would end in a UnicodeDecodeError without a place, and one in UTF-16 too."""
+    """A Latin-1 or UTF-16 file would raise a UnicodeDecodeError without a position."""
     path = tmp_path / "d.yaml"
     path.write_bytes(HEAD.encode() + "note: café\n".encode("latin-1"))
     assert str(error_of(path)) == f"{path}:4:10: byte 0xe9 is not UTF-8; save the file as UTF-8"
@@ -154,8 +154,8 @@ def test_file_in_another_encoding(tmp_path: Path) -> None:
     assert load(path).hosts
 
 
-def test_trace_of_a_law_is_found_beside_the_file(tmp_path: Path) -> None:
-    """A profile with a trace would work only from the directory that it lies in."""
+def test_trace_path_is_relative_to_the_spec_file(tmp_path: Path) -> None:
+    """A profile with a trace would work only from its own directory."""
     (tmp_path / "lives.csv").write_text("seconds\n10\n20\n")
     path = tmp_path / "d.yaml"
     path.write_text(f"{HEAD}    disk: {{size-gb: 1, failures: {{law: trace, file: lives.csv}}}}\n")
@@ -175,7 +175,7 @@ YAML_PIECES = st.sampled_from(
 @example("%TAG ! x\n---\n!a b")
 @example('"\\U00110000"')
 def test_any_text_is_read_or_refused_in_one_line(text: str) -> None:
-    """Some garbage would get through as another exception, and to the user as a traceback."""
+    """Malformed input would raise another exception, and reach the user as a traceback."""
     try:
         parse_document(text, "d.yaml")
     except SpecError as error:
@@ -184,7 +184,7 @@ def test_any_text_is_read_or_refused_in_one_line(text: str) -> None:
 
 
 def test_schema_accepts_what_the_loader_accepts() -> None:
-    """An editor would underline sound files, or complete keys that do not exist."""
+    """An editor would flag valid files, or complete keys that do not exist."""
     schema = json_schema(Design)
     sentinel = schema["$defs"]["Sentinel"]
     assert schema["$schema"] == "https://json-schema.org/draft/2020-12/schema"

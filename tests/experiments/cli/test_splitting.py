@@ -46,7 +46,7 @@ def test_json_and_python_hold_the_same_figures(capsys: pytest.CaptureFixture[str
         (("--precision", "5%"), "--precision has no effect"),
         (("--metric", "pages"), "splitting estimates downtime or split-brain; got 'pages'"),
         (("--splits", "1,0"), "--splits: must be at least 1, not 0"),
-        (("--splits", "eight"), "whole numbers from 1 up, for example 1,8,8; got 'eight'"),
+        (("--splits", "eight"), "positive whole numbers, for example 1,8,8; got 'eight'"),
         (("--splits", "1000,1000"), "a product of at most 100,000"),
         (("--estimator", "splittng"), "did you mean 'splitting'?"),
     ],

@@ -75,7 +75,7 @@ def test_a_bound_that_cannot_be_kept_is_told(
 @pytest.mark.parametrize(
     ("words", "told"),
     [
-        (["deck-redis", "--patch", "x.patch"], "--patch: is for configuration files"),
+        (["deck-redis", "--patch", "x.patch"], "--patch: applies to configuration files"),
         (
             ["deck-redis", "--at-most", "needless-failovers"],
             "--at-most: expected something",

@@ -1,4 +1,4 @@
-"""What the writer of a wrong design or profile reads: one line with the place, and exit code 2."""
+"""An invalid design or profile gives one line with the position, and exit code 2."""
 
 from __future__ import annotations
 
@@ -31,25 +31,25 @@ def test_a_wrong_file_is_one_line(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """A writer would get a traceback, a wrong place, or a simulation of what was not meant."""
+    """The user would get a traceback, a wrong position, or an unintended simulation."""
     monkeypatch.chdir(tmp_path)
-    sound = DESIGN if kind == "design" else PROFILE
-    assert old in sound
-    Path("x.yaml").write_text(sound.replace(old, new, 1))
+    valid = DESIGN if kind == "design" else PROFILE
+    assert old in valid
+    Path("x.yaml").write_text(valid.replace(old, new, 1))
     command = ["check", "x.yaml"]
     assert main(command) == 2
     captured = capsys.readouterr()
     assert captured.out == ""
-    # " ... " stands for the rest of a list that grows with each new system.
+    # " ... " matches the rest of a list that grows with each new system.
     parts = map(re.escape, EXPECTED[f"{kind}, {name}"].split(" ... "))
     assert re.fullmatch(" .*".join(parts) + "\n", captured.err)
 
 
 @pytest.mark.parametrize("text", [DESIGN, PROFILE])
-def test_the_sound_files_are_sound(
+def test_base_files_are_valid(
     text: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Every case above would pass for another reason than the one that it names."""
+    """The cases above would fail for a reason other than the intended one."""
     path = tmp_path / "x.yaml"
     path.write_text(text)
     assert main(["check", str(path)]) == 0
@@ -64,7 +64,7 @@ def test_a_large_file_is_refused(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """A file from a stranger could fill the memory. The greater limit is that of manifests."""
+    """An untrusted file could exhaust memory. The larger limit is that of manifests."""
     monkeypatch.chdir(tmp_path)
     with Path("x.yaml").open("wb") as file:
         file.truncate(size)
@@ -73,7 +73,7 @@ def test_a_large_file_is_refused(
 
 
 def test_all_files_are_checked(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """With several files, a writer would meet the mistakes one command at a time."""
+    """With several files, the user would see only one error per run."""
     wrong = tmp_path / "wrong.yaml"
     wrong.write_text(DESIGN.replace("quorum", "quorom"))
     assert main(["check", str(wrong), "aurora", "cloud-2015", str(tmp_path / "none.yaml")]) == 2
@@ -109,17 +109,17 @@ def test_a_password_of_a_wrong_file_is_not_repeated(
         ("    replicas:", "    maxmemory: 1gb\n    replicas:", "memory is taken to suffice"),
     ],
 )
-def test_the_usual_other_names_are_known(
+def test_key_from_another_tool_gets_a_hint(
     right: str, wrong: str, hint: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The nearest word by its letters would lead astray."""
+    """The closest key by spelling would be a misleading suggestion."""
     (tmp_path / "d.yaml").write_text(DESIGN.replace(right, wrong, 1))
     assert main(["check", str(tmp_path / "d.yaml")]) == 2
     assert hint in capsys.readouterr().err
 
 
 def test_a_design_may_use_the_words_of_its_programs() -> None:
-    """Who writes what PostgreSQL and Patroni write would be refused word by word."""
+    """Options copied from PostgreSQL and Patroni would be rejected one after another."""
     text = """
 hosts: {db1: Süd, db2: Nord}
 postgresql: {erp: {primary: db1, %s: [db2]}}
@@ -127,16 +127,16 @@ patroni: {erp: {synchronous_mode: %s, ttl: %s, loop_wait: 10}}
 etcd: [db1, db2]
 applications: {web: {instances: [db1], stores: [erp]}}
 """
-    own, ours = (
+    native, canonical = (
         parse_spec(text % words, "d", DesignSpec)
         for words in (("standbys", "on", "30"), ("replicas", "yes", "30s"))
     )
-    assert own == ours
-    assert own.hosts["db1"].site == "Süd"
+    assert native == canonical
+    assert native.hosts["db1"].site == "Süd"
 
 
 def test_a_number_is_in_the_unit_of_its_program() -> None:
-    """What redis.conf says would be refused, or a time-out meant in seconds be one of 15 ms."""
+    """A value from redis.conf would be rejected, or 15 seconds be read as 15 ms."""
     text = """
 hosts: {a: east, b: east, c: east}
 redis-cluster: {cache: {shards: [[a, b], [b, c], [c, a]], cluster-node-timeout: %s}}
@@ -148,7 +148,7 @@ applications: {web: {instances: [a], stores: [cache]}}
 
 
 def test_a_no_break_space_is_named(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Nobody sees why the line is wrong."""
+    """The error would be about an invisible character that it does not name."""
     wrong = DESIGN.replace("quorum: 2", "quorum:\u00a02")
     (tmp_path / "d.yaml").write_text(wrong, encoding="utf-8")
     assert main(["check", str(tmp_path / "d.yaml")]) == 2
@@ -156,6 +156,6 @@ def test_a_no_break_space_is_named(tmp_path: Path, capsys: pytest.CaptureFixture
 
 
 def test_a_version_may_be_a_number(tmp_path: Path) -> None:
-    """There is only one thing that 2015 can mean there."""
+    """`version: 2015` would have to be quoted, although it is unambiguous."""
     (tmp_path / "d.yaml").write_text(DESIGN.replace("quorum: 2", "quorum: 2\n    version: 2015"))
     assert main(["check", str(tmp_path / "d.yaml")]) == 0

@@ -1,6 +1,6 @@
-"""Malformed and hostile documents, each with the error to be read.
+"""Malformed and hostile documents, each with its expected error.
 
-A case is (what is wrong, the document, the error without the file's name).
+A case is (description, document, error without the file name).
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Malformed and hostile designs and profiles: what is changed in a sound file.
+"""Malformed and hostile designs and profiles, as edits of a valid file.
 
-A case is (what is wrong, text to find, what to put there); the line that must be read for it is in
-``wrong_files.json``. The sound files are ``sentinel-3-hosts`` and ``clean-lab`` in a shorter form.
+A case is (description, text to find, replacement); its expected error is in ``wrong_files.json``.
+The valid files are shortened forms of ``sentinel-3-hosts`` and ``clean-lab``.
 """
 
 DESIGN = """\

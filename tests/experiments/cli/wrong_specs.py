@@ -1,6 +1,6 @@
-"""Documents that are sound YAML and no sound design, each with the error to be read.
+"""Valid YAML documents that are invalid designs, each with its expected error.
 
-A case is (what is wrong, the document, the error without the file's name).
+A case is (description, document, error without the file name).
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""`extends`: a profile that says only what differs from another one."""
+"""`extends`: a profile that inherits from another."""
 
 from __future__ import annotations
 
@@ -19,42 +19,40 @@ faults:
 """
 
 
-def test_a_profile_has_what_it_does_not_say_from_another(tmp_path: Path) -> None:
-    """A profile for own rooms would have to repeat the rates of every program."""
+def test_profile_inherits_from_its_base(tmp_path: Path) -> None:
+    """An on-premises profile would have to repeat the rates of every program."""
     (tmp_path / "ours.yaml").write_text(OWN.format(extends="own-rooms"), encoding="utf-8")
     (tmp_path / "more.yaml").write_text("title: more\nextends: ours.yaml\n", encoding="utf-8")
-    _, rooms = load_profile("own-rooms")
-    found = Profile.of(tmp_path / "more.yaml").spec
-    assert found.title == "more"
-    assert found.faults["zone-cut"].source == "our log"
-    assert found.faults | {"zone-cut": rooms.faults["zone-cut"]} == rooms.faults
-    assert found.people == rooms.people
-    # Its text can be read from any folder.
-    assert found.extends == "own-rooms"
-    again = parse_profile(Profile.of(tmp_path / "more.yaml").yaml).spec
-    assert again.faults["zone-cut"] == found.faults["zone-cut"]
+    _, base = load_profile("own-rooms")
+    spec = Profile.of(tmp_path / "more.yaml").spec
+    assert spec.title == "more"
+    assert spec.faults["zone-cut"].source == "our log"
+    assert spec.faults | {"zone-cut": base.faults["zone-cut"]} == base.faults
+    assert spec.people == base.people
+    # The resolved YAML does not depend on the working directory.
+    assert spec.extends == "own-rooms"
+    reloaded = parse_profile(Profile.of(tmp_path / "more.yaml").yaml).spec
+    assert reloaded.faults["zone-cut"] == spec.faults["zone-cut"]
 
 
 @pytest.mark.parametrize(
-    ("extends", "told"),
+    ("extends", "message"),
     [
         ("own-room", "there is no such profile; did you mean 'own-rooms'?"),
         ("ours.yaml", "this profile extends itself"),
         ("[a]", "expected the name of a profile, got a list"),
     ],
 )
-def test_what_cannot_be_extended_is_told_with_its_line(
-    tmp_path: Path, extends: str, told: str
-) -> None:
-    """Reading would never end, or an error name a file that the reader has not written."""
+def test_invalid_base_is_reported_with_its_line(tmp_path: Path, extends: str, message: str) -> None:
+    """Loading would loop forever, or the error would name a file that the user did not write."""
     file = tmp_path / "ours.yaml"
     file.write_text(OWN.format(extends=extends), encoding="utf-8")
     with pytest.raises(SpecError) as caught:
         load_profile(str(file))
-    assert str(caught.value) == f"{file}:2:10: {told}"
+    assert str(caught.value) == f"{file}:2:10: {message}"
 
 
-def test_check_counts_what_a_profile_extends(tmp_path: Path) -> None:
+def test_check_counts_inherited_faults(tmp_path: Path) -> None:
     """`sengu check` would report one kind of fault and nobody to repair it."""
     (tmp_path / "ours.yaml").write_text(OWN.format(extends="own-rooms"), encoding="utf-8")
     own, base = (described(word)[0] for word in (str(tmp_path / "ours.yaml"), "own-rooms"))

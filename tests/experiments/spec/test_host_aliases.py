@@ -1,4 +1,4 @@
-"""Overrides know a host by the names and addresses under its `also`."""
+"""Overrides accept the names and addresses under a host's `also`."""
 
 import sengu
 
@@ -15,8 +15,8 @@ applications: {web: {instances: [db3], stores: {shop: {}}}}
 """
 
 
-def test_an_alias_stands_for_its_host_in_a_path_and_in_a_value() -> None:
-    """A setting would stop working once a draft calls the host by its name."""
+def test_alias_resolves_in_paths_and_values() -> None:
+    """A setting would stop working once a draft refers to the host by its name."""
     design = sengu.parse_design(DESIGN)
     for alias in ("pg1", "192.0.2.31"):
         changed = design.set(f"hosts.{alias}.boot", "5min").spec
@@ -25,7 +25,7 @@ def test_an_alias_stands_for_its_host_in_a_path_and_in_a_value() -> None:
         assert moved == design.set("applications.web.instances", ["db1", "db3"]).spec
 
 
-def test_an_alias_changes_nothing_else_of_that_name() -> None:
+def test_alias_does_not_replace_other_names() -> None:
     """A data store or a title that is spelled like an alias would be taken for a host."""
     design = sengu.parse_design(DESIGN)
     assert design.set("patroni.shop.ttl", "40s").spec.patroni["shop"] != design.spec.patroni["shop"]

@@ -1,4 +1,4 @@
-"""What is too large is refused quickly, and the docs say from where on."""
+"""Oversized input is rejected quickly, and the documented limits match the source."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ PAGE = (ROOT / "docs/reference/limits.md").read_text()
 
 
 @pytest.mark.parametrize(
-    "told",
+    "row",
     [
         f"| {contents.MAX_BYTES / 1e6:.0f} MB, {yaml_document.MAX_VALUES:,} values, "
         f"{yaml_document.MAX_DEPTH} levels",
@@ -40,16 +40,16 @@ PAGE = (ROOT / "docs/reference/limits.md").read_text()
         f"| {MOST_SAMPLES:,} |",
     ],
 )
-def test_the_page_has_the_limits_of_the_source(told: str) -> None:
-    """Somebody would split a file that is small enough, or wait for one that is refused."""
-    assert told in PAGE
+def test_documented_limits_match_the_source(row: str) -> None:
+    """A user would split a file that is small enough, or wait for one that is rejected."""
+    assert row in PAGE
 
 
 @pytest.mark.slow
-def test_a_thousand_hosts_are_read_as_they_are_shown(
+def test_large_design_round_trips_through_show(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """What sengu prints of a large design would be refused as too large."""
+    """The output of `sengu show` for a large design would be rejected as too large."""
     monkeypatch.chdir(tmp_path)
     hosts = "".join(f"  h{number}: {{site: lan}}\n" for number in range(1600))
     rest = (

@@ -1,4 +1,4 @@
-"""`mtbf`, `mttr` and `distribution`: the field's words for `every`, `lasts` and `law`."""
+"""`mtbf`, `mttr` and `distribution` as aliases of `every`, `lasts` and `law`."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ def fault(keys: str, *overrides: str) -> FaultSpec:
 
 
 def test_a_plain_mtbf_is_a_mean() -> None:
-    """All hosts would fail like clockwork, or `every: 30d` would stop doing so."""
-    found = fault("mtbf: 30d, mttr: 1h")
-    assert (found.every, found.lasts) == (Exponential(30 * DAY_S), Exponential(3600.0))
+    """`mtbf: 30d` would be a fixed period, or `every: 30d` would become random."""
+    spec = fault("mtbf: 30d, mttr: 1h")
+    assert (spec.every, spec.lasts) == (Exponential(30 * DAY_S), Exponential(3600.0))
     assert fault("every: 30d, lasts: 1h").every == Fixed(30 * DAY_S)
     assert fault("every: 30d, lasts: 1h", "mtbf=9d").every == Exponential(9 * DAY_S)
 
@@ -47,11 +47,11 @@ def test_one_parameter_changes_and_the_others_stay(
 
 @pytest.mark.parametrize("written", ["law", "distribution"])
 @pytest.mark.parametrize("changed", ["law", "distribution"])
-def test_either_word_changes_the_other(written: str, changed: str) -> None:
+def test_override_accepts_either_spelling(written: str, changed: str) -> None:
     """`--set` would work only with the spelling of the file."""
     keys = f"every: {{{written}: exponential, mean: 30d}}, lasts: 1h"
-    found = fault(keys, f"mtbf.{changed}=weibull", "mtbf.shape=3")
-    assert found.every == Weibull.from_mean_shape(30 * DAY_S, 3)
+    spec = fault(keys, f"mtbf.{changed}=weibull", "mtbf.shape=3")
+    assert spec.every == Weibull.from_mean_shape(30 * DAY_S, 3)
 
 
 def test_mttr_keeps_the_spread_and_replaces_the_crew() -> None:
@@ -62,11 +62,11 @@ def test_mttr_keeps_the_spread_and_replaces_the_crew() -> None:
     assert faults["vpn-flap"].lasts == Lognormal.from_mean_spread(60.0, 0.8)
 
 
-def test_a_mixture_takes_the_word() -> None:
-    """The word would work at the top of a distribution only."""
+def test_mixture_accepts_the_alias() -> None:
+    """The alias would work only at the top level of a distribution."""
     parts = "[{weight: 1, distribution: 1h}, {weight: 1, law: 2h}]"
-    found = fault(f"mtbf: 9d, mttr: {{distribution: mixture, of: {parts}}}")
-    assert found.lasts == Mixture((1.0, 1.0), (Fixed(3600.0), Fixed(7200.0)))
+    spec = fault(f"mtbf: 9d, mttr: {{distribution: mixture, of: {parts}}}")
+    assert spec.lasts == Mixture((1.0, 1.0), (Fixed(3600.0), Fixed(7200.0)))
 
 
 @pytest.mark.parametrize(
@@ -78,7 +78,7 @@ def test_a_mixture_takes_the_word() -> None:
         ("mtbf: 30, mttr: 1h", "unit"),
     ],
 )
-def test_what_is_unclear_is_refused(keys: str, message: str) -> None:
-    """One of two values would win without a word."""
+def test_ambiguous_keys_are_rejected(keys: str, message: str) -> None:
+    """One of two values would silently win."""
     with pytest.raises(SpecError, match=message):
         fault(keys)

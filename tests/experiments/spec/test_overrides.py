@@ -1,4 +1,4 @@
-"""`--set path=value`: what it changes, what it leaves alone, and what it says when it cannot."""
+"""`--set path=value`: its effect on a document, and its errors."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ sentinels:
 
 
 def read(*overrides: str) -> Design:
-    """The example with overrides."""
+    """Parse the example with overrides."""
     return parse_spec(TEXT, "d.yaml", Design, overrides)
 
 
@@ -36,8 +36,8 @@ def test_options_are_replaced_and_added() -> None:
     assert design.sentinels["foo"].down_after_milliseconds == 5 * NS_PER_S
 
 
-def test_list_items_go_by_name_or_index() -> None:
-    """The value would land on another host than the one named."""
+def test_list_items_are_selected_by_name_or_index() -> None:
+    """The value would be set on the wrong host."""
     assert read("hosts.a01.site=west").hosts[0].site == "west"
     assert read("hosts.1.site=west").hosts[1].site == "west"
     assert read("hosts.1.weights.0.0=7").hosts[1].weights == ((7,), (2,))
@@ -49,7 +49,7 @@ def test_names_with_dots() -> None:
 
 
 def test_shared_block_is_changed_in_one_place_only() -> None:
-    """An override of one sentinel would change each that shares its YAML anchor."""
+    """An override of one Sentinel would change all that share its YAML anchor."""
     design = read("sentinels.foo.quorum=3")
     assert design.sentinels["bar"].quorum == 2
 
@@ -68,7 +68,7 @@ def test_table_that_the_file_leaves_out() -> None:
 
 
 def test_later_overrides_win_and_see_earlier_ones() -> None:
-    """The order on the command line would not matter, or an added entry not be found."""
+    """The order of overrides would be ignored, or an added entry would not be found."""
     design = read("sentinels.baz={quorum: 1}", "sentinels.baz.quorum=2", "sentinels.baz.quorum=3")
     assert design.sentinels["baz"].quorum == 3
 
@@ -89,9 +89,9 @@ _DAY_S = 86_400.0
         (["zone-cut.lasts.mean=10min"], Lognormal.from_mean_spread(600, 1.6)),
     ],
 )
-def test_what_a_new_value_contradicts_is_gone(overrides: list[str], law: Law) -> None:
-    """A rate that was changed would be told with the range of the count that it replaced."""
-    _, profile = load_profile("evidence-2026", [f"faults.{one}" for one in overrides])
+def test_override_drops_superseded_keys(overrides: list[str], law: Law) -> None:
+    """An overridden rate would be reported with the uncertainty of the count that it replaced."""
+    _, profile = load_profile("evidence-2026", [f"faults.{override}" for override in overrides])
     cause, key, *_ = overrides[-1].partition("=")[0].split(".")
     assert getattr(profile.faults[cause], key) == law
 
@@ -103,31 +103,33 @@ def test_what_a_new_value_contradicts_is_gone(overrides: list[str], law: Law) ->
         ["pause.every.mean=7d", "pause.every=9d"],
     ],
 )
-def test_two_overrides_that_contradict_each_other_are_refused(overrides: list[str]) -> None:
-    """The later one would count without a word, and the study be told with the earlier one."""
+def test_conflicting_overrides_are_rejected(overrides: list[str]) -> None:
+    """The later one would silently win, while the study is labelled with the earlier one."""
     with pytest.raises(
         SpecError, match=r"conflicts with --set .*; leave one of them out"
     ) as caught:
-        load_profile("evidence-2026", [f"faults.{one}" for one in overrides])
-    assert all(f"faults.{one.partition('=')[0]}" in str(caught.value) for one in overrides)
+        load_profile("evidence-2026", [f"faults.{override}" for override in overrides])
+    assert all(
+        f"faults.{override.partition('=')[0]}" in str(caught.value) for override in overrides
+    )
 
 
 @pytest.mark.parametrize(
-    ("given", "told"),
+    ("keys", "message"),
     [
         ("every: {mean: 7d,\nlaw: exponential, events: 2,\nyears: 462}", "(lines 5, 6 and 7)"),
         ("every: 7d\n, at-boot: 10%", "every or at-boot, not both (lines 5 and 6)"),
         ("every: {law: exponential, mean: 7d,\nmedian: 8d}", "got mean + median (lines 5 and 6)"),
     ],
 )
-def test_a_file_that_says_a_thing_twice_is_refused(given: str, told: str) -> None:
-    """One of two values would be taken, and nobody could say which; both lines are to be named."""
+def test_conflicting_keys_are_rejected_with_their_lines(keys: str, message: str) -> None:
+    """One of two values would silently win, or the error would not name both lines."""
     text = (
-        f"title: t\nfaults:\n  crash: {{fault: hang, on: hosts, lasts: 1s, source: s,\n\n{given}}}"
+        f"title: t\nfaults:\n  crash: {{fault: hang, on: hosts, lasts: 1s, source: s,\n\n{keys}}}"
     )
     with pytest.raises(SpecError) as caught:
         parse_spec(text, "p.yaml", ProfileSpec)
-    assert str(caught.value).endswith(told)
+    assert str(caught.value).endswith(message)
 
 
 def test_values_are_yaml() -> None:

@@ -1,4 +1,4 @@
-"""Whatever somebody writes: no traceback, no outage without a fault, one result for one design."""
+"""Random designs: no traceback, no outage without a fault, and deterministic results."""
 
 from __future__ import annotations
 
@@ -10,25 +10,25 @@ from tests.support.parameters import slow_unless
 from tests.support.random_designs import as_text, drawn
 from tests.validation.consistency.random_designs import trial
 
-DESIGNS, EVERY_DAY, AT_ONCE = 60, 2, 2
+DESIGNS, QUICK_DESIGNS, BATCH_SIZE = 60, 2, 2
 
 
 @pytest.mark.parametrize(
-    "first", slow_unless(lambda first: first < EVERY_DAY, range(0, DESIGNS, AT_ONCE))
+    "first", slow_unless(lambda first: first < QUICK_DESIGNS, range(0, DESIGNS, BATCH_SIZE))
 )
-def test_no_design_breaks_a_promise(first: int) -> None:
-    """`sengu validate random-designs` tries others, for longer."""
-    outcomes = [trial(seed, days=0.2) for seed in range(first, first + AT_ONCE)]
-    assert [one.details for one in outcomes if one.fault] == []
+def test_random_designs_keep_the_invariants(first: int) -> None:
+    """A valid design would crash or misbehave; `sengu validate random-designs` tries more."""
+    outcomes = [trial(seed, days=0.2) for seed in range(first, first + BATCH_SIZE)]
+    assert [outcome.details for outcome in outcomes if outcome.fault] == []
 
 
 @pytest.mark.filterwarnings("ignore::UserWarning")
 def test_most_designs_are_accepted() -> None:
-    """If this fails, the test above tries little."""
-    refused, some = 0, 50
-    for seed in range(some):
+    """The test above would cover little if most designs were rejected."""
+    refused, total = 0, 50
+    for seed in range(total):
         try:
             parse_design(as_text(drawn(seed)[0]))
         except SpecError:
             refused += 1
-    assert refused < some / 2
+    assert refused < total / 2

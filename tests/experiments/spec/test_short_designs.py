@@ -1,4 +1,4 @@
-"""Designs as on a whiteboard: what may be short, what is assumed, and what is left alone."""
+"""Short designs: short forms, assumed defaults, and complete designs that stay unchanged."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ sentinel: {shop: {processes: [a, b, c]}}
 applications: {web: {instances: [a, b], stores: [shop]}}
 """
 
-WHOLE = """\
+LONG_FORM = """\
 title: web, shop in redis
 hosts:
   a: {site: east, boot: 2min}
@@ -59,7 +59,7 @@ applications:
         retry-interval: 1s
 """
 
-WHITEBOARDS = {
+SHORT_DESIGNS = {
     "sentinel": TEN_LINES,
     "no names": "{hosts: [a, b, c], redis: [a, b], sentinel: {quorum: 2, processes: [a, b, c]}, "
     "haproxy: [a, b], keepalived: [a, b], applications: [a, c]}",
@@ -89,7 +89,7 @@ WHITEBOARDS = {
 SEEDS: Final = pytest.mark.parametrize(
     "seeds", [range(40), pytest.param(range(40, 300), marks=pytest.mark.slow)], ids=len
 )
-"""Of random designs: a few each day, and many now and then."""
+"""Seeds of random designs: a few for the quick suite, and many for the slow one."""
 
 
 def spec_of(text: str, *overrides: str) -> DesignSpec:
@@ -97,24 +97,24 @@ def spec_of(text: str, *overrides: str) -> DesignSpec:
 
 
 def assumed(text: str) -> dict[str, Any]:
-    """What is assumed of a design, by its path."""
-    found = complete_document(parse_document(text, "d.yaml"), DesignSpec).assumptions
-    return {".".join(one.path): one.value for one in found}
+    """Return the assumed values of a design, by path."""
+    assumptions = complete_document(parse_document(text, "d.yaml"), DesignSpec).assumptions
+    return {".".join(assumption.path): assumption.value for assumption in assumptions}
 
 
-@pytest.mark.parametrize("text", WHITEBOARDS.values(), ids=WHITEBOARDS)
-def test_a_whiteboard_of_each_system_serves_its_users(text: str) -> None:
-    """What is assumed would not fit together, or be down before anything fails."""
+@pytest.mark.parametrize("text", SHORT_DESIGNS.values(), ids=SHORT_DESIGNS)
+def test_short_design_of_each_system_is_available(text: str) -> None:
+    """The assumed values would be inconsistent, or the design would be down without any fault."""
     design = parse_design(text).require_service()
-    again = parse_design(design.yaml)
-    assert again.spec == design.spec
+    reloaded = parse_design(design.yaml)
+    assert reloaded.spec == design.spec
     assert assumed(design.yaml) == {}
 
 
-def test_ten_lines_are_what_they_stand_for() -> None:
-    """The short form would have a meaning of its own."""
-    assert spec_of(TEN_LINES) == spec_of(WHOLE)
-    assert assumed(WHOLE) == {}
+def test_short_design_equals_its_long_form() -> None:
+    """A short design would mean something other than its expansion."""
+    assert spec_of(TEN_LINES) == spec_of(LONG_FORM)
+    assert assumed(LONG_FORM) == {}
 
 
 @pytest.mark.parametrize(
@@ -137,7 +137,7 @@ def test_ten_lines_are_what_they_stand_for() -> None:
     ],
 )
 def test_short_and_long_forms_mix(short: str, long: str) -> None:
-    """Who adds one option would have to write out all others."""
+    """Adding one option would require writing out all the others."""
     text = long.replace(
         "stores: shop: {resolver: sentinel}", "stores: {shop: {resolver: sentinel}}"
     )
@@ -146,82 +146,82 @@ def test_short_and_long_forms_mix(short: str, long: str) -> None:
 
 
 @pytest.mark.parametrize("name", shipped("design"))
-def test_nothing_is_assumed_of_a_design_that_says_all(name: str) -> None:
+def test_nothing_is_assumed_for_shipped_designs(name: str) -> None:
     """Designs of earlier versions would change their meaning."""
     document = parse_document(find("design", name).text, name)
-    found = complete_document(document, DesignSpec)
-    assert found.assumptions == ()
-    assert found.document == document
+    completed = complete_document(document, DesignSpec)
+    assert completed.assumptions == ()
+    assert completed.document == document
 
 
 @pytest.mark.filterwarnings("ignore::UserWarning")
 @SEEDS
-def test_nothing_is_assumed_of_any_sound_design(seeds: range) -> None:
-    """A whole design with unusual options would be taken for a short one."""
-    sound = 0
+def test_nothing_is_assumed_for_complete_designs(seeds: range) -> None:
+    """A complete design with unusual options would be treated as a short one."""
+    valid = 0
     for seed in seeds:
         design = random_design(Random(seed))
         for block in design.keys() & {"consul", "etcd"}:  # if only placed, they are restarted
             design[block].setdefault("restart", None)
         text = as_text(design)
         try:
-            was = DesignSpec.model_validate_json(text, by_alias=True, by_name=False)
+            expected = DesignSpec.model_validate_json(text, by_alias=True, by_name=False)
         except ValidationError:
             continue
-        sound += 1
+        valid += 1
         assert assumed(text) == {}, text
-        assert spec_of(text) == was
-    assert sound > len(seeds) / 3
+        assert spec_of(text) == expected
+    assert valid > len(seeds) / 3
 
 
 @pytest.mark.filterwarnings("ignore::UserWarning")
 @SEEDS
 def test_any_part_may_be_left_out(seeds: range) -> None:
-    """A half-written design would end in a traceback, or in a file that is not read again."""
-    whole = 0
+    """An incomplete design would cause a traceback, or resolve to YAML that does not load."""
+    loaded = 0
     for seed in seeds:
         random = Random(seed)
         design = random_design(random)
-        _thin_out(random, design)
+        _drop_keys(random, design)
         try:
             spec = spec_of(as_text(design))
         except SpecError as error:
             assert "d.yaml" in str(error)
             continue
-        whole += 1
+        loaded += 1
         assert spec_of(resolved_yaml(spec)) == spec
-    assert whole > len(seeds) / 8
+    assert loaded > len(seeds) / 8
 
 
-def _thin_out(random: Random, block: dict[str, Any]) -> None:
-    """Take away one key in sixteen, at any depth."""
+def _drop_keys(random: Random, block: dict[str, Any]) -> None:
+    """Delete about one key in sixteen, at any depth."""
     for key in [*block]:
         if random.random() < 0.06:
             del block[key]
         elif isinstance(block[key], dict):
-            _thin_out(random, block[key])
+            _drop_keys(random, block[key])
 
 
 @pytest.mark.filterwarnings("ignore::UserWarning")
 @SEEDS
-def test_whatever_stands_somewhere_is_read_or_refused(seeds: range) -> None:
-    """What is assumed looks at a design before anybody has checked it: a slip would crash it."""
+def test_any_value_is_accepted_or_rejected_cleanly(seeds: range) -> None:
+    """Defaults are derived before validation, so an invalid value could crash them."""
     for seed in seeds:
         random = Random(seed)
         design = random_design(random)
-        _thin_out(random, design)
-        _spoil(random, design)
+        _drop_keys(random, design)
+        _corrupt(random, design)
         with contextlib.suppress(SpecError):
             spec_of(as_text(design))
 
 
-def _spoil(random: Random, block: dict[str, Any]) -> None:
-    """Put something else in the place of one value in ten, at any depth."""
+def _corrupt(random: Random, block: dict[str, Any]) -> None:
+    """Replace one value in ten, at any depth."""
     for key, value in block.items():
         if random.random() < 0.1:
             block[key] = random.choice([None, [], {}, 5, "x", ["h1"], [["h1"]], {"x": "h1"}, True])
         elif isinstance(value, dict):
-            _spoil(random, value)
+            _corrupt(random, value)
 
 
 def test_a_block_without_a_name_is_one_block() -> None:
@@ -231,10 +231,10 @@ def test_a_block_without_a_name_is_one_block() -> None:
     assert spec_of(text.replace("{master: a, replicas: [b]}", "[a, b]")) == spec_of(text)
 
 
-def test_the_order_of_the_file_changes_nothing() -> None:
-    """Two people who draw the same system would get two results."""
-    turned = "\n".join(reversed(TEN_LINES.splitlines())).replace("[a, b, c]", "[b, c, a]")
-    first, second = spec_of(TEN_LINES), spec_of(turned)
+def test_key_order_does_not_matter() -> None:
+    """Two descriptions of the same system would give different results."""
+    reordered = "\n".join(reversed(TEN_LINES.splitlines())).replace("[a, b, c]", "[b, c, a]")
+    first, second = spec_of(TEN_LINES), spec_of(reordered)
     assert first == second
 
 
@@ -256,17 +256,17 @@ def test_the_order_of_the_file_changes_nothing() -> None:
     ],
 )
 def test_values_of_a_short_design_can_be_set(override: str, path: str, value: object) -> None:
-    """What sengu show prints could not be changed from the command line."""
+    """Values that `sengu show` prints could not be overridden."""
     for text in (TEN_LINES, TEN_LINES.replace("{instances: [a, b], stores: [shop]}", "[a, b]")):
-        found = spec_of(text, override).model_dump(mode="json", by_alias=True)
+        node = spec_of(text, override).model_dump(mode="json", by_alias=True)
         for key in path.split("."):
-            found = found[key]
-        assert json.loads(json.dumps(found)) == value
+            node = node[key]
+        assert json.loads(json.dumps(node)) == value
 
 
 def test_a_changed_value_changes_no_other_assumption() -> None:
-    """A sweep over the only value that a file lacks would compare two kinds of systems."""
-    complete = WHOLE.replace(", restart: 100ms", "").replace("    restart: 100ms\n", "")
+    """A sweep over the only value that a file omits would compare two different systems."""
+    complete = LONG_FORM.replace(", restart: 100ms", "").replace("    restart: 100ms\n", "")
     assert spec_of(complete).redis["shop"].restart is None
     assert spec_of(complete, "hosts.d=east").redis["shop"].restart is None
     lacking = complete.replace(", between-sites: 5ms", "")
@@ -274,12 +274,12 @@ def test_a_changed_value_changes_no_other_assumption() -> None:
     assert spec_of(lacking, "network.between-sites=5ms") == spec_of(lacking)
 
 
-@pytest.mark.parametrize("text", WHITEBOARDS.values(), ids=WHITEBOARDS)
-def test_an_assumed_value_that_is_written_down_changes_nothing(text: str) -> None:
-    """Who writes down what was assumed anyway would get another system."""
-    spec, found = spec_of(text), complete_document(parse_document(text, "d.yaml"), DesignSpec)
-    # All hosts are a list of names in a short design, and so are instances.
-    whole = plain(found.document)
+@pytest.mark.parametrize("text", SHORT_DESIGNS.values(), ids=SHORT_DESIGNS)
+def test_stating_an_assumed_value_changes_nothing(text: str) -> None:
+    """Copying an assumed value into the file would change the design."""
+    spec, completed = spec_of(text), complete_document(parse_document(text, "d.yaml"), DesignSpec)
+    # A short design gives hosts and instances as lists of names.
+    whole = plain(completed.document)
     short = {**plain(parse_document(text, "d.yaml")), "title": whole["title"]}
     for key in ("network", "etcd", "operator"):
         if key in whole:
@@ -287,14 +287,14 @@ def test_an_assumed_value_that_is_written_down_changes_nothing(text: str) -> Non
     short["hosts"] = whole["hosts"]
     assert spec_of(as_text(short)) == spec
     for application, block in whole["applications"].items():
-        one = dict(block, instances=[*block["instances"].values()])
-        one.pop("restart", None)
-        short["applications"] = {**whole["applications"], application: one}
+        shortened = dict(block, instances=[*block["instances"].values()])
+        shortened.pop("restart", None)
+        short["applications"] = {**whole["applications"], application: shortened}
         assert spec_of(as_text(short)) == spec
 
 
-def test_the_last_assumed_value_does_not_take_a_restart_with_it() -> None:
-    """After `network` was written down, Consul would stay down after each crash."""
+def test_completing_a_design_keeps_the_assumed_restart() -> None:
+    """Once `network` is stated, Consul would stay down after each crash."""
     text = """
 title: shop
 hosts: {a: {site: east, boot: 2min}}
@@ -313,8 +313,8 @@ applications:
     assert spec_of(complete) == spec_of(text)
 
 
-def test_what_is_set_keeps_the_rest_of_an_assumed_block() -> None:
-    """To change when people are called would send them home."""
+def test_override_keeps_the_rest_of_an_assumed_block() -> None:
+    """Overriding the alert delay would remove the assumed manual failover."""
     text = "{hosts: [a, b], redis: {shop: [a, b]}, applications: {web: a}}"
     operator = spec_of(text, "operator.alert-after=5min").operator
     assert operator is not None
@@ -322,7 +322,7 @@ def test_what_is_set_keeps_the_rest_of_an_assumed_block() -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "told"),
+    ("text", "message"),
     [
         (
             "title: x\nredis: {shop: {}}\n",
@@ -347,15 +347,15 @@ def test_what_is_set_keeps_the_rest_of_an_assumed_block() -> None:
         ),
     ],
 )
-def test_errors_point_at_what_was_written(text: str, told: str) -> None:
-    """A writer would look for a place that is not in the file."""
+def test_errors_point_at_what_was_written(text: str, message: str) -> None:
+    """The error would point at a position that is not in the file."""
     with pytest.raises(SpecError) as caught:
         spec_of(text)
-    assert str(caught.value) == told
+    assert str(caught.value) == message
 
 
 def test_a_dict_is_a_design() -> None:
-    """An analyst would write a file first, or read errors about lines that nobody has."""
+    """An analyst would have to write a file first, or would get line numbers for a dict."""
     hosts = {"a": "east", "b": "west", "c": "west"}
     whiteboard = {
         "hosts": hosts,
@@ -363,19 +363,19 @@ def test_a_dict_is_a_design() -> None:
         "sentinel": {"shop": {"processes": ["a", "b", "c"]}},
         "applications": {"web": {"instances": ["a", "b"], "stores": ["shop"]}},
     }
-    found = sengu.design(whiteboard, name="whiteboard")
-    assert found.spec == spec_of(TEN_LINES)
-    assert found.name == "whiteboard"
-    assert "Assumed: boot 2min" in found._repr_html_()
-    assert sengu.design(TEN_LINES).spec == found.spec
+    design = sengu.design(whiteboard, name="whiteboard")
+    assert design.spec == spec_of(TEN_LINES)
+    assert design.name == "whiteboard"
+    assert "Assumed: boot 2min" in design._repr_html_()
+    assert sengu.design(TEN_LINES).spec == design.spec
     with pytest.raises(SpecError) as caught:
         sengu.design({**whiteboard, "redis": {"shop": {"mastr": "a"}}})
-    told = "design: unknown key 'mastr' in redis 'shop'; did you mean 'master'?"
-    assert str(caught.value) == told
+    message = "design: unknown key 'mastr' in redis 'shop'; did you mean 'master'?"
+    assert str(caught.value) == message
 
 
-def test_what_is_assumed_is_marked_where_it_is_shown() -> None:
-    """A reader would take an assumption for something that was said."""
+def test_assumed_values_are_marked_in_the_yaml() -> None:
+    """A reader would mistake an assumption for a stated value."""
     shown = parse_design(TEN_LINES).yaml.splitlines()
     assert "    boot: 2min # assumed" in shown
     assert "    quorum: 2 # assumed, the majority" in shown
@@ -383,8 +383,8 @@ def test_what_is_assumed_is_marked_where_it_is_shown() -> None:
     assert "    down-after-milliseconds: 30s" in shown
 
 
-def test_results_name_the_unsaid_values_that_decided() -> None:
-    """A result would hang on a value that its reader has never seen."""
+def test_results_name_the_dominant_assumptions() -> None:
+    """A result would depend on a value that the user has never seen."""
     short = sengu.run(parse_design(TEN_LINES, "short"), "cloud-2026", years=2)
     (note,) = short.notes
     assert note.startswith("much of the downtime of short depends on assumed values: ")
@@ -400,9 +400,9 @@ def editor() -> jsonschema.Draft202012Validator:
     return jsonschema.Draft202012Validator(editor_schema(DesignSpec))
 
 
-@pytest.mark.parametrize("text", WHITEBOARDS.values(), ids=WHITEBOARDS)
-def test_editors_take_short_designs(text: str) -> None:
-    """An editor would underline what sengu reads."""
+@pytest.mark.parametrize("text", SHORT_DESIGNS.values(), ids=SHORT_DESIGNS)
+def test_editor_schema_accepts_short_designs(text: str) -> None:
+    """An editor would flag a valid design."""
     validator = editor()
     document = parse_document(text, "d.yaml")
     assert not [*validator.iter_errors(plain(document))]
@@ -410,9 +410,9 @@ def test_editors_take_short_designs(text: str) -> None:
     assert [*validator.iter_errors({**plain(document), "hosts": 5})]
 
 
-def test_a_range_stands_for_each_of_its_names() -> None:
-    """Twenty application servers would be typed one by one, or `show` print them so."""
-    short = parse_design(WHITEBOARDS["ranges"], "short")
+def test_range_expands_to_its_names() -> None:
+    """Twenty application servers would have to be listed one by one, in the file and by `show`."""
+    short = parse_design(SHORT_DESIGNS["ranges"], "short")
     hosts = short.spec.hosts
     assert [*hosts] == [*(f"app{number:02}" for number in range(1, 21)), "db1", "db2", "db3"]
     assert (hosts["app20"].site, hosts["db1"].site) == ("east", "west")
@@ -437,14 +437,14 @@ def test_a_range_stands_for_each_of_its_names() -> None:
         ("a[1-999][1-999]: x", "2:3: 'a[1-999][1-999]' stands for 998,001 names"),
     ],
 )
-def test_a_wrong_range_is_refused_with_its_line(hosts: str, expected: str) -> None:
-    """A slip in a range would make other hosts than those meant, or fill the memory."""
+def test_invalid_range_is_rejected_with_its_line(hosts: str, expected: str) -> None:
+    """A typo in a range would create the wrong hosts, or exhaust memory."""
     with pytest.raises(SpecError, match=f"^{re.escape(f'd.yaml:{expected}')}"):
         parse_spec(f"hosts:\n  {hosts}\napplications: {{web: a}}\n", "d.yaml", DesignSpec)
 
 
-def test_hosts_that_are_called_by_their_addresses_keep_them() -> None:
-    """A design made of files with addresses would name hosts that are not there."""
+def test_ip_addresses_round_trip_through_ranges() -> None:
+    """A design drafted from files with IP addresses would name hosts that do not exist."""
     addresses = [f"192.0.2.{number}" for number in range(9, 13)]
     assert in_short(addresses) == ["192.0.2.[9-12]"]
     assert names_of("192.0.2.[9-12]") == addresses

@@ -115,7 +115,7 @@ def test_what_never_happens_is_not_decided(capsys: pytest.CaptureFixture[str]) -
     ("words", "message"),
     [
         (["--decide", "luck"], "--decide: expected one of downtime, split-brain, writes-lost"),
-        (["--worth", "5%"], "--worth: is for --decide"),
+        (["--worth", "5%"], "--worth: requires --decide"),
         (["--decide", "downtime", "--worth", "0"], "between 0 % and 100 %"),
     ],
 )
@@ -152,8 +152,8 @@ def test_a_run_of_several_designs_says_first_what_is_decided(
     [
         (["sentinel-2-hosts", "--decide", "downtime"], "--decide: needs two designs or more"),
         (["a", "b", "--decide", "downtime", "--precision", "5%"], "cannot be combined"),
-        (["a", "b", "--max-years", "9"], "--max-years: is for --decide or --precision"),
-        (["a", "b", "--decide", "downtime", "--metric", "pages"], "--metric: is for --precision"),
+        (["a", "b", "--max-years", "9"], "--max-years: requires --decide or --precision"),
+        (["a", "b", "--decide", "downtime", "--metric", "pages"], "--metric: requires --precision"),
     ],
 )
 def test_a_run_refuses_what_does_not_go_together(
