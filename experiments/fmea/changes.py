@@ -1,7 +1,7 @@
 """Compare the FMEA tables of a design before and after a change, fault by fault.
 
-Both designs are tried at the same moments of the same timers' cycles. So a fault that the change
-does not touch has the same consequences, to the last digit.
+Both designs are simulated with the same seeds, so their timers have the same phases. A fault that
+the change does not affect has exactly the same consequences.
 """
 
 from __future__ import annotations
@@ -21,22 +21,22 @@ from sengu.experiments.fmea.wording import (
 from sengu.experiments.spec.phrases import pluralise
 
 NOTABLE: Final = 0.1
-"""Chosen: a time or a number of writes has changed if it differs by more than this share."""
+"""Chosen: the relative difference above which a duration or a write count has changed."""
 
 LEAST_S: Final = 2.0
-"""Chosen: a difference of less than this is none."""
+"""Chosen: smaller differences are ignored."""
 
 MANY_WRITES: Final = 1000
-"""Chosen: so many acknowledged writes are lost as is as bad as a long outage."""
+"""Chosen: the number of lost writes that is as serious as a long outage."""
 
-AWAY: Final = "service is away for more than {limit}"
+OUTAGE: Final = "service is down for more than {limit}"
 TWO_MASTERS: Final = "two masters accept writes for more than {limit}"
-LOST: Final = f"{MANY_WRITES:,} acknowledged writes more are lost"
-"""Why a check of a change fails, followed by the faults: one reason for each of them."""
+LOST: Final = f"{MANY_WRITES:,} more acknowledged writes are lost"
+"""The reasons why a CI check fails. Each fault has at most one."""
 
 
 class Change(NamedTuple):
-    """A fault before and now; None where the design has nothing that it could strike."""
+    """The outcomes of a fault before and after a change; None if a design lacks its target."""
 
     fault: str
     before: FaultOutcome | None
@@ -44,45 +44,53 @@ class Change(NamedTuple):
 
     @property
     def columns(self) -> tuple[int, ...]:
-        """For each column of the table 1 if it is worse now, -1 if it is better, 0 if it is as it
-        was: nobody would notice a difference, it may be chance, or the table has the same words.
+        """The direction of change in each table column: 1 worse, -1 better, 0 unchanged.
+
+        A column is unchanged if the difference is small, may be due to chance, or is lost in
+        rounding.
         """
         old, new = fault_row(self.before), fault_row(self.now)
         return (
-            *self._longer(lambda one: one.unserved_s, (old.down, new.down), (old.worst, new.worst)),
-            *self._longer(lambda one: one.split_brain_s, (old.two_masters, new.two_masters)),
-            _more(old.writes_lost, new.writes_lost, 1.0),
+            *self._compare_durations(
+                lambda trial: trial.unserved_s, (old.down, new.down), (old.worst, new.worst)
+            ),
+            *self._compare_durations(
+                lambda trial: trial.split_brain_s, (old.two_masters, new.two_masters)
+            ),
+            _compare_amounts(old.writes_lost, new.writes_lost, 1.0),
             _sign(returns_rank(new.returns) - returns_rank(old.returns)),
             _sign(new.for_people - old.for_people),
         )
 
-    def _longer(
+    def _compare_durations(
         self,
         seconds: Callable[[Consequences], float],
-        *waits: tuple[OutageDuration, OutageDuration],
+        *durations: tuple[OutageDuration, OutageDuration],
     ) -> list[int]:
-        """The same for the waits of one field of the table; ``seconds``: those of a trial."""
-        found = [_longer(old, new) for old, new in waits]
-        before, now = (one.trials if one is not None else () for one in (self.before, self.now))
+        """Compare the durations of one table cell; ``seconds`` reads a trial's value."""
+        directions = [_compare_durations(old, new) for old, new in durations]
+        before, now = (
+            outcome.trials if outcome is not None else () for outcome in (self.before, self.now)
+        )
         signs = {_sign(seconds(new) - seconds(old)) for old, new in zip(before, now, strict=False)}
-        if {1, -1} <= signs and all(_is_close(*pair) for pair in waits):
-            # Worse in some trials and better in others, by little: that is how trials vary.
-            return [0] * len(waits)
-        return found
+        if {1, -1} <= signs and all(_is_close(*pair) for pair in durations):
+            # Small differences in both directions are noise between trials.
+            return [0] * len(durations)
+        return directions
 
     @property
     def direction(self) -> int:
-        """1 if anything is worse now, else -1 if anything is better, else 0."""
+        """1 if any column is worse, else -1 if any is better, else 0."""
         return max(self.columns) or min(self.columns)
 
     @property
     def mixed(self) -> bool:
-        """Whether something is worse now, and something better."""
+        """Whether one column is worse and another is better."""
         return {1, -1} <= {*self.columns}
 
     @property
     def only_after(self) -> bool:
-        """Whether the fault itself does what it did, and only then the next one is not survived."""
+        """Whether the only regression is that the design stays unprotected afterwards."""
         *during, after = self.columns
         return after > 0 and not any(during)
 
@@ -91,7 +99,7 @@ class Change(NamedTuple):
         if self.direction < 1 or self.now is None:
             return ""
         if self.now.exceeds(limit_s):
-            return AWAY
+            return OUTAGE
         if self.now.split_brain_s > limit_s:
             return TWO_MASTERS
         more = fault_row(self.now).writes_lost - fault_row(self.before).writes_lost
@@ -99,51 +107,54 @@ class Change(NamedTuple):
 
 
 def changes(before: SurveyedDesign, now: SurveyedDesign) -> list[Change]:
-    """Return the faults that are worse now, mixed, worse only for the next one, and better.
+    """Return the faults whose outcome changed: worse, mixed, less protected, then better.
 
-    Within each the worst comes first.
+    Within each group, the most harmful fault comes first.
     """
-    every = [Change(row.name, *row.found[::-1]) for row in match_faults([now, before])]
-    changed = [one for one in every if one.direction]
-    return sorted(changed, key=lambda one: (-one.direction, one.only_after, one.mixed))
+    matched = [Change(row.name, *row.found[::-1]) for row in match_faults([now, before])]
+    changed = [change for change in matched if change.direction]
+    return sorted(changed, key=lambda change: (-change.direction, change.only_after, change.mixed))
 
 
-def change_headline(found: Sequence[Change], now: str, before: str) -> str:
+def change_headline(changed: Sequence[Change], now: str, before: str) -> str:
     """Summarise a change in one sentence, without its full stop."""
     names = f"{now} against {before}"
-    better = sum(one.direction < 0 for one in found)
-    if better == len(found):
+    better = sum(change.direction < 0 for change in changed)
+    if better == len(changed):
         return f"{names}: nothing is worse, {better or 'nothing'} better"
-    mixed, after = sum(one.mixed for one in found), sum(one.only_after for one in found)
+    mixed, after = (
+        sum(change.mixed for change in changed),
+        sum(change.only_after for change in changed),
+    )
     parts = (
-        (len(found) - better - mixed - after, "{are} worse"),
+        (len(changed) - better - mixed - after, "{are} worse"),
         (mixed, "{are} worse in one way and better in another"),
         (after, "{are} as harmful as before, but an operator must act before the next"),
         (better, "{are} better"),
     )
-    (first, said), *others = (
+    (first, first_text), *others = (
         (number, words.format(are="is" if number == 1 else "are"))
         for number, words in parts
         if number
     )
     more = "".join(f"; {number} {words}" for number, words in others)
-    return f"{names}: {pluralise(first, 'fault')} {said}{more}"
+    return f"{names}: {pluralise(first, 'fault')} {first_text}{more}"
 
 
-def _longer(old: OutageDuration, new: OutageDuration) -> int:
+def _compare_durations(old: OutageDuration, new: OutageDuration) -> int:
     if old.text == new.text:
         return 0
     if old.ends != new.ends and max(old.ends, new.ends) > SOME_TIME:
         return 1 if new > old else -1
-    return _more(old.seconds, new.seconds, LEAST_S)
+    return _compare_amounts(old.seconds, new.seconds, LEAST_S)
 
 
 def _is_close(old: OutageDuration, new: OutageDuration) -> bool:
     return max(old.ends, new.ends) <= SOME_TIME and abs(new.seconds - old.seconds) < LONG_S
 
 
-def _more(old: float, new: float, least: float) -> int:
-    if abs(new - old) <= max(least, NOTABLE * max(new, old)):
+def _compare_amounts(old: float, new: float, minimum: float) -> int:
+    if abs(new - old) <= max(minimum, NOTABLE * max(new, old)):
         return 0
     return 1 if new > old else -1
 

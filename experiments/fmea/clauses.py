@@ -1,4 +1,4 @@
-"""A fault and its effect in words, for findings and comparisons."""
+"""Describe a fault and its effect as clauses, for findings and comparisons."""
 
 from __future__ import annotations
 
@@ -39,43 +39,45 @@ _CLAUSES: Final = {
     "swap": "{} is switched over",
     "switchover": "{} is switched over",
 }
-"""Each fault kind as a clause."""
+"""The clause template of each fault kind."""
 
 
 class FaultClause(NamedTuple):
-    """A fault as a clause: ``template`` has a place for ``target``."""
+    """A fault as a clause; ``template`` has a placeholder for ``target``."""
 
     template: str
     target: str
 
     @property
     def text(self) -> str:
-        """Such as ``redis on a crashes``."""
+        """The clause, such as ``redis on a crashes``."""
         return self.template.format(self.target)
 
 
 def clause_of(fault: str, design: DesignSpec) -> FaultClause:
-    """Word a single fault, such as ``kill redis@a``."""
+    """Describe a single fault, such as ``kill redis@a``."""
     kind, _, target = fault.partition(" ")
     if kind == UPGRADE:
-        away = next(one.system.away for one in design.programs() if one.system.name == target)
-        return FaultClause("{} is unavailable, as in an upgrade", away)
+        name = next(
+            program.system.away for program in design.programs() if program.system.name == target
+        )
+        return FaultClause("{} is unavailable, as in an upgrade", name)
     if kind == "down" and target in design.sites and target not in design.hosts:
         only = "the only site ({})" if len(design.sites) == 1 else "the site {}"
         return FaultClause(f"{only} is lost", target)
-    for one, other in permutations([*design.sites, *design.hosts], 2) if kind == "cut" else ():
-        if target == f"{one}-{other}":
-            return FaultClause("{} are partitioned", f"{one} and {other}")
+    for first, second in permutations([*design.sites, *design.hosts], 2) if kind == "cut" else ():
+        if target == f"{first}-{second}":
+            return FaultClause("{} are partitioned", f"{first} and {second}")
     if kind == "partition" and "," in target:
         return FaultClause("{} are partitioned from the rest", join_words(target.split(",")))
     process, _, host = target.partition("@")
     if process == host:
         target = f"the process on {host}"
-    return FaultClause(_CLAUSES.get(kind, f"{kind} strikes {{}}"), target.replace("@", " on "))
+    return FaultClause(_CLAUSES.get(kind, f"{kind} affects {{}}"), target.replace("@", " on "))
 
 
 def describe_fault(outcome: FaultOutcome, design: DesignSpec) -> str:
-    """Word a fault or a chain as a clause: ``the master's host (a) dies``."""
+    """Describe a fault or a chain as a clause: ``the master's host (a) dies``."""
     masters, texts = hosts_of_masters(design), []
     for number, part in enumerate(outcome.parts):
         template, target = clause_of(part, design)
@@ -89,7 +91,7 @@ def describe_fault(outcome: FaultOutcome, design: DesignSpec) -> str:
 
 
 def effect_of(outcome: FaultOutcome, harm: HarmKind) -> str:
-    """Word one harm of a fault as a clause."""
+    """Describe one harm of a fault as a clause."""
     row = fault_row(outcome)
     lost = f"{short_number(row.writes_lost)} acknowledged writes are lost"
     if harm == "lost writes":
@@ -108,7 +110,7 @@ def effect_of(outcome: FaultOutcome, harm: HarmKind) -> str:
 
 
 def describe_outage(row: FaultRow, *, masterless: bool = False) -> str:
-    """Word the impact of a fault on users as a clause."""
+    """Describe the impact of a fault on users as a clause."""
     if row.worst.is_brief:
         return f"{row.who} wait {row.unserved}" if row.unserved else "users notice nothing"
     users = "nobody can write" if masterless and not row.share else f"{row.who} are down"
@@ -122,7 +124,7 @@ def _duration(duration: OutageDuration) -> str:
 
 
 def hosts_of_masters(design: DesignSpec) -> dict[str, str]:
-    """Return the host of each data store's master, with that system's word for a master."""
+    """Return the host of each data store's master, with that system's term for a master."""
     return {
         program.copies: program.system.leader
         for program in design.programs()
@@ -131,7 +133,7 @@ def hosts_of_masters(design: DesignSpec) -> dict[str, str]:
 
 
 def struck_hosts(outcome: FaultOutcome, design: DesignSpec) -> set[str]:
-    """Return the hosts that a fault strikes; a link or a whole system counts by its name."""
+    """Return the hosts that a fault affects, or the name of its link or system."""
     targets = {part.rpartition(" ")[2].rpartition("@")[2] for part in outcome.parts}
     groups = {program.host for program in design.programs() if program.group in targets}
     sites = {name for name, host in design.hosts.items() if host.site in targets}

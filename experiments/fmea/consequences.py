@@ -18,11 +18,13 @@ from sengu.sim.metering import StateMeter
 Return = Literal["never gone", "by itself", "after repair", "by a person"]
 
 RETURNS: Final[tuple[Return, ...]] = ("never gone", "by itself", "after repair", "by a person")
-"""The kind of recovery, from the best to the worst. *By an operator*: what has failed works again,
-and it is still gone when the trial ends; or an operator of the design brought it back."""
+"""The kinds of recovery, from best to worst. These strings appear in JSON.
+
+"by a person": the harm outlasts the repair, or one of the design's operators ended it.
+"""
 
 LONG_S: Final = 60.0
-"""Chosen: from here on an outage is long."""
+"""Chosen: the minimum duration of a long outage."""
 
 MASTERLESS: Final[tuple[Stage, ...]] = (
     "detect", "agree", "elect", "promote", "repair", "no-spare",
@@ -33,9 +35,9 @@ Interval = tuple[int, int]
 
 
 class UnservedUsers(NamedTuple):
-    """Users who are not served: their share, and the hosts of their application instances.
+    """The share of users who are not served, and the hosts of their application instances.
 
-    Without hosts, those of all instances are concerned.
+    ``hosts`` is empty if all instances are affected.
     """
 
     share: float
@@ -50,22 +52,20 @@ class Consequences:
     """The effects of a fault in one trial.
 
     Attributes:
-        unserved_s: how long users were not served, also while two masters accepted writes.
+        unserved_s: downtime, including downtime during a split brain.
         split_brain_s: how long two masters of a store accepted writes.
         writes_lost: acknowledged writes that are lost.
-        serving: how it came that users were served again.
-        one_master: how it came that no two masters accepted writes any more.
-        protection: how the design came back to where it survives the loss of a host.
-        mended: operators of the design have ended all this before the repair: the times are theirs.
-        after_repair_s: how long users were still not served once all was repaired, if they had to
-            wait for that.
-        reconnect_s: how long users were not served only because clients were not yet with the
-            master that they had been told of.
-        masterless_s: how long of that nobody could write, whoever asked: there was no master.
-        unserved: which users were not served, for most of the time.
-        two_masters_s_of: how long data stores had two masters, by name, if they had.
-        writes_lost_of: acknowledged writes that data stores have lost, if they have.
-        both_s: how long users were not served while two masters accepted writes.
+        serving: how the outage ended.
+        one_master: how the split brain ended.
+        protection: how redundancy was restored.
+        mended: all harm ended before the repair, so no duration depends on the trial's length.
+        after_repair_s: downtime after the repair, if the outage lasted until then.
+        reconnect_s: downtime during which clients had not yet connected to the published master.
+        masterless_s: downtime during which there was no master.
+        unserved: the users who were affected for most of the outage.
+        two_masters_s_of: the split-brain duration of each data store that had one.
+        writes_lost_of: the lost writes of each data store that lost any.
+        both_s: downtime during a split brain.
         failover_s: the time from the fault until a replica accepted writes; None if none did.
         causes: the cause of each harm, as a clause.
     """
@@ -89,7 +89,7 @@ class Consequences:
 
     @property
     def down_s(self) -> float:
-        """How long the design was down as everywhere else: a split brain is told by itself."""
+        """Downtime outside a split brain: the time in the availability class ``down``."""
         return self.unserved_s - self.both_s
 
     def amount_of(self, harm: HarmKind) -> float:
@@ -99,14 +99,14 @@ class Consequences:
 
     @property
     def service(self) -> Return:
-        """How service came back: it is gone without users served, or with two masters."""
+        """How service recovered from both the outage and the split brain."""
         return max(self.serving, self.one_master, key=RETURNS.index)
 
     @property
     def badness(self) -> tuple[float, ...]:
-        """Greater for what is worse.
+        """A sort key that is greater for worse consequences.
 
-        First what an operator must end, then a long outage, then a design left without protection.
+        Harm that needs an operator ranks highest, then a long outage, then lost redundancy.
         """
         # A second with both harms is worse than one with either, and counts twice.
         harm_s = self.unserved_s + self.split_brain_s
@@ -119,10 +119,10 @@ class Consequences:
         )
 
 
-def simulate_consequences(order: TrialConfig, *, passes: bool) -> Consequences:
-    """Run a trial and return what followed; ``passes``: its faults need no repair."""
-    witness = ConsequenceRecorder()
-    return witness.consequences(run_trial(order, witness.attach), passes=passes)
+def simulate_consequences(config: TrialConfig, *, passes: bool) -> Consequences:
+    """Run a trial and return its consequences; ``passes``: its faults need no repair."""
+    recorder = ConsequenceRecorder()
+    return recorder.consequences(run_trial(config, recorder.attach), passes=passes)
 
 
 class ConsequenceRecorder:
@@ -132,7 +132,7 @@ class ConsequenceRecorder:
         self._meters: list[_ConditionMeter] = []
 
     def attach(self, trial: Trial) -> None:
-        """Take note from now on."""
+        """Start recording."""
         service = trial.world.service
         self._meters = [
             _ConditionMeter(trial, "down", lambda: bool(service.failing)),
@@ -141,56 +141,67 @@ class ConsequenceRecorder:
         ]
         self._causes = CauseRecorder(trial)
         self._stages = trial.recorder.stages.keep()
-        nobody: UnservedUsers | None = None
+        initial: UnservedUsers | None = None
         read = partial(_unserved, service)
-        self._unserved = StateMeter(trial.world.kernel, "faults/unserved", read, nobody)
+        self._unserved = StateMeter(trial.world.kernel, "faults/unserved", read, initial)
 
     def _spent_s(self, stage: Stage) -> float:
-        """How long users waited for that."""
-        return _seconds((start, end) for one, start, end in self._stages if one == stage)
+        """Return the downtime spent in one stage."""
+        return _seconds((start, end) for name, start, end in self._stages if name == stage)
 
     def consequences(self, trial: Trial, *, passes: bool) -> Consequences:
-        """Return what followed in a trial that has ended; ``passes``: nothing needs repair."""
+        """Return the consequences of a finished trial; ``passes``: its faults need no repair."""
         over_ns = trial.start_ns + max(
-            one.at_ns + (one.lasts_ns or 0) for one in trial.config.faults
+            fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults
         )
-        by_hand = _acts_of_people(trial)
+        interventions_ns = _operator_actions_ns(trial)
 
-        def waits(start_ns: int, end_ns: int) -> bool:
+        def lasts_until_repair(start_ns: int, end_ns: int) -> bool:
             return not passes and start_ns < over_ns <= end_ns
 
-        def ended(start_ns: int, end_ns: int) -> Return:
-            repaired = waits(start_ns, end_ns)
-            # What operators did before the repair has not ended what goes on until then.
+        def recovery_of(start_ns: int, end_ns: int) -> Return:
+            repaired = lasts_until_repair(start_ns, end_ns)
+            # An action before the repair did not end harm that lasted until the repair.
             since_ns = over_ns if repaired else start_ns
-            if end_ns == trial.end_ns or any(since_ns <= at_ns <= end_ns for at_ns in by_hand):
+            if end_ns == trial.end_ns or any(
+                since_ns <= at_ns <= end_ns for at_ns in interventions_ns
+            ):
                 return "by a person"
             return "after repair" if repaired else "by itself"
 
-        def came_back(gone: Iterable[Interval]) -> Return:
-            return max((ended(*one) for one in gone), key=RETURNS.index, default="never gone")
+        def worst_recovery(intervals: Iterable[Interval]) -> Return:
+            return max(
+                (recovery_of(*span) for span in intervals), key=RETURNS.index, default="never gone"
+            )
 
-        down, split, unprotected = (one.intervals(trial) for one in self._meters)
+        down, split, unprotected = (meter.intervals(trial) for meter in self._meters)
         self._unserved.close()
-        lacking = {one: ns for one, ns in self._unserved.totals_ns.items() if one is not None}
+        unserved_ns = {
+            users: ns for users, ns in self._unserved.totals_ns.items() if users is not None
+        }
         stores = harm_of(trial)
-        waited = [(over_ns, end) for start, end in down if ended(start, end) == "after repair"]
+        after_repair = [
+            (over_ns, end) for start, end in down if recovery_of(start, end) == "after repair"
+        ]
         return Consequences(
             unserved_s=_seconds(down),
             split_brain_s=_seconds(split),
-            writes_lost=sum(one.lost for one in stores),
-            serving=came_back(down),
-            one_master=came_back(split),
-            protection=came_back(unprotected),
+            writes_lost=sum(store.lost for store in stores),
+            serving=worst_recovery(down),
+            one_master=worst_recovery(split),
+            protection=worst_recovery(unprotected),
             mended=not any(
-                end == trial.end_ns or waits(start, end) for start, end in (*down, *split)
+                end == trial.end_ns or lasts_until_repair(start, end)
+                for start, end in (*down, *split)
             ),
-            after_repair_s=_seconds(waited),
+            after_repair_s=_seconds(after_repair),
             reconnect_s=self._spent_s("reconnect") + self._spent_s("stuck"),
             masterless_s=sum(map(self._spent_s, MASTERLESS)),
-            unserved=max(lacking, key=lambda one: lacking[one], default=EVERYBODY),
-            two_masters_s_of={one.store: one.two_masters_s for one in stores if one.two_masters_s},
-            writes_lost_of={one.store: one.lost for one in stores if one.lost},
+            unserved=max(unserved_ns, key=lambda users: unserved_ns[users], default=EVERYBODY),
+            two_masters_s_of={
+                store.store: store.two_masters_s for store in stores if store.two_masters_s
+            },
+            writes_lost_of={store.store: store.lost for store in stores if store.lost},
             both_s=to_seconds(trial.recorder.unserved.totals_ns.get(True, 0)),
             failover_s=self._causes.failover_s(trial),
             causes=self._causes.causes(trial),
@@ -201,36 +212,44 @@ def _unserved(service: ServiceState) -> UnservedUsers | None:
     """Return the users who are not served now; None while service is up."""
     if not (failing := service.failing):
         return None
-    asked = [one for name in failing for one in service.applications[name] if one.is_asked]
+    active = [
+        instance for name in failing for instance in service.applications[name] if instance.is_asked
+    ]
     limits = service.design.applications
-    without = [one for one in asked if one.success_share < limits[one.name].down_below]
+    affected = [
+        instance for instance in active if instance.success_share < limits[instance.name].down_below
+    ]
     served = sum(service.shares[name] for name in failing) / len(failing)
-    hosts = sorted({one.process.host.name for one in without}) if len(without) < len(asked) else []
+    hosts = (
+        sorted({instance.process.host.name for instance in affected})
+        if len(affected) < len(active)
+        else []
+    )
     return UnservedUsers(round(1.0 - served, 2), tuple(hosts))
 
 
-def _acts_of_people(trial: Trial) -> list[int]:
-    """Return when operators of the design mended something, ns; a planned swap mends nothing."""
+def _operator_actions_ns(trial: Trial) -> list[int]:
+    """Return the times at which operators acted, ns. Planned swaps do not count."""
     world = trial.world
-    people = {one.path for one in world.operators}
-    people -= {one.operator.path for one in world.swaps.values()}
-    return [one.time_ns for one in world.trace.records if one.entity in people]
+    operators = {operator.path for operator in world.operators}
+    operators -= {swap.operator.path for swap in world.swaps.values()}
+    return [record.time_ns for record in world.trace.records if record.entity in operators]
 
 
 class _ConditionMeter:
     """Records the intervals in which a condition is true."""
 
-    def __init__(self, trial: Trial, name: str, holds: Callable[[], bool]) -> None:
-        self._meter = StateMeter(trial.world.kernel, f"faults/{name}", holds, initial=False)
-        self._held = self._meter.keep()
+    def __init__(self, trial: Trial, name: str, condition: Callable[[], bool]) -> None:
+        self._meter = StateMeter(trial.world.kernel, f"faults/{name}", condition, initial=False)
+        self._intervals = self._meter.keep()
 
     def intervals(self, trial: Trial) -> list[Interval]:
-        """Return when it held since the first fault, ns."""
+        """Return the intervals since the first fault, ns."""
         self._meter.close()
         return [
             (max(start, trial.fault_ns), end)
-            for holds, start, end in self._held
-            if holds and end > trial.fault_ns
+            for is_true, start, end in self._intervals
+            if is_true and end > trial.fault_ns
         ]
 
 

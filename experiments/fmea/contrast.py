@@ -1,7 +1,7 @@
-"""Contrast designs by their single faults: the sentences with which a comparison begins.
+"""Contrast designs by their single faults, in the sentences that open a comparison.
 
-They need no rates and no years. What lasts until somebody acts comes first, then what strikes most
-at once. If the first sentence speaks for one design, the second speaks for another, if any does.
+This needs no failure rates. Lasting harm comes first, then the faults with the widest scope. If the
+first sentence favours one design, the second favours another where possible.
 """
 
 from __future__ import annotations
@@ -25,13 +25,13 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 QUOTED: Final = "“{}”"
-"""The format of a design's name in a sentence: it may be any word, or several."""
+"""The format of a design's name in a sentence, since a name may be any words."""
 
-MOST: Final = 3
-"""Chosen: so many sentences are read."""
+MAX_SENTENCES: Final = 3
+"""Chosen: the maximum number of sentences about differences."""
 
-FEW: Final = 0.2
-"""Chosen: a share of the users by which no design is better than another."""
+SMALL_SHARE: Final = 0.2
+"""Chosen: a share of users that is too small to distinguish designs."""
 
 Sides = Mapping[str, "FaultOutcome"]
 """The outcome of a fault in each design that can have it, by the quoted name of the design."""
@@ -47,7 +47,7 @@ class FaultContrast(NamedTuple):
 class ContrastSummary(NamedTuple):
     """A sentence that contrasts designs, and the quoted names of those that fare best.
 
-    ``differ``: they do, even if none comes off best.
+    ``differ`` is true if the designs differ, even if none is best.
     """
 
     text: str
@@ -58,63 +58,71 @@ class ContrastSummary(NamedTuple):
 class Difference(NamedTuple):
     """A fault that distinguishes designs.
 
-    ``otherwise``: what other designs call the target of ``clause``. ``on``: the host, site or
-    link. ``order``: less for what is printed first.
+    ``aliases``: the target's names in other designs. ``on``: the host, site or link. ``order``: a
+    sort key, lowest first.
     """
 
     clause: FaultClause
-    otherwise: tuple[str, ...]
-    said: FaultContrast
+    aliases: tuple[str, ...]
+    contrast: FaultContrast
     on: str
     order: tuple[float, ...]
 
 
 def contrast_designs(
-    designs: Mapping[str, DesignSpec], found: Mapping[str, Sequence[FaultOutcome]]
+    designs: Mapping[str, DesignSpec], outcomes: Mapping[str, Sequence[FaultOutcome]]
 ) -> list[ContrastSummary]:
     """Contrast two designs or more by their single faults, in a few sentences."""
-    rows = match_faults([(design, found[name]) for name, design in designs.items()])
-    own = [row for row in rows if all(map(_strikes_own_users, filter(None, row.found)))]
-    counted = _counted_otherwise(own, designs)
-    little = {row.name for row in own}
-    every = [one for row in rows if row.name not in little and (one := _difference(row, designs))]
-    if every:
-        every.sort(key=lambda one: one.order)
-        return [*map(_sentence, _weightiest(every)), *_shared(rows, designs), *counted]
+    rows = match_faults([(design, outcomes[name]) for name, design in designs.items()])
+    minor = [row for row in rows if all(map(_affects_only_own_users, filter(None, row.found)))]
+    caveat = _threshold_caveat(minor, designs)
+    minor_names = {row.name for row in minor}
+    differences = [
+        entry
+        for row in rows
+        if row.name not in minor_names and (entry := _difference(row, designs))
+    ]
+    if differences:
+        differences.sort(key=lambda difference: difference.order)
+        return [
+            *map(_sentence, _most_important(differences)),
+            *_shared_weakness(rows, designs),
+            *caveat,
+        ]
     names = join_words([QUOTED.format(name) for name in designs])
     pairs = (Change(row.name, *pair) for row in rows for pair in combinations(row.found, 2))
-    if any(one.direction for one in pairs):
-        said = f"No single fault makes much difference between {names}."
+    if any(change.direction for change in pairs):
+        text = f"No single fault makes much difference between {names}."
     else:
-        said = f"No single fault distinguishes {names}."
-    return [ContrastSummary(said), *_shared(rows, designs), *counted]
+        text = f"No single fault distinguishes {names}."
+    return [ContrastSummary(text), *_shared_weakness(rows, designs), *caveat]
 
 
-def _strikes_own_users(finding: FaultOutcome) -> bool:
-    """Whether nobody suffers but a few: the users of one of many application servers."""
-    lacking = finding.unserved
-    few = (
-        lacking.hosts == (finding.fault.rpartition(" ")[2].rpartition("@")[2],)
-        and lacking.share <= FEW
+def _affects_only_own_users(outcome: FaultOutcome) -> bool:
+    """Return whether a fault affects only the users of one of many application servers."""
+    users = outcome.unserved
+    is_minor = (
+        users.hosts == (outcome.fault.rpartition(" ")[2].rpartition("@")[2],)
+        and users.share <= SMALL_SHARE
     )
-    return finding.harmless or (few and not finding.split_brain_s and finding.writes_lost < 1)
+    return outcome.harmless or (is_minor and not outcome.split_brain_s and outcome.writes_lost < 1)
 
 
-def _counted_otherwise(
+def _threshold_caveat(
     rows: Sequence[MatchedFault], designs: Mapping[str, DesignSpec]
 ) -> list[ContrastSummary]:
-    """That one of many application servers is an outage in some designs only, by a threshold."""
+    """Warn if the loss of one application server is downtime in only some of the designs."""
     for row in rows:
-        sides = {name: one for name, one in zip(designs, row.found, strict=True) if one}
+        sides = {name: side for name, side in zip(designs, row.found, strict=True) if side}
         cells = {name: fault_row(outcome) for name, outcome in sides.items()}
         down = {name: row.share for name, row in cells.items() if row.is_lasting}
         if down and len(down) < len(sides):
-            whose = join_words(
+            shares = join_words(
                 [f"{share} with {QUOTED.format(name)}" for name, share in down.items()]
             )
             others = join_words([QUOTED.format(name) for name in sides if name not in down])
             text = (
-                f"An application server that hangs fails its own users: {whose}, which counts as "
+                f"An application server that hangs fails its own users: {shares}, which counts as "
                 f"down. With {others} they are too few to count (down-below). Fewer minutes "
                 "of downtime for this reason do not mean a better service."
             )
@@ -122,24 +130,26 @@ def _counted_otherwise(
     return []
 
 
-def _shared(
+def _shared_weakness(
     rows: Sequence[MatchedFault], designs: Mapping[str, DesignSpec]
 ) -> list[ContrastSummary]:
-    """The worst that none of them survives: who asks which one does should not take either."""
-    every = [
-        row.found[0] for row in rows if all(one and fault_row(one).is_lasting for one in row.found)
+    """Describe the worst loss of a host or site that none of the designs survives."""
+    lasting = [
+        row.found[0]
+        for row in rows
+        if all(side and fault_row(side).is_lasting for side in row.found)
     ]
     design = next(iter(designs.values()))
-    lost = [outcome for outcome in every if outcome and outcome.fault.startswith("down ")]
+    lost = [outcome for outcome in lasting if outcome and outcome.fault.startswith("down ")]
     worst = min(lost, key=lambda outcome: _rank(outcome.fault, design), default=None)
     finding = worst and finding_of(worst, design)
-    return [ContrastSummary(f"The same with each: w{finding.title[1:]}")] if finding else []
+    return [ContrastSummary(f"In all designs: w{finding.title[1:]}")] if finding else []
 
 
 def _rank(fault: str, design: DesignSpec) -> int:
-    """Less for a fault that strikes more at once: a site, a link, a data store, anything else.
+    """Rank a fault by its scope: a site, a link, a data store, then anything else.
 
-    That nothing is left without the only site is no news, and comes last.
+    The loss of the only site is obvious, and ranks last.
     """
     kind, _, target = fault.partition(" ")
     if kind in ("cut", "partition"):
@@ -150,134 +160,154 @@ def _rank(fault: str, design: DesignSpec) -> int:
     return 2 if target.rpartition("@")[2] in hosts else 3
 
 
-def _sentence(several: Sequence[Difference]) -> ContrastSummary:
+def _sentence(differences: Sequence[Difference]) -> ContrastSummary:
     """Join faults with the same effect into one sentence."""
-    one, *others = several
-    targets = [difference.clause.target for difference in several]
-    short = in_short(targets, least=MOST + 1)
-    struck = f"{'one of ' * (len(short) < len(targets))}{join_words(short, 'or')}"
-    if one.otherwise and not others:
-        struck += f" ({', '.join(one.otherwise)})"
-    text = f"When {one.clause.template.format(struck)}, {one.said.text}."
-    return ContrastSummary(text, one.said.best, differ=True)
+    first, *others = differences
+    targets = [difference.clause.target for difference in differences]
+    short = in_short(targets, least=MAX_SENTENCES + 1)
+    subject = f"{'one of ' * (len(short) < len(targets))}{join_words(short, 'or')}"
+    if first.aliases and not others:
+        subject += f" ({', '.join(first.aliases)})"
+    text = f"When {first.clause.template.format(subject)}, {first.contrast.text}."
+    return ContrastSummary(text, first.contrast.best, differ=True)
 
 
-def _weightiest(every: Sequence[Difference]) -> list[list[Difference]]:
-    """The few that are printed, each with all that do the same."""
+def _most_important(differences: Sequence[Difference]) -> list[list[Difference]]:
+    """Select the differences to print, each grouped with those that have the same effect."""
     together: dict[tuple[str, FaultContrast], list[Difference]] = {}
     known = set[tuple[str, frozenset[str]]]()
-    for one in every:
-        if (one.on, one.said.best) not in known:  # a program says no more than its host
-            known.add((one.on, one.said.best))
-            together.setdefault((one.clause.template, one.said), []).append(one)
+    for difference in differences:
+        if (
+            difference.on,
+            difference.contrast.best,
+        ) not in known:  # a process adds nothing to its host
+            known.add((difference.on, difference.contrast.best))
+            together.setdefault((difference.clause.template, difference.contrast), []).append(
+                difference
+            )
     first, *others = together.values()
-    against = [one for one in others if not one[0].said.best & first[0].said.best][:1]
-    return [first, *against, *(one for one in others if one not in against)][:MOST]
+    opposing = [group for group in others if not group[0].contrast.best & first[0].contrast.best][
+        :1
+    ]
+    return [first, *opposing, *(group for group in others if group not in opposing)][:MAX_SENTENCES]
 
 
 def _difference(row: MatchedFault, designs: Mapping[str, DesignSpec]) -> Difference | None:
     """Return how the effect of a fault differs between designs; None if it does not."""
     names = {QUOTED.format(name): design for name, design in designs.items()}
-    sides = {name: one for name, one in zip(names, row.found, strict=True) if one is not None}
-    lacking = [name for name in names if name not in sides]
+    sides = {name: side for name, side in zip(names, row.found, strict=True) if side is not None}
+    absent = [name for name in names if name not in sides]
     kind, _, target = row.name.partition(" ")
-    back = "it is back" if kind == "down" else "it is repaired"
-    found = ((harm, differs(sides, back, lacking)) for harm, differs in enumerate(_HARMS))
-    harm, said = next((one for one in found if one[1] is not None), (0, None))
-    if said is None:
+    until = "it is back" if kind == "down" else "it is repaired"
+    contrasts = ((harm, compare(sides, until, absent)) for harm, compare in enumerate(_HARMS))
+    harm, contrast = next((pair for pair in contrasts if pair[1] is not None), (0, None))
+    if contrast is None:
         return None
-    rivals = _masters(sides, back, lacking) if harm == 0 else None
-    if rivals is not None and not said.best & rivals.best:
-        # Who goes on by two masters does not come off best.
-        said = FaultContrast(f"{said.text}; but {rivals.text}", frozenset())
+    rivals = _masters(sides, until, absent) if harm == 0 else None
+    if rivals is not None and not contrast.best & rivals.best:
+        # A design that stays up only through a split brain is not the best.
+        contrast = FaultContrast(f"{contrast.text}; but {rivals.text}", frozenset())
     ranks = {name: _rank(outcome.fault, names[name]) for name, outcome in sides.items()}
     clauses = {name: clause_of(outcome.fault, names[name]) for name, outcome in sides.items()}
-    known = min(ranks, key=ranks.__getitem__)
-    otherwise = tuple(
+    main = min(ranks, key=ranks.__getitem__)
+    aliases = tuple(
         f"{outcome.fault.partition(' ')[2]} in {name}"
         for name, outcome in sides.items()
-        if clauses[name].template == clauses[known].template and outcome.fault != sides[known].fault
+        if clauses[name].template == clauses[main].template and outcome.fault != sides[main].fault
     )
-    if lacking:
-        thing = "link" if kind == "cut" else "program" if "@" in target else "host or site"
-        has = "has" if len(lacking) == 1 else "have"
-        said = FaultContrast(
-            f"{said.text}; {join_words(lacking)} {has} no such {thing}", said.best | {*lacking}
+    if absent:
+        noun = "link" if kind == "cut" else "program" if "@" in target else "host or site"
+        has = "has" if len(absent) == 1 else "have"
+        contrast = FaultContrast(
+            f"{contrast.text}; {join_words(absent)} {has} no such {noun}", contrast.best | {*absent}
         )
-    order = (bool(lacking), harm, ranks[known], "@" in target, kind != "down", kind == "partition")
-    return Difference(clauses[known], otherwise, said, target.rpartition("@")[2], order)
+    order = (bool(absent), harm, ranks[main], "@" in target, kind != "down", kind == "partition")
+    return Difference(clauses[main], aliases, contrast, target.rpartition("@")[2], order)
 
 
-def _service(sides: Sides, back: str, lacking: Sequence[str]) -> FaultContrast | None:
+def _service(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
     """Contrast designs in which service continues with those in which it stops."""
-    waits = {name: fault_row(one) for name, one in sides.items()}
-    on = [name for name, one in waits.items() if one.down.ends <= SOME_TIME]
+    rows = {name: fault_row(outcome) for name, outcome in sides.items()}
+    surviving = [name for name, row in rows.items() if row.down.ends <= SOME_TIME]
     groups: dict[tuple[int, str], list[str]] = {}
-    for name, one in waits.items():
-        if name not in on:
-            groups.setdefault((one.down.ends, one.share), []).append(name)
-    if not groups or len(groups) + bool(on) + bool(lacking) < 2:
+    for name, row in rows.items():
+        if name not in surviving:
+            groups.setdefault((row.down.ends, row.share), []).append(name)
+    if not groups or len(groups) + bool(surviving) + bool(absent) < 2:
         return None
-    said = []
-    if on:
-        longest = max(waits[name].worst for name in on)
+    clauses = []
+    if surviving:
+        longest = max(rows[name].worst for name in surviving)
         mostly = "mostly " * (longest.ends > SOME_TIME)
         within = f" within {longest.text}" * (longest.seconds > 1 and not mostly)
-        said.append(f"{join_words(on)} {mostly}{'goes' if len(on) == 1 else 'go'} on{within}")
+        verb = "recovers" if len(surviving) == 1 else "recover"
+        clauses.append(f"{join_words(surviving)} {mostly}{verb}{within}")
     for (ends, share), names in sorted(groups.items()):
-        verbs = ("does not", "do not") if on else ("is down", "are down")
-        away = f"{join_words(names)} {verbs[len(names) > 1]}"
+        verbs = ("does not", "do not") if surviving else ("is down", "are down")
+        clause = f"{join_words(names)} {verbs[len(names) > 1]}"
         if share:
-            away = f"{share} of the users of {join_words(names)} are not served"
-        said.append(f"{away} until {_end(ends, back)}")
-    least = min(groups, key=lambda one: (one[0], sides[groups[one][0]].unserved.share))
-    return FaultContrast(join_words(said), frozenset(on or ([] if lacking else groups[least])))
+            clause = f"{share} of the users of {join_words(names)} are not served"
+        clauses.append(f"{clause} until {_end(ends, until)}")
+    mildest = min(groups, key=lambda key: (key[0], sides[groups[key][0]].unserved.share))
+    return FaultContrast(
+        join_words(clauses), frozenset(surviving or ([] if absent else groups[mildest]))
+    )
 
 
-def _masters(sides: Sides, back: str, lacking: Sequence[str]) -> FaultContrast | None:
+def _masters(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
     """Contrast designs with a lasting split brain with those without."""
-    lasts = ("after repair", "by a person")
-    two = [name for name, one in sides.items() if _mostly(one, lambda of: of.one_master in lasts)]
-    others = [name for name in sides if name not in two]
-    if not two or not (others or lacking):
+    lasting = ("after repair", "by a person")
+    split = [
+        name
+        for name, outcome in sides.items()
+        if _in_most_trials(outcome, lambda trial: trial.one_master in lasting)
+    ]
+    others = [name for name in sides if name not in split]
+    if not split or not (others or absent):
         return None
-    text = f"two masters accept writes with {join_words(two)}"
+    text = f"two masters accept writes with {join_words(split)}"
     return FaultContrast(f"{text}, and not with {join_words(others, 'or')}" * bool(others) or text,
                 frozenset(others))  # fmt: skip
 
 
-def _writes(sides: Sides, back: str, lacking: Sequence[str]) -> FaultContrast | None:
+def _writes(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
     """Contrast designs that lose many acknowledged writes with those that lose few."""
-    lost = {name: round(median(of.writes_lost for of in one.trials)) for name, one in sides.items()}
-    least, most = 0 if lacking else min(lost.values()), max(lost.values())
+    lost = {
+        name: round(median(trial.writes_lost for trial in outcome.trials))
+        for name, outcome in sides.items()
+    }
+    least, most = 0 if absent else min(lost.values()), max(lost.values())
     if most - least < max(MANY_WRITES, most / 2):
         return None
-    said = [f"{f'about {lost[name]:,}' if lost[name] else 'none'} with {name}" for name in lost]
+    amounts = [f"{f'about {lost[name]:,}' if lost[name] else 'none'} with {name}" for name in lost]
     best = frozenset(name for name in lost if lost[name] == least)
-    return FaultContrast(f"acknowledged writes are lost: {join_words(said)}", best)
+    return FaultContrast(f"acknowledged writes are lost: {join_words(amounts)}", best)
 
 
-def _waits(sides: Sides, back: str, lacking: Sequence[str]) -> FaultContrast | None:
+def _waits(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
     """Contrast outage durations, if they differ consistently or one is long."""
-    waits = {name: fault_row(one).down for name, one in sides.items()}
+    waits = {name: fault_row(outcome).down for name, outcome in sides.items()}
     best, worst = min(waits, key=waits.__getitem__), max(waits, key=waits.__getitem__)
     pairs = [*zip(sides[best].trials, sides[worst].trials, strict=False)]
-    often = sum(its.down_s - mine.down_s > LEAST_S for mine, its in pairs) > len(pairs) / 2
+    often = sum(high.down_s - low.down_s > LEAST_S for low, high in pairs) > len(pairs) / 2
     longer = often and Change("", sides[best], sides[worst]).columns[0] > 0
-    if not longer and not (lacking and waits[worst].seconds >= LONG_S):
+    if not longer and not (absent and waits[worst].seconds >= LONG_S):
         return None
-    said = [f"{wait.text or 'no time'} with {name}" for name, wait in waits.items()]
-    return FaultContrast(f"users wait {join_words(said)}", frozenset({best} if longer else ()))
+    durations = [f"{wait.text or 'no time'} with {name}" for name, wait in waits.items()]
+    return FaultContrast(f"users wait {join_words(durations)}", frozenset({best} if longer else ()))
 
 
-def _protection(sides: Sides, back: str, lacking: Sequence[str]) -> FaultContrast | None:
+def _protection(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
     """Contrast designs that stay unprotected until an operator acts with the others."""
-    needed = [name for name, one in sides.items()
-              if _mostly(one, lambda of: of.protection == "by a person")]  # fmt: skip
-    others = [name for name in sides if name not in needed]
-    if not needed or not others:
+    exposed = [
+        name
+        for name, outcome in sides.items()
+        if _in_most_trials(outcome, lambda trial: trial.protection == "by a person")
+    ]
+    others = [name for name in sides if name not in exposed]
+    if not exposed or not others:
         return None
-    text = f"an operator must act before the next failure with {join_words(needed)}"
+    text = f"an operator must act before the next failure with {join_words(exposed)}"
     return FaultContrast(f"{text}, and not with {join_words(others, 'or')}", frozenset(others))
 
 
@@ -285,10 +315,10 @@ _HARMS: Final = (_service, _masters, _writes, _waits, _protection)
 """The harms by which designs are contrasted, the most serious first."""
 
 
-def _end(ends: int, back: str) -> str:
-    return "an operator acts" if ends == PERSON else back
+def _end(ends: int, until: str) -> str:
+    return "an operator acts" if ends == PERSON else until
 
 
-def _mostly(finding: FaultOutcome, holds: Callable[[Consequences], bool]) -> bool:
-    """Whether something is true of most trials: what one of eight brings may be chance."""
-    return sum(map(holds, finding.trials)) > len(finding.trials) / 2
+def _in_most_trials(outcome: FaultOutcome, predicate: Callable[[Consequences], bool]) -> bool:
+    """Return whether a predicate is true of most trials; a single trial may be chance."""
+    return sum(map(predicate, outcome.trials)) > len(outcome.trials) / 2

@@ -1,7 +1,7 @@
-"""The failure modes of a design, each as ``sengu inject`` takes it.
+"""The failure modes of a design, in the syntax of ``sengu inject``.
 
-The kinds that are tried are listed here, their effects in ``models/assembly/faults/kinds.py``.
-Hosts, sites and processes come from the design, so nothing here names a system.
+The fault kinds are listed here, and their effects in ``models/assembly/faults/kinds.py``. Hosts,
+sites and processes come from the design, so this module names no system.
 """
 
 from __future__ import annotations
@@ -21,26 +21,29 @@ BEGINS_NS: Final = 60 * NS_PER_S
 """The time of the first fault, counted from the start of the script."""
 
 REPAIRED_NS: Final = 1800 * NS_PER_S
-"""The default time to repair (MTTR). Chosen: mysqlfailover notices
-a silent host only after 15 to 22 min, so a shorter time would hide what it does then."""
+"""The default time to repair (MTTR).
+
+Chosen: mysqlfailover detects a silent host only after 15 to 22 min, so a shorter fault would hide
+its failover.
+"""
 
 LASTING: Final = "for {lasts}"
 RESTART: Final = "after 5s"
-"""Chosen: how long a process is away that somebody restarts, as for an upgrade."""
+"""Chosen: the downtime of a process that is restarted, as in an upgrade."""
 
-POD_AWAY: Final = "for 2min"
-"""Chosen: how long a pod is away that somebody has drained or deleted."""
+POD_DOWNTIME: Final = "for 2min"
+"""Chosen: the downtime of a pod that is drained or deleted."""
 
 STOP_ALL: Final = "stop-all"
 ALL_OFF: Final = "for 10s"
-"""Chosen: the time for which all hosts of a store are off. It only matters how they come back."""
+"""Chosen: how long all hosts of a store are off. Only their recovery is of interest."""
 
 ROLLING_UPDATE: Final = "rolling-update"
 
 SLOW_DISK: Final = "for {lasts} fsync 3s"
-"""An fsync that takes as long as in ``profiles/cloud-2015.yaml``, there assumed."""
+"""The fsync latency that ``profiles/cloud-2015.yaml`` assumes."""
 
-TRIED: Final[tuple[tuple[Sort, str, str], ...]] = (
+FAILURE_MODES: Final[tuple[tuple[Sort, str, str], ...]] = (
     ("site", "down", LASTING),
     ("pair", "cut", LASTING),
     ("group", "partition", LASTING),
@@ -53,27 +56,27 @@ TRIED: Final[tuple[tuple[Sort, str, str], ...]] = (
     ("process", "hang", LASTING),
     ("store", "swap", ""),
 )
-"""The failure modes: the sort of target, the kind of fault, and the words after the time."""
+"""The failure modes: target type, fault kind, and the clause that follows the time."""
 
-_ON_PURPOSE: Final = ("reload", "fence")
-"""Kinds that are no failures, though only some programs have them."""
+_DELIBERATE: Final = ("reload", "fence")
+"""Program-specific fault kinds that are deliberate actions, not failures."""
 
 FIRST_OF_PAIR: Final = ("down", "cut")
-"""The kinds of the first fault of two. The others of a host and its processes do much the same."""
+"""The kinds of a pair's first fault. Other faults of a host have much the same effect."""
 
 
 UPGRADE: Final = "upgrade"
-"""The word for a system that is away as a whole."""
+"""The fault name for an outage of all programs of a system."""
 
 THEN: Final = ", then "
-"""Between the names of two faults."""
+"""The separator between the names of two faults."""
 
 
 class FailureMode(NamedTuple):
-    """A failure mode, or a pair: its name in tables (``down a01``), and its fault commands.
+    """A failure mode or a pair of them: its name (``down a01``) and its fault commands.
 
-    ``passes``: it is over by itself, and nobody has to repair anything. ``runs_on_ns``: how long
-    it may go on after its last command has ended.
+    ``passes``: it ends without a repair. ``runs_on_ns``: how long it may continue after its last
+    command has ended.
     """
 
     name: str
@@ -84,7 +87,7 @@ class FailureMode(NamedTuple):
 
     @property
     def over_ns(self) -> int:
-        """When it is over, ns since the start of the script."""
+        """The end of the fault, ns since the start of the script."""
         ends_ns = (fault.at_ns + (fault.lasts_ns or 0) for fault in self.script)
         return max(ends_ns) + self.runs_on_ns
 
@@ -93,26 +96,26 @@ def possible_faults(design: DesignSpec, lasts_ns: int) -> tuple[FailureMode, ...
     """Return the single faults of a design; those that must be repaired last ``lasts_ns``."""
     names = names_of(design)
     single = (
-        _ordered(kind, target, words, names, BEGINS_NS, lasts_ns)
-        for kind, target, words in _tried(design, names)
+        _build_mode(kind, target, words, names, BEGINS_NS, lasts_ns)
+        for kind, target, words in _single_faults(design, names)
     )
     return (*single, *_upgrades(design, names, lasts_ns), *_operations(design, names))
 
 
 def _operations(design: DesignSpec, names: TargetNames) -> Iterator[FailureMode]:
-    """Yield the ordinary operations on a whole data store; a managed database has none.
+    """Yield the routine operations on whole data stores; a managed database has none.
 
-    All shards of a cluster are stopped together, and the update of the first stands for the rest.
+    All shards of a cluster are stopped together. Only the first shard gets a rolling update.
     """
     managed = {name for name, endpoint in design.endpoint.items() if endpoint.failover is not None}
     for store in (name for name in design.used_stores if name not in managed):
         first, *others = shards = design.parts_of(store)
         hosts = names.members[first]
         if others or len(hosts) > 1:
-            stops = [_ordered(STOP_ALL, shard, ALL_OFF, names, BEGINS_NS, 0) for shard in shards]
+            stops = [_build_mode(STOP_ALL, shard, ALL_OFF, names, BEGINS_NS, 0) for shard in shards]
             yield _combine(f"{STOP_ALL} {store}", stops)
         if names.runs_in_pods(first):
-            update = _ordered(ROLLING_UPDATE, first, "", names, BEGINS_NS, 0)
+            update = _build_mode(ROLLING_UPDATE, first, "", names, BEGINS_NS, 0)
             yield update._replace(runs_on_ns=runs_on_ns(design, update.script[0]))
 
 
@@ -121,71 +124,74 @@ def _upgrades(design: DesignSpec, names: TargetNames, lasts_ns: int) -> Iterator
     for system in dict.fromkeys(program.system for program in design.programs()):
         if system.away:
             hangs = [
-                _ordered("hang", process, LASTING, names, BEGINS_NS, lasts_ns)
+                _build_mode("hang", process, LASTING, names, BEGINS_NS, lasts_ns)
                 for process in design.processes_of(system)
             ]
             yield _combine(f"{UPGRADE} {system.name}", hangs)
 
 
 def possible_pairs(design: DesignSpec, lasts_ns: int) -> tuple[FailureMode, ...]:
-    """Return each fault that strikes while a host, a site or a path is down.
+    """Return each fault combined with the loss of a host, a site or a link.
 
-    It strikes after half the time, when all have reacted to the first; both are repaired together.
+    The second fault begins halfway through the first, once the design has reacted. Both are
+    repaired together.
     """
     names = names_of(design)
     half_ns = lasts_ns // 2
-    # Without its only site nothing is left that could fail.
-    tried = tuple(one for one in _tried(design, names) if (one[1],) != design.sites)
+    # After the loss of the only site, nothing else can fail.
+    singles = tuple(fault for fault in _single_faults(design, names) if (fault[1],) != design.sites)
     pairs = []
-    for kind, target, words in tried:
+    for kind, target, words in singles:
         if kind not in FIRST_OF_PAIR:
             continue
-        first = _ordered(kind, target, words, names, BEGINS_NS, lasts_ns)
-        for another, struck, clause in tried:
-            if (another, struck) != (kind, target):
-                second = _ordered(another, struck, clause, names, BEGINS_NS + half_ns, half_ns)
+        first = _build_mode(kind, target, words, names, BEGINS_NS, lasts_ns)
+        for second_kind, second_target, clause in singles:
+            if (second_kind, second_target) != (kind, target):
+                second = _build_mode(
+                    second_kind, second_target, clause, names, BEGINS_NS + half_ns, half_ns
+                )
                 pairs.append(_combine(first.name + THEN + second.name, (first, second)))
     return tuple(pairs)
 
 
 def _combine(name: str, parts: Sequence[FailureMode]) -> FailureMode:
-    """Make one failure mode of the commands of several."""
+    """Combine the commands of several failure modes into one."""
     orders = tuple(order for part in parts for order in part.orders)
     script = tuple(command for part in parts for command in part.script)
     return FailureMode(name, orders, script, all(part.passes for part in parts))
 
 
-def _tried(design: DesignSpec, names: TargetNames) -> Iterator[tuple[str, str, str]]:
-    """Yield the kind, the target and the last words of each single fault."""
-    pairs = [f"{one}-{other}" for one, other in combinations(design.sites, 2)]
+def _single_faults(design: DesignSpec, names: TargetNames) -> Iterator[tuple[str, str, str]]:
+    """Yield the kind, target and final clause of each single fault."""
+    pairs = [f"{first}-{second}" for first, second in combinations(design.sites, 2)]
     targets: dict[Sort, list[str]] = {
         "site": _sites(design, names),
         "pair": pairs,
-        # Of two sites, the cut between them is the same fault.
+        # With two sites, this is the same fault as the cut between them.
         "group": _sites(design, names) if len(design.sites) > 2 else [],
         "host": sorted(design.hosts),
         "process": list(names.processes),
         "store": list(names.swapped),
     }
-    for sort, kind, words in TRIED:
+    for sort, kind, words in FAILURE_MODES:
         for target in targets[sort]:
             yield kind, target, words
     for kind in POD_KINDS:
-        yield from ((kind, pod, POD_AWAY) for pod in names.pods)
-    # What only some programs can have, such as a database that accepts no logins.
+        yield from ((kind, pod, POD_DOWNTIME) for pod in names.pods)
+    # Program-specific faults, such as a database that accepts no logins.
     for kind, fault in FAULT_KINDS.items():
-        if fault.programs and not fault.needs and kind not in _ON_PURPOSE:
+        if fault.programs and not fault.needs and kind not in _DELIBERATE:
             for process in names.processes:
                 if names.program_of(process) in fault.programs:
                     yield kind, process, "" if fault.duration == "at once" else LASTING
 
 
 def _sites(design: DesignSpec, names: TargetNames) -> list[str]:
-    """Return the sites whose loss says more than that of a host."""
+    """Return the sites that have more than one host."""
     return [site for site in design.sites if len(names.hosts_of(site)) > 1]
 
 
-def _ordered(
+def _build_mode(
     kind: str, target: str, words: str, names: TargetNames, at_ns: int, lasts_ns: int
 ) -> FailureMode:
     clause = words.format(lasts=format_duration(lasts_ns))

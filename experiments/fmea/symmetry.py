@@ -14,15 +14,15 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.engine import Kernel
 
 MANY_SHARDS: Final = 7
-"""Chosen: from here on a cluster's hosts are reduced by symmetry. Fewer are all tried."""
+"""Chosen: the number of shards from which symmetry reduction applies to a cluster."""
 
 
 def host_roles(design: DesignSpec, *, by_site: bool = False) -> dict[str, int]:
-    """Number the hosts of a design so that those with the same role have the same number.
+    """Number the hosts of a design so that hosts with the same role share a number.
 
     This is colour refinement: hosts differ if they run different programs, or if their neighbours
-    differ (their masters, their replicas, the others at their site). ``by_site``: hosts at
-    different sites always differ.
+    differ (their masters, their replicas, the other hosts of their site). With ``by_site``, hosts
+    at different sites always differ.
     """
     text = design.model_dump_json(by_alias=True)
     neighbours = {host: list[tuple[str, str]]() for host in design.hosts}
@@ -36,9 +36,9 @@ def host_roles(design: DesignSpec, *, by_site: bool = False) -> dict[str, int]:
     colours = {}
     for name, host in design.hosts.items():
         settings = host.model_dump_json(exclude=None if by_site else {"site"})
-        # A host that the design names more often has options of its own, such as a priority.
+        # A host that the design mentions more often has its own options, such as a priority.
         colours[name] = repr((settings, sorted(runs[name]), text.count(f'"{name}"')))
-    roles, count = _numbered(colours), 0
+    roles, count = _number_colours(colours), 0
     while count < (count := len({*roles.values()})):
         at_site = defaultdict[str, Counter[int]](Counter)
         for name, host in design.hosts.items():
@@ -46,24 +46,24 @@ def host_roles(design: DesignSpec, *, by_site: bool = False) -> dict[str, int]:
         for name, host in design.hosts.items():
             around = sorted((relation, roles[other]) for relation, other in neighbours[name])
             colours[name] = repr((roles[name], around, sorted(at_site[host.site].items())))
-        roles = _numbered(colours)
+        roles = _number_colours(colours)
     return roles
 
 
-def _numbered(colours: Mapping[str, str]) -> dict[str, int]:
+def _number_colours(colours: Mapping[str, str]) -> dict[str, int]:
     numbers = {colour: number for number, colour in enumerate(sorted({*colours.values()}))}
     return {host: numbers[colour] for host, colour in colours.items()}
 
 
 class HostSymmetry:
-    """Interchangeable hosts: twenty application servers, or the nodes of a large sharded cluster.
+    """Interchangeable hosts, such as twenty application servers or the nodes of a large cluster.
 
-    A fault of one has the same consequences as that of another, so only the first is tried. With a
-    user's own scripts, no hosts are taken to be interchangeable.
+    Their faults have the same consequences, so only the first host's are simulated. A design with
+    user scripts has no interchangeable hosts.
     """
 
     def __init__(self, design: DesignSpec, *, shards: bool = False) -> None:
-        """``shards``: reduce the nodes of clusters too; see `renaming` for their shards' names."""
+        """With ``shards``, also reduce cluster nodes; `renaming` maps the names of their shards."""
         self._first: dict[str, str] = {}
         self._names: dict[str, list[str]] = {}
         if design.scripts:
@@ -80,7 +80,7 @@ class HostSymmetry:
         firsts: dict[object, list[str]] = {}
         for host, programs in on_host.items():
             if text.count(f'"{host}"') != len(programs) + 1 or f"@{host}" in text:
-                continue  # the design says more of this host than what runs there
+                continue  # this host has its own options
             kind: object
             if all(program.place[0] == "applications" for program in programs):
                 programs.sort(key=lambda program: (program.group, program.process))
@@ -95,63 +95,63 @@ class HostSymmetry:
             self._first |= zip(own, firsts.setdefault(kind, own), strict=True)
 
     def first(self, target: str) -> str:
-        """The target of a fault that stands for this one: itself, unless it has equals."""
+        """Return the target that represents this one: the first of its equivalents."""
         return self._first.get(target, target)
 
-    def renaming(self, tried: str, host: str) -> dict[str, str]:
+    def renaming(self, simulated: str, host: str) -> dict[str, str]:
         """Map the names in the consequences of one host's fault to those for its twin."""
-        return {host: tried} | dict(zip(self._names[tried], self._names[host], strict=True))
+        return {host: simulated} | dict(zip(self._names[simulated], self._names[host], strict=True))
 
     def tried_for(self, fault: FailureMode) -> object:
-        """The same for all faults of which only the first need be tried."""
+        """Return a key that is equal for faults with equivalent consequences."""
         if len(fault.script) > 1:
-            return fault.name  # two equals may have failed, or one twice
-        (struck,) = fault.script
-        return replace(struck, target=self.first(struck.target))
+            return fault.name  # a pair may hit two equivalent hosts, or one twice
+        (command,) = fault.script
+        return replace(command, target=self.first(command.target))
 
 
 class DesignParts:
-    """The independent parts of a design: hosts that may talk to each other, and their programs.
+    """The independent parts of a design: groups of hosts that communicate, and their programs.
 
-    Stores that have nothing to do with each other do not notice each other's faults. A trial with
-    one of ten such stores has the same consequences as one with all, in a tenth of the time.
+    Unrelated stores do not notice each other's faults. Simulating one of ten such stores gives the
+    same consequences in a tenth of the time.
     """
 
     def __init__(self, design: DesignSpec) -> None:
         self.design = design
         world = build_world(design, no_faults(), Kernel(), traced=False)
-        # What is wrong elsewhere from the beginning belongs to the consequences of every fault.
-        parted = design.operator is None and world.service.second == "good"
-        self._talk_to = {
+        # A weakness that exists at rest is part of the consequences of every fault.
+        is_separable = design.operator is None and world.service.second == "good"
+        self._peers = {
             host: frozenset(world.network.acquainted(host)) & design.hosts.keys()
-            for host in (design.hosts if parted else ())
+            for host in (design.hosts if is_separable else ())
             if host not in design.sites
         }
-        self._found: dict[frozenset[str], DesignSpec] = {}
+        self._parts: dict[frozenset[str], DesignSpec] = {}
 
     def struck_by(self, fault: FailureMode) -> DesignSpec:
         """Return the design without the hosts that cannot notice a fault."""
         hosts: frozenset[str] = frozenset()
-        for one in fault.script:
-            talking = self._talk_to.get(one.target.rpartition("@")[2])
-            if not talking:
+        for command in fault.script:
+            peers = self._peers.get(command.target.rpartition("@")[2])
+            if not peers:
                 return self.design
-            hosts |= talking
-        if hosts not in self._found:
-            part = _on(hosts, self.design)
-            self._found[hosts] = part if part.applications else self.design
-        return self._found[hosts]
+            hosts |= peers
+        if hosts not in self._parts:
+            part = _restrict_to(hosts, self.design)
+            self._parts[hosts] = part if part.applications else self.design
+        return self._parts[hosts]
 
 
-def _on(hosts: Collection[str], design: DesignSpec) -> DesignSpec:
-    """Return what runs on some hosts that talk to no others."""
-    kept = {program.place[:2] for program in design.programs() if program.host in hosts}
-    keys = {place[0] for place in kept}
+def _restrict_to(hosts: Collection[str], design: DesignSpec) -> DesignSpec:
+    """Return the part of a design that runs on a closed group of hosts."""
+    places = {program.place[:2] for program in design.programs() if program.host in hosts}
+    keys = {place[0] for place in places}
     part: dict[str, object] = {"hosts": {name: design.hosts[name] for name in sorted(hosts)}}
     for key in dict.fromkeys(program.place[0] for program in design.programs()):
         block = getattr(design, str(key))
         if isinstance(block, dict):
-            part[str(key)] = {name: one for name, one in block.items() if (key, name) in kept}
+            part[str(key)] = {name: group for name, group in block.items() if (key, name) in places}
         elif key not in keys:
             part[str(key)] = None
     return design.model_copy(update=part)

@@ -1,4 +1,4 @@
-"""The findings and the FMEA table of a design: for a terminal, and as rows for files."""
+"""Render the findings and the FMEA table of a design, for a terminal and as rows."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ UNPROTECTED: Final = (
     "Unprotected: there is no failover for the next failure until an operator acts."
 )
 
-_SO_FAR: Final = 10
-"""Chosen: so many faults fit on a terminal of 24 lines."""
+_MAX_LIVE_ROWS: Final = 10
+"""Chosen: the rows that fit a terminal of 24 lines."""
 
-BEFORE: Final = "Before: only what has changed."
+BEFORE: Final = "Each `before` row shows only the cells that changed."
 
-GONE: Final = " (not there)"
-"""Beside a fault that the design cannot have: it has no such host, site, path or program."""
+ABSENT: Final = " (not there)"
+"""The label of a fault whose host, site, link or program the design does not have."""
 
 
 def finding_lines(number: int, finding: Finding) -> list[str]:
@@ -64,7 +64,7 @@ def other_findings(findings: Sequence[Finding]) -> Iterator[str]:
 
 
 def _hanging(text: str) -> str:
-    """Wrap a line of a list, so that it goes on below its text."""
+    """Wrap a list item with a hanging indent."""
     columns = max(40, width() if is_command_line() else WIDTH)
     return Verbatim(
         textwrap.fill(
@@ -74,13 +74,13 @@ def _hanging(text: str) -> str:
 
 
 def design_words(word: str, settings: Iterable[str] = ()) -> list[str]:
-    """Return the words by which a command names a design, with its changes and its scripts."""
+    """Return the command-line arguments that select a design, its overrides and its scripts."""
     sets = (part for setting in settings for part in ("--set", setting))
     return [word, *sets, *option_for(given_files())]
 
 
 def command(outcome: FaultOutcome, design: Iterable[str]) -> str:
-    """Return the line that draws the worst trial of a fault; ``design``: the words for it."""
+    """Return the command that replays a fault's worst trial; ``design``: its arguments."""
     words = ["sengu", "inject", *design]
     for order in outcome.orders:
         words += ["--fault", order]
@@ -108,48 +108,48 @@ def row_of(outcome: FaultOutcome) -> dict[str, object]:
 
 
 def alike(outcomes: Iterable[FaultOutcome]) -> list[list[FaultOutcome]]:
-    """Return the faults in groups: those of a kind of which the table says just the same."""
+    """Group the faults of one kind whose table cells are equal."""
     groups: dict[tuple[str, ...], list[FaultOutcome]] = {}
-    for one in outcomes:
-        groups.setdefault((_kind(one), *_cells(fault_row(one))), []).append(one)
+    for outcome in outcomes:
+        groups.setdefault((_kind(outcome), *_cells(fault_row(outcome))), []).append(outcome)
     return list(groups.values())
 
 
 def fault_table(outcomes: Iterable[FaultOutcome], title: str) -> Table:
-    """Return the table for a terminal; a row for each group of faults that are alike."""
+    """Return the table for a terminal, with one row for each group of equal faults."""
     return _table(
         title, [(name_of(group), *_cells(fault_row(group[0]))) for group in alike(outcomes)]
     )
 
 
 def table_so_far(outcomes: Iterable[FaultOutcome]) -> Table | str:
-    """Return what a terminal shows while other faults are still being tried."""
-    harmful = worst_first(one for one in outcomes if not one.harmless)
-    return fault_table(harmful[:_SO_FAR], "\nThe worst so far") if harmful else ""
+    """Return the partial table that is shown while faults are still being simulated."""
+    harmful = worst_first(outcome for outcome in outcomes if not outcome.harmless)
+    return fault_table(harmful[:_MAX_LIVE_ROWS], "\nThe worst so far") if harmful else ""
 
 
 def name_of(group: Sequence[FaultOutcome]) -> str:
-    """Return what faults of one kind are called together: ``kill a1@a01, a2@a02``."""
+    """Return the joint name of faults of one kind: ``kill a1@a01, a2@a02``."""
     kind = _kind(group[0])
-    return f"{kind} {', '.join(one.fault.removeprefix(f'{kind} ') for one in group)}"
+    return f"{kind} {', '.join(outcome.fault.removeprefix(f'{kind} ') for outcome in group)}"
 
 
 def _kind(outcome: FaultOutcome) -> str:
-    """Return what comes before the last target: ``kill``, ``down a01, then kill``."""
+    """Return a fault's name without its last target: ``kill``, ``down a01, then kill``."""
     return outcome.fault.rpartition(" ")[0]
 
 
 def change_table(changes: Iterable[Change], title: str) -> Table:
-    """Return a table of two rows for each fault: what follows from it now, and what has changed."""
+    """Return a table with two rows for each fault: its outcome now, and the old values."""
     rows = []
-    for one in changes:
-        usual, worst, *columns, returns, protection = one.columns
+    for change in changes:
+        usual, worst, *columns, returns, protection = change.columns
         changed = (usual or worst, *columns, returns or protection)
-        gone = "" if one.now is not None else GONE
-        rows.append((f"{one.fault}{gone}", *_cells(fault_row(one.now))))
-        was = GONE if one.before is None else f" ({one.before.fault})"
-        before = zip(_cells(fault_row(one.before)), changed, strict=True)
-        rows.append((f"  before{was * (was != f' ({one.fault})')}",
+        absent = "" if change.now is not None else ABSENT
+        rows.append((f"{change.fault}{absent}", *_cells(fault_row(change.now))))
+        old_name = ABSENT if change.before is None else f" ({change.before.fault})"
+        before = zip(_cells(fault_row(change.before)), changed, strict=True)
+        rows.append((f"  before{old_name * (old_name != f' ({change.fault})')}",
                      *(cell if moved else "" for cell, moved in before)))  # fmt: skip
     return _table(title, rows, BEFORE)
 
@@ -164,6 +164,6 @@ def _table(title: str, rows: Sequence[Sequence[str]], *notes: str) -> Table:
 
 
 def _cells(row: FaultRow) -> tuple[str, ...]:
-    down, double = row.unserved, row.two_masters.text
-    texts = (down and down + row.partly, double and double + row.rivals, row.lost)
+    down, split = row.unserved, row.two_masters.text
+    texts = (down and down + row.partly, split and split + row.rivals, row.lost)
     return tuple(text or "-" for text in (*texts, row.afterwards))

@@ -1,7 +1,7 @@
-"""The wording of the FMEA table: each consequence, and the headline.
+"""The text of the FMEA table's cells, and its headline.
 
-Tables, pictures and the review page have their words from here. The sentences count what the cells
-say, and ``changes.py`` compares that: none can say anything else than the table below it.
+Tables, figures and the review page take their text from here. The headline counts the cells, and
+``changes.py`` compares them, so neither can contradict the table.
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.phrases import pluralise
 
 NO_TIME, SOME_TIME, REPAIR, PERSON = range(4)
-"""The ends of an outage, from the best to the worst."""
+"""The ways in which an outage ends, from best to worst."""
 
 
 class OutageDuration(NamedTuple):
     """The duration of an outage or a split brain; the greater of two is worse.
 
-    ``seconds``: of a wait for the repair it is what follows after it. How long the repair or an
-    operator takes depends on the trial, and not on the design.
+    If it lasts until the repair, ``seconds`` is the time after the repair. The repair time and the
+    operator's response time depend on the trial, not on the design.
     """
 
     ends: int
@@ -36,17 +36,17 @@ class OutageDuration(NamedTuple):
 
     @property
     def printed(self) -> OutageDuration:
-        """The same to the digit that readers see: only that is compared."""
-        if self.ends == PERSON or self.seconds < _LEAST_S[self.ends]:
+        """The duration rounded as it is printed. Only rounded durations are compared."""
+        if self.ends == PERSON or self.seconds < _MIN_REPORTED_S[self.ends]:
             return OutageDuration(self.ends if self.ends > SOME_TIME else NO_TIME, 0.0)
         unit_s, digits = next(
-            (unit_s, digits) for to, unit_s, digits in _UNITS if self.seconds < to
+            (unit_s, digits) for limit_s, unit_s, digits in _UNITS if self.seconds < limit_s
         )
         return OutageDuration(self.ends, max(1.0, round(self.seconds / unit_s, digits) * unit_s))
 
     @property
     def text(self) -> str:
-        """The words of a cell; empty if nothing is gone."""
+        """The text of a cell; empty for no harm."""
         if self.ends == REPAIR:
             after = f" (+ {format_seconds(self.seconds)})" if self.seconds else ""
             return f"until repaired{after}"
@@ -57,26 +57,26 @@ class OutageDuration(NamedTuple):
 
 LONG: Final = OutageDuration(SOME_TIME, LONG_S)
 
-_LEAST_S: Final = {NO_TIME: math.inf, SOME_TIME: 0.5, REPAIR: 60.0}
+_MIN_REPORTED_S: Final = {NO_TIME: math.inf, SOME_TIME: 0.5, REPAIR: 60.0}
 """Chosen: a shorter time is not reported."""
 
 _UNITS: Final = ((90.0, 1, 0), (5400.0, 60, 0), (math.inf, 3600, 1))
-"""Below how many s `format_seconds` has which unit, and how many digits behind the point."""
+"""The units of `format_seconds`: upper limit in s, unit in s, and decimal places."""
 
 
 class FaultRow(NamedTuple):
-    """A row of the FMEA table, column by column.
+    """A row of the FMEA table.
 
     Attributes:
-        down: how long users are usually not served.
-        worst: the same in the worst trial, as what follows.
-        two_masters: how long two masters accept writes.
+        down: the median downtime.
+        worst: the longest downtime. The next fields also describe the worst trial.
+        two_masters: the duration of the split brain.
         writes_lost: acknowledged writes that are lost.
-        returns: how service returns.
-        unprotected: the next failure may not be survived until an operator acts.
-        share: the part of the users who are not served, in words; empty if it is all of them.
-        two_masters_of: the data stores that have two masters, where there are several.
-        lost_of: what each of these has lost.
+        returns: how service recovers.
+        unprotected: redundancy stays lost until an operator acts.
+        share: the share of users who are not served, in words; empty for all users.
+        two_masters_of: the stores with a split brain, if the design has several.
+        lost_of: the lost writes by store, if the design has several.
     """
 
     down: OutageDuration
@@ -91,7 +91,7 @@ class FaultRow(NamedTuple):
 
     @property
     def unserved(self) -> str:
-        """How long users are not served in a cell, usually and in the worst trial."""
+        """The downtime cell: the median and the worst trial."""
         usual, worst = self.down, self.worst
         if usual.text == worst.text:
             return worst.text
@@ -101,22 +101,22 @@ class FaultRow(NamedTuple):
 
     @property
     def gone(self) -> OutageDuration:
-        """The longest wait for service: for being served, or for a single master."""
+        """The longer of the outage and the split brain."""
         return max(self.worst, self.two_masters)
 
     @property
     def is_lasting(self) -> bool:
-        """Whether the harm goes on until the fault is repaired, or an operator acts."""
+        """Whether the harm lasts until the fault is repaired or an operator acts."""
         return self.returns in ("after repair", "by a person")
 
     @property
     def for_people(self) -> bool:
-        """Whether an operator must act, for service itself or for its protection."""
+        """Whether an operator must act to restore service or redundancy."""
         return self.unprotected or self.returns == "by a person"
 
     @property
     def lost(self) -> str:
-        """The lost writes in a cell, of several stores each with its name; empty for none."""
+        """The lost-writes cell, by store if there are several; empty for none."""
         if not self.writes_lost:
             return ""
         return ", ".join(f"{lost:,.0f} {name}" for name, lost in self.lost_of) or (
@@ -125,37 +125,37 @@ class FaultRow(NamedTuple):
 
     @property
     def who(self) -> str:
-        """Who is not served: all users, or which part of them."""
+        """The affected users, as the subject of a sentence."""
         return f"{self.share} of the users" if self.share else "users"
 
     @property
     def partly(self) -> str:
-        """What stands behind the time in a cell if not all users are concerned."""
+        """The suffix of the downtime cell if only some users are affected."""
         return f" ({self.share})" if self.share and self.worst.ends else ""
 
     @property
     def rivals(self) -> str:
-        """What stands behind the time with two masters: of which stores, where there are more."""
+        """The suffix of the split-brain cell that names the stores, if there are several."""
         return f" ({', '.join(self.two_masters_of)})" if self.two_masters_of else ""
 
     @property
     def afterwards(self) -> str:
-        """How service returns, and whether it is protected then."""
+        """The recovery cell: how service recovers, and whether redundancy does."""
         words = _RECOVERY.get(self.returns, self.returns)
         return f"{words} (unprotected)".strip() if self.unprotected else words
 
 
 _RECOVERY: Final = {"never gone": "", "by a person": "by an operator"}
-"""The words for those kinds of recovery that are not printed as the JSON has them."""
+"""The printed names of the kinds of recovery, where they differ from the JSON values."""
 
 _ALL: Final = 0.95
-"""Chosen: from here on nobody would speak of a part."""
+"""Chosen: the share from which an outage affects all users."""
 
 _PARTS: Final = {1 / 4: "a quarter", 1 / 3: "a third", 1 / 2: "half", 2 / 3: "two thirds"}
 
-_NOT_GONE: Final = OutageDuration(NO_TIME, 0.0)
+_NO_DURATION: Final = OutageDuration(NO_TIME, 0.0)
 
-NO_HARM: Final = FaultRow(_NOT_GONE, _NOT_GONE, _NOT_GONE, 0, "never gone", False)
+NO_HARM: Final = FaultRow(_NO_DURATION, _NO_DURATION, _NO_DURATION, 0, "never gone", False)
 """The row of a harmless fault."""
 
 
@@ -164,18 +164,21 @@ def fault_row(outcome: FaultOutcome | None) -> FaultRow:
     if outcome is None:
         return NO_HARM
     down = sorted(
-        _wait(one, one.unserved_s, one.serving, one.after_repair_s) for one in outcome.trials
+        _duration_of(trial, trial.unserved_s, trial.serving, trial.after_repair_s)
+        for trial in outcome.trials
     )
-    usual, worst = _usual(down), down[-1]
-    by_hand = outcome.service == "by a person"
+    usual, worst = _median(down), down[-1]
+    needs_operator = outcome.service == "by a person"
     return FaultRow(
         (worst if usual.ends == worst.ends == REPAIR else usual).printed,
         worst.printed,
-        max(_wait(one, one.split_brain_s, one.one_master) for one in outcome.trials).printed,
+        max(
+            _duration_of(trial, trial.split_brain_s, trial.one_master) for trial in outcome.trials
+        ).printed,
         round(outcome.writes_lost) if outcome.writes_lost >= 1 else 0,
         outcome.service,
         # An operator who must act anyway restores the protection, too.
-        outcome.unprotected and not by_hand,
+        outcome.unprotected and not needs_operator,
         _share_in_words(outcome.unserved.share),
         outcome.two_masters_of,
         tuple(outcome.writes_lost_of.items()),
@@ -183,13 +186,16 @@ def fault_row(outcome: FaultOutcome | None) -> FaultRow:
 
 
 def _share_in_words(share: float) -> str:
-    """A part of the users in words; empty if it is nearly all of them."""
+    """Describe a share of the users; return an empty string for nearly all."""
     if share >= _ALL:
         return ""
-    return next((words for of, words in _PARTS.items() if abs(share - of) < 0.01), f"{share:.0%}")
+    return next(
+        (words for fraction, words in _PARTS.items() if abs(share - fraction) < 0.01),
+        f"{share:.0%}",
+    )
 
 
-def _wait(
+def _duration_of(
     trial: Consequences, seconds: float, ends: Return, after_s: float = 0.0
 ) -> OutageDuration:
     if ends == "after repair":
@@ -199,9 +205,9 @@ def _wait(
     return OutageDuration(SOME_TIME, seconds)
 
 
-def _usual(waits: Sequence[OutageDuration]) -> OutageDuration:
-    """The median; where the two in the middle are not to be added, the shorter one."""
-    shorter, longer = waits[(len(waits) - 1) // 2], waits[len(waits) // 2]
+def _median(durations: Sequence[OutageDuration]) -> OutageDuration:
+    """Return the median, or the lower middle value if the two cannot be averaged."""
+    shorter, longer = durations[(len(durations) - 1) // 2], durations[len(durations) // 2]
     if shorter.ends != longer.ends:
         return shorter
     return OutageDuration(shorter.ends, (shorter.seconds + longer.seconds) / 2)
@@ -211,38 +217,38 @@ def headline(outcomes: Sequence[FaultOutcome], design: str) -> str:
     """Summarise the harmful faults in one sentence, without its full stop."""
     if not outcomes:
         return f"{design}: no single fault does harm"
-    every = [fault_row(one) for one in outcomes]
+    rows = [fault_row(outcome) for outcome in outcomes]
     lasting = [
         (number, words)
-        for how, words in (
+        for recovery, words in (
             ("by a person", "until an operator acts"),
             ("after repair", "until repaired"),
         )
-        if (number := sum(one.returns == how for one in every))
+        if (number := sum(row.returns == recovery for row in rows))
     ]
     if len(outcomes[0].parts) > 1:
-        do = "does" if len(every) == 1 else "do"
+        do = "does" if len(rows) == 1 else "do"
         ends = "; ".join(f"{number} {words}" for number, words in lasting)
-        said = f"{design}: {pluralise(len(every), 'pair')} of faults {do} more harm than each alone"
-        return f"{said}: {ends}" if ends else said
+        text = f"{design}: {pluralise(len(rows), 'pair')} of faults {do} more harm than each alone"
+        return f"{text}: {ends}" if ends else text
     if not lasting:
-        return f"{design} {_recovers(every)}"
+        return f"{design} {_describe_recovery(rows)}"
     (number, words), *others = lasting
     last = "lasts" if number == 1 else "last"
     more = "".join(f", {number} {words}" for number, words in others)
     return f"{design}: {pluralise(number, 'single fault')} {last} {words}{more}"
 
 
-def _recovers(every: Sequence[FaultRow]) -> str:
-    """The headline for a design that always recovers by itself."""
-    longest = max(one.gone for one in every)
-    said = (
+def _describe_recovery(rows: Sequence[FaultRow]) -> str:
+    """Return the headline of a design that always recovers by itself."""
+    longest = max(row.gone for row in rows)
+    text = (
         f"recovers from every single fault by itself, within {longest.text}"
         if longest.ends
-        else "goes on serving users after every single fault"
+        else "keeps serving users after every single fault"
     )
-    unprotected = sum(one.unprotected for one in every)
-    return f"{said}; {unprotected} leave it unprotected" if unprotected else said
+    unprotected = sum(row.unprotected for row in rows)
+    return f"{text}; {unprotected} leave it unprotected" if unprotected else text
 
 
 def describe_stale_connections(outcomes: Sequence[FaultOutcome], *, assumed: bool = False) -> str:
@@ -264,6 +270,6 @@ def describe_stale_connections(outcomes: Sequence[FaultOutcome], *, assumed: boo
     )
 
 
-def returns_rank(how: Return) -> int:
+def returns_rank(recovery: Return) -> int:
     """Rank a kind of recovery; 0 if it is automatic."""
-    return max(0, RETURNS.index(how) - 1)
+    return max(0, RETURNS.index(recovery) - 1)

@@ -16,12 +16,12 @@ from sengu.sim.clock import NS_PER_S
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
-_PATIENT_NS: Final = 30 * NS_PER_S
-"""What `sengu check` advises for the time-out of a silent host."""
+_ADVISED_TIMEOUT_NS: Final = 30 * NS_PER_S
+"""The timeout for a silent host that `sengu check` advises."""
 
 
-def finds_the_master(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Let clients look for the master that keep to the first one."""
+def propose_master_discovery(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose master discovery for clients that use a fixed address."""
     for name, application in design.applications.items():
         for store, use in application.stores.items():
             path = f"applications.{name}.stores.{store}.resolver"
@@ -38,19 +38,19 @@ def finds_the_master(design: DesignSpec, system: System) -> Iterator[ProposedCha
                     yield ProposedChange(text, (f"{path}=hosts",))
 
 
-def gives_up_sooner(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Drop the connection to a silent host before Linux does."""
+def propose_client_timeout(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a timeout that drops a silent connection before Linux does."""
     for name, application in design.applications.items():
         for store, use in application.stores.items():
-            if min(use.read_timeout, use.tcp_user_timeout) > _PATIENT_NS:
-                option, key = _ends_silence(_driver(design, store, use.client))
+            if min(use.read_timeout, use.tcp_user_timeout) > _ADVISED_TIMEOUT_NS:
+                option, key = _timeout_option(_driver(design, store, use.client))
                 if key:
                     path = f"applications.{name}.stores.{store}.{key}=30s"
                     yield ProposedChange(f"Set {option} in the clients of {name}", (path,))
 
 
-def leaves_old_master(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Drop a connection whose server has become read-only, where a name leads to the master."""
+def propose_reconnect(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose reconnecting after a read-only error, where a DNS name points to the master."""
     paths = [
         f"applications.{name}.stores.{store}.leaves-on-read-only=yes"
         for name, application in design.applications.items()
@@ -62,19 +62,20 @@ def leaves_old_master(design: DesignSpec, system: System) -> Iterator[ProposedCh
 
 
 def _driver(design: DesignSpec, store: str, client: str | None) -> Driver | None:
-    """Return what is known of the options of a client at a store.
+    """Return the known options of a client library for a store.
 
-    It takes both: ``socketTimeout=30`` of HikariCP is 30 s with PostgreSQL, and 30 ms with MySQL.
+    They depend on both: HikariCP's ``socketTimeout=30`` is 30 s with PostgreSQL, and 30 ms with
+    MySQL.
     """
     is_redis = store in design.redis or store in design.redis_cluster
     kind = "postgresql" if store in design.postgresql else "redis" if is_redis else "mysql"
     return DRIVERS.get(reader_of(kind, client) or "") if client else None
 
 
-def _ends_silence(driver: Driver | None) -> tuple[str, str]:
-    """Return what to write so that a client gives a silent host up, and what that is in a design.
+def _timeout_option(driver: Driver | None) -> tuple[str, str]:
+    """Return the client option that times out a silent host, and its key in a design.
 
-    Nothing for a client that has no such option.
+    Both are empty if the client has no such option.
     """
     if driver is None:
         return "tcp_user_timeout 30 s", "tcp-user-timeout"
@@ -98,9 +99,9 @@ APPLICATION: Final = System(
         "Compared with real clients whose server moved; Connector/J was never run.",
     ),
     omits=(
-        "Single requests, retries, latency and queues are left out: an application is a rate of "
-        "requests, of which a share succeeds. Every request needs all that its application depends "
-        "on."
+        "Single requests, retries, latency and queues are not simulated: an application is a "
+        "request rate, of which a share succeeds. Every request needs all of the application's "
+        "dependencies."
     ),
     selector="applications",
     lanes={
@@ -115,10 +116,10 @@ APPLICATION: Final = System(
     beliefs={"application": "application", "load": "load"},
     log=APPLICATION_LOG,
     changes=(
-        finds_the_master,
+        propose_master_discovery,
         propose_host_move,
-        gives_up_sooner,
-        leaves_old_master,
+        propose_client_timeout,
+        propose_reconnect,
         propose_supervisor,
     ),
     decides={

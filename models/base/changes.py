@@ -1,7 +1,6 @@
-"""Design changes that `sengu improve` proposes for several systems; each record lists its own.
+"""Candidate design changes that several systems share; each system record lists its own.
 
-Nobody knows beforehand whether a change helps. ``experiments/commands/improve`` tries it where
-there is something to gain, and says what it brings and what it costs.
+A candidate is only a guess. Commands simulate it before they recommend it.
 """
 
 from __future__ import annotations
@@ -16,144 +15,151 @@ from sengu.models.base.system import PlacedProgram, ProposedChange, System
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
-_FREE: Final = {1: "second-site", 2: "third-site"}
+_NEW_SITES: Final = {1: "second-site", 2: "third-site"}
 _ANOTHER: Final = "another-site"
 _ZONE: Final = "topology.kubernetes.io/zone"
 
 
 def free_site(design: DesignSpec) -> str:
-    """The name of a site that the design does not have."""
-    return _FREE.get(len(design.sites), _ANOTHER)
+    """Return a site name that the design does not use."""
+    return _NEW_SITES.get(len(design.sites), _ANOTHER)
 
 
 def at_site(design: DesignSpec, site: str) -> str:
-    """Return a placement in words: ``at east``, ``at a third site``."""
+    """Describe a placement: ``at east``, ``at a third site``."""
     if site in design.sites:
         return f"at {site}"
     return f"at {'' if site == _ANOTHER else 'a '}{site.replace('-', ' ')}"
 
 
 def new_host(site: str) -> tuple[str, str]:
-    """The name of a new host at a site, and the setting that makes it.
+    """Return the name of a new host at a site, and the setting that adds it.
 
-    Two changes that need a host there share it.
+    Two changes that need a host at the same site share it.
     """
     name = f"new-{site}"
     return name, f"hosts.{name}={{site: {site}}}"
 
 
-def round_trip_ns(design: DesignSpec, one: str, other: str) -> int:
-    """How long a packet takes from one host to another and back."""
+def round_trip_ns(design: DesignSpec, source: str, target: str) -> int:
+    """Return the round-trip time between two hosts."""
     network = design.network
-    together = design.hosts[one].site == design.hosts[other].site
-    return 2 * (network.within_site if together else network.between_sites or 0)
+    is_local = design.hosts[source].site == design.hosts[target].site
+    return 2 * (network.within_site if is_local else network.between_sites or 0)
 
 
 def programs_of(design: DesignSpec, system: System) -> Iterator[PlacedProgram]:
-    """The programs of a system that the design names one by one."""
-    return (one for one in design.programs() if one.system is system and one.text)
+    """Yield the programs of a system that the design places explicitly."""
+    return (program for program in design.programs() if program.system is system and program.text)
 
 
 def groups_of(design: DesignSpec, system: System) -> Iterator[tuple[str, str, Any]]:
-    """For each block of a system its path in the file, its name if it has one, and the block.
+    """Yield the path, the name (if any) and the spec of each block of a system.
 
-    The servers of a cluster are another system's: they are listed shard by shard there.
+    Servers that another system lists, such as the shards of a cluster, are skipped.
     """
-    programs = (one for one in programs_of(design, system) if one.place[0] == system.name)
-    places = {one.place[: 1 + bool(one.group)] for one in programs}
+    programs = (
+        program for program in programs_of(design, system) if program.place[0] == system.name
+    )
+    places = {program.place[: 1 + bool(program.group)] for program in programs}
     for place, name, block in design.blocks():
         if place in places:
             yield ".".join(map(str, place)), name, block
 
 
-def decides(system: System) -> bool:
-    """Whether the majority of its programs decides something."""
+def is_voter(system: System) -> bool:
+    """Return whether the programs of a system decide by majority."""
     return propose_voter_move in system.changes
 
 
 def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Let one of those that decide together stand at another site.
+    """Propose moving a voter to another site, if the loss of one site would take the majority.
 
-    That is where the loss of one site takes the majority. A host that does nothing but vote can
-    move; else a new one takes the vote of one that stays.
+    A host that only votes is moved. Otherwise a new host takes over one vote.
     """
     groups: dict[tuple[str | int, ...], list[PlacedProgram]] = {}
-    for one in programs_of(design, system):
-        groups.setdefault(one.place[:-1], []).append(one)
-    working = {one.host for one in design.programs() if one.text and not decides(one.system)}
+    for program in programs_of(design, system):
+        groups.setdefault(program.place[:-1], []).append(program)
+    working = {
+        program.host
+        for program in design.programs()
+        if program.text and not is_voter(program.system)
+    }
     for place, group in groups.items():
-        number_at = Counter(design.hosts[one.host].site for one in group)
+        number_at = Counter(design.hosts[program.host].site for program in group)
         site, most = number_at.most_common(1)[0]
         if 2 * (len(group) - most) > len(group) or len(group) < 3:
             continue
-        there = [one for one in group if design.hosts[one.host].site == site]
-        free = [one for one in design.sites if one not in number_at] or [free_site(design)]
-        idle = [one for one in there if one.host not in working]
-        for one in idle[:1]:
+        crowded = [program for program in group if design.hosts[program.host].site == site]
+        free = [name for name in design.sites if name not in number_at] or [free_site(design)]
+        idle = [program for program in crowded if program.host not in working]
+        for program in idle[:1]:
             for other in (*free[:1], *(used for used in number_at if used != site)):
-                text = f"Put {one.host} {at_site(design, other)}"
-                yield ProposedChange(text, (f"hosts.{one.host}.site={other}",), "down_s", (site,))
+                text = f"Put {program.host} {at_site(design, other)}"
+                yield ProposedChange(
+                    text, (f"hosts.{program.host}.site={other}",), "down_s", (site,)
+                )
         if not idle:
             host, setting = new_host(free[0])
-            moved = there[-1]
+            moved = crowded[-1]
             text = f"Put the {system.singular} of {moved.host} on a new host"
-            settings = (setting, _moved(place, group, moved, host))
+            settings = (setting, _move_setting(place, group, moved, host))
             where = at_site(design, free[0])
             yield ProposedChange(
                 f"{text} {where}", settings, "down_s", (site,), price=system.leaving
             )
 
 
-def _moved(
+def _move_setting(
     place: tuple[str | int, ...], group: list[PlacedProgram], moved: PlacedProgram, host: str
 ) -> str:
-    """The setting that puts a voter on another host."""
+    """Return the setting that moves a voter to another host."""
     path = ".".join(map(str, place))
     if isinstance(moved.place[-1], str):
         return f"{path}.{moved.place[-1]}={host}"
-    return _listed(path, (host if one is moved else one.host for one in group))
+    return _list_setting(path, (host if voter is moved else voter.host for voter in group))
 
 
 def propose_more_voters(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Let three decide where it is one or two: only then may one of them fail."""
+    """Propose three voters instead of one or two, so that one may fail."""
     for path, _, block in groups_of(design, system):
         key = block.short_form[0]
         members = getattr(block, key.replace("-", "_"))
         hosts = [*(members.values() if isinstance(members, dict) else members)]
-        missing, used = 3 - len(hosts), {design.hosts[one].site for one in hosts}
-        others = [one for one in sorted(design.hosts) if one not in hosts]
-        others.sort(key=lambda one: design.hosts[one].site in used)
-        added, made, where = others[:missing], list[str](), " and ".join(others[:missing])
+        missing, used = 3 - len(hosts), {design.hosts[host].site for host in hosts}
+        others = [host for host in sorted(design.hosts) if host not in hosts]
+        others.sort(key=lambda host: design.hosts[host].site in used)
+        added, host_settings, where = others[:missing], list[str](), " and ".join(others[:missing])
         if missing == 1 and not added:
             site = free_site(design) if len(used) == 2 else design.hosts[hosts[0]].site
             host, setting = new_host(site)
-            added, made, where = [host], [setting], f"a new host {at_site(design, site)}"
+            added, host_settings, where = [host], [setting], f"a new host {at_site(design, site)}"
         if added and len(added) == missing:
             name = system.singular if missing == 1 else system.plural
             if isinstance(members, dict):
                 free = (f"s{number}" for number in count(1) if f"s{number}" not in members)
-                joined = [f"{path}.{key}.{next(free)}={one}" for one in added]
+                joined = [f"{path}.{key}.{next(free)}={member}" for member in added]
             else:
-                joined = [_listed(f"{path}.{key}", (*hosts, *added))]
+                joined = [_list_setting(f"{path}.{key}", (*hosts, *added))]
             article = "" if missing > 1 else "an " if name[0] in "aeiou" else "a "
-            yield ProposedChange(f"Add {article}{name} on {where}", (*made, *joined))
+            yield ProposedChange(f"Add {article}{name} on {where}", (*host_settings, *joined))
 
 
-def servers(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """One more replica, at a site where there is none yet."""
+def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose one more replica, at a site that has none."""
     for path, name, block in groups_of(design, system):
         first, others = block.short_form[:2]
         master, copies = getattr(block, first), getattr(block, others)
-        used = {design.hosts[one].site for one in block.hosts}
-        kind = _stand_by(block)
+        used = {design.hosts[host].site for host in block.hosts}
+        kind = _replica_term(block)
         if design.hosts[master].pod:
-            yield from _more_pods(design, name, f"{path}.{others}", master, copies)
+            yield from _propose_pod_changes(design, name, f"{path}.{others}", master, copies)
             continue
-        for site in [one for one in design.sites if one not in used] or [free_site(design)]:
-            host, where, made = _room_at(design, site)
+        for site in [name for name in design.sites if name not in used] or [free_site(design)]:
+            host, where, host_settings = _host_for_replica(design, site)
             text = f"Add a {kind} of {name} {where}"
-            added = _listed(f"{path}.{others}", (*copies, host))
-            yield ProposedChange(text, (*made, added), "down_s", (*used, *block.hosts))
+            added = _list_setting(f"{path}.{others}", (*copies, host))
+            yield ProposedChange(text, (*host_settings, added), "down_s", (*used, *block.hosts))
         if not copies:
             site = design.hosts[master].site
             host, setting = new_host(site)
@@ -161,30 +167,36 @@ def servers(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
             yield ProposedChange(text, (setting, f"{path}.{others}=[{host}]"), "down_s", (master,))
 
 
-def _stand_by(block: Any) -> str:
-    """The system's own word for a replica, in the version that runs."""
+def _replica_term(block: Any) -> str:
+    """Return the term for a replica in this version of the system."""
     return str(getattr(block, "roles", block.short_form)[1].removesuffix("s"))
 
 
-def _more_pods(
+def _propose_pod_changes(
     design: DesignSpec, name: str, path: str, master: str, copies: Sequence[str]
 ) -> Iterator[ProposedChange]:
-    """The changes that a manifest can express: more pods, and spreading them over zones."""
+    """Propose what a manifest can express: more pods, and spreading them over zones."""
     pods, first = (master, *copies), design.hosts[master]
-    number_at = Counter(design.hosts[one].site for one in pods)
-    site = min(design.sites, key=lambda one: number_at[one]) if len(number_at) > 1 else first.site
+    number_at = Counter(design.hosts[pod].site for pod in pods)
+    site = min(design.sites, key=lambda name: number_at[name]) if len(number_at) > 1 else first.site
     new = f"{name}-new"
     hands_over = f", hands-over: {first.hands_over}" if first.hands_over else ""
-    made = f"hosts.{new}={{site: {site}, pod: yes{hands_over}}}"
+    host_setting = f"hosts.{new}={{site: {site}, pod: yes{hands_over}}}"
     key = "instances" if name in design.cloudnative_pg else "the number of pods"
     text = f"Set {key} of {name} to {len(pods) + 1}"
-    yield ProposedChange(text, (made, _listed(path, (*copies, new))), "down_s", (*number_at, *pods))
+    yield ProposedChange(
+        text, (host_setting, _list_setting(path, (*copies, new))), "down_s", (*number_at, *pods)
+    )
     if copies and len(number_at) == 1:
-        zones = (first.site, *(one for one in design.sites if one != first.site), *_FREE.values())
+        zones = (
+            first.site,
+            *(name for name in design.sites if name != first.site),
+            *_NEW_SITES.values(),
+        )
         groups: dict[object, list[str]] = {}
-        for one in (one for one in design.programs() if one.text):
-            groups.setdefault((one.system, one.group), []).append(one.host)
-        # All that runs there is spread in the same way; the first group that has a host decides.
+        for program in (program for program in design.programs() if program.text):
+            groups.setdefault((program.system, program.group), []).append(program.host)
+        # Spread everything at that site; for a shared host, the first group decides.
         moved = {
             host: zone
             for hosts in reversed([pods, *groups.values()])
@@ -198,52 +210,61 @@ def _more_pods(
             ),
             struck=(first.site,),
             price="control plane and applications must be spread, too; a disk stays in its zone, "
-            "so each replica is made anew",
+            "so each replica must be recreated",
         )
 
 
 def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Another site for a host that has neither data nor a vote.
+    """Propose another site for a host that has neither data nor a vote.
 
-    The sites that share the work of an application go on to do so: who has spread it would not
-    want to lose more of it with one of them.
+    An application that is spread over several sites keeps an instance at each of them.
     """
-    kept = {one.host for one in design.programs() if one.system.stores_data or decides(one.system)}
+    pinned = {
+        program.host
+        for program in design.programs()
+        if program.system.stores_data or is_voter(program.system)
+    }
     for application in design.applications.values():
         hosts = [*application.instances.values()]
-        number_at = Counter(design.hosts[one].site for one in hosts)
+        number_at = Counter(design.hosts[host].site for host in hosts)
         if len(number_at) > 1:
-            kept |= {one for one in hosts if number_at[design.hosts[one].site] == 1}
-    for host in dict.fromkeys(one.host for one in programs_of(design, system)):
-        here = design.hosts[host].site
+            pinned |= {host for host in hosts if number_at[design.hosts[host].site] == 1}
+    for host in dict.fromkeys(program.host for program in programs_of(design, system)):
+        current = design.hosts[host].site
         for site in design.sites:
-            if site != here and host not in kept:
+            if site != current and host not in pinned:
                 text = f"Put {host} {at_site(design, site)}"
-                yield ProposedChange(text, (f"hosts.{host}.site={site}",), "down_s", (here, site))
+                yield ProposedChange(
+                    text, (f"hosts.{host}.site={site}",), "down_s", (current, site)
+                )
 
 
 def propose_fewer_replicas(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Leave out a replica where others are left, and its host if nothing else is there."""
+    """Propose removing one of several replicas, and its host if nothing else runs there."""
     for path, name, block in groups_of(design, system):
         others = block.short_form[1]
         copies = getattr(block, others)
         needed = {
-            one.host
-            for one in design.programs()
-            if one.text and (one.group != name or decides(one.system))
+            program.host
+            for program in design.programs()
+            if program.text and (program.group != name or is_voter(program.system))
         }
-        spare = [one for one in copies if one not in needed]
+        spare = [host for host in copies if host not in needed]
         if len(copies) > 1 and spare:
-            left = [one for one in copies if one != spare[-1]]
-            text = f"Leave out the {_stand_by(block)} of {name} on {spare[-1]}"
+            remaining = [host for host in copies if host != spare[-1]]
+            text = f"Remove the {_replica_term(block)} of {name} on {spare[-1]}"
             if design.hosts[spare[-1]].pod:
                 text = f"Set the number of pods of {name} to {len(copies)}"
-            yield ProposedChange(text, (_listed(f"{path}.{others}", left),), "hosts")
+            yield ProposedChange(text, (_list_setting(f"{path}.{others}", remaining),), "hosts")
 
 
-def _room_at(design: DesignSpec, site: str) -> tuple[str, str, tuple[str, ...]]:
-    """A host at a site that only votes, or else a new one; where that is, and what makes it."""
-    working = {one.host for one in design.programs() if one.text and not decides(one.system)}
+def _host_for_replica(design: DesignSpec, site: str) -> tuple[str, str, tuple[str, ...]]:
+    """Return a voter-only or new host at a site, its description, and the settings to add it."""
+    working = {
+        program.host
+        for program in design.programs()
+        if program.text and not is_voter(program.system)
+    }
     for host, spec in design.hosts.items():
         if spec.site == site and host not in working:
             return host, f"on {host}", ()
@@ -252,31 +273,35 @@ def _room_at(design: DesignSpec, site: str) -> tuple[str, str, tuple[str, ...]]:
 
 
 def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Let a supervisor start again what has crashed, but for stores that their provider runs.
+    """Propose a supervisor that restarts crashed programs, except in managed stores.
 
-    The time is that of systemd: ``DefaultRestartSec`` in systemd-system.conf(5).
+    The delay is systemd's: ``DefaultRestartSec`` in systemd-system.conf(5).
     """
     provided = design.endpoint if system.stores_data else ()
     for path, name, block in groups_of(design, system):
         if getattr(block, "restart", "") is None and name not in provided:
-            programs = (one for one in programs_of(design, system) if one.group == name)
-            struck = tuple(f"{one.process}@{one.host}" for one in programs)
-            text = f"Let a supervisor start {system.plural} again after a crash"
-            yield ProposedChange(text, (f"{path}.restart=100ms",), "down_s", struck)
+            programs = (program for program in programs_of(design, system) if program.group == name)
+            targets = tuple(f"{program.process}@{program.host}" for program in programs)
+            text = f"Let a supervisor restart {system.plural} after a crash"
+            yield ProposedChange(text, (f"{path}.restart=100ms",), "down_s", targets)
 
 
 def propose_local_proxies(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """A proxy on the host of each instance that uses it, where its loss harms no other."""
+    """Propose a proxy on each application host, so that its loss affects no other host."""
     for path, name, block in groups_of(design, system):
         sections = getattr(block, "listen", None)
         stores = {section.of for section in sections.values()} if sections else {name}
-        users = (one for one in design.applications.values() if stores & one.stores.keys())
-        hosts = {host for one in users for host in one.instances.values()}
+        users = (
+            application
+            for application in design.applications.values()
+            if stores & application.stores.keys()
+        )
+        hosts = {host for application in users for host in application.instances.values()}
         is_redundant = len(block.hosts) > 1 and bool(design.keepalived or design.vip_manager)
         if not hosts <= {*block.hosts} and not is_redundant:
             text = f"Run {system.singular} on each host of the application"
-            yield ProposedChange(text, (_listed(f"{path}.hosts", sorted(hosts)),))
+            yield ProposedChange(text, (_list_setting(f"{path}.hosts", sorted(hosts)),))
 
 
-def _listed(path: str, hosts: Iterable[str]) -> str:
+def _list_setting(path: str, hosts: Iterable[str]) -> str:
     return f"{path}=[{', '.join(hosts)}]"

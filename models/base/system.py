@@ -1,8 +1,8 @@
 """The system record: a simulated program's labels, lanes, log patterns and proposed changes.
 
-Each system's folder has a ``system.py`` with its :class:`System` and the lanes by which a timeline
-shows it. ``models/assembly/systems.py`` registers them all; checks, faults, drawings, timelines and
-tables go by that list and name no system themselves.
+Each system's package has a ``system.py`` with its :class:`System`. ``models/assembly/systems.py``
+registers them all. Checks, faults, drawings, timelines and tables use that list, and name no system
+themselves.
 """
 
 from __future__ import annotations
@@ -38,24 +38,24 @@ Look = Literal[
     "frozen",
     "failed",
 ]
-"""How a state looks in a picture; the colours are in ``experiments/figures/style.py``."""
+"""The visual style of a state; the colours are in ``experiments/figures/style.py``."""
 
 CALM: Final[frozenset[Look]] = frozenset({"nominal", "leading", "following", "idle"})
-"""The looks of states in which nothing is the matter."""
+"""The styles of healthy states."""
 
 States = Mapping[str, Look]
 """The states that a lane may be in, by name."""
 
 HALTED: Final[States] = {"frozen": "frozen", "down": "failed"}
-"""Those of a program that does nothing (``Process.halt``)."""
+"""The states of a halted process (``Process.halt``)."""
 
 Fields = Mapping[str, object]
 Label = Callable[[str, Fields], str]
-"""From an event's name and fields to what is written beside its mark; empty: no mark."""
+"""Maps an event's name and fields to the label of its mark; an empty label means no mark."""
 
 
 class Lane(NamedTuple):
-    """One line of a timeline: its name, the kind that gives its states, and how it is read.
+    """One row of a timeline: its name, the kind that defines its states, and its state reader.
 
     Lanes of one ``group`` are shown together or not at all.
     """
@@ -72,37 +72,36 @@ class Lane(NamedTuple):
 
 
 def by_name(event: str, fields: Fields) -> str:
-    """Mark an event by its own name."""
+    """Label an event with its name."""
     return event
 
 
 def writes_lost(event: str, fields: Fields) -> str:
-    """Say how many writes a server has lost; nothing if it has lost none."""
+    """Label an event with the number of writes lost; no label if there are none."""
     count = fields["count"]
     return f"{count:,} write{'' if count == 1 else 's'} lost" if count else ""
 
 
 def leads_to(event: str, fields: Fields) -> str:
-    """Say to which servers a proxy leads."""
-    hosts = [one.partition("@")[2] for one in str(fields["servers"]).split()]
+    """Label an event with the servers that a proxy routes to."""
+    hosts = [address.partition("@")[2] for address in str(fields["servers"]).split()]
     return f"leads to {' and '.join(hosts)}" if hosts else "leads to nobody"
 
 
 Harm = Literal["down_s", "split_brain_s", "writes_lost", "hosts"]
-"""What a change may reduce, as ``YearlyHarm`` of ``experiments/fmea`` calls it; or the
-number of hosts, at no harm."""
+"""A harm that a change may reduce, named as in ``YearlyHarm``; or ``hosts``, for savings."""
 
 
 class ProposedChange(NamedTuple):
-    """A change of a design that somebody could try.
+    """A candidate change to a design.
 
     Attributes:
-        text: what to do, as an order without a full stop.
-        settings: the same as ``--set`` takes it.
-        against: what it may reduce.
-        struck: the sites, hosts and processes whose faults it may help against; none: all.
-        slower_ns: by how much each write takes longer.
-        price: what else it costs, in words.
+        text: an instruction, without a full stop.
+        settings: the change as ``--set`` arguments.
+        against: the harm that it may reduce.
+        struck: the sites, hosts and processes whose faults it may mitigate; empty for all.
+        slower_ns: the added latency of each write.
+        price: any other cost, in words.
     """
 
     text: str
@@ -114,51 +113,46 @@ class ProposedChange(NamedTuple):
 
 
 Changes = Callable[["DesignSpec", "System"], Iterable[ProposedChange]]
-"""Yields the changes of one kind that a system could have in a design."""
+"""Yields one kind of candidate change for a system in a design."""
 
 
 @dataclass(frozen=True, eq=False)
 class System:
-    """A simulated program, as tables, drawings and timelines know it.
+    """The metadata of a simulated program, for tables, drawings and timelines.
 
-    ``name`` is that of its folder, of its block in a design, and of its page in ``docs/models``;
-    ``omits`` is the part of that page which a reviewer must know. ``evidence`` says how well the
-    model is validated; a part of another system has none, nor has a user's own script.
-
-    ``process`` is its name in ``process@host``; empty if the design names its processes.
-    ``singular`` and ``plural`` count its programs. ``letter`` marks it in a drawing (without one it
-    is not drawn), and ``role`` explains it.
-
-    ``selector`` is the word by which the faults of a profile strike all of them (``on: redis``),
-    ``host_selector`` that for the hosts on which they run. ``stores_data``: it is a data store.
-    ``has_role_check``: a script of Consul can ask its servers which is the master. ``leader`` is
-    what its documentation calls a master. ``all_write``: each of its servers takes writes.
-
-    ``unit``: its systemd unit, if not as its process; ``package``: its Debian package, if not as
-    its unit; ``runs``: the process on the same host that it starts and stops itself.
-
-    ``stops``: what systemctl stops, if its unit only stands for it and ends before the program.
-
-    ``upgrade``: how a new Debian package of it comes into use. It is stopped before and started
-    after, or restarted after; or the ``package`` restarts it itself, or has it ``reload``.
-    ``upgraded_with``: the process on the same host whose package must have the same version.
-    ``upgrade_note`` is what its upgrade guide wants operators to know first.
-    ``leaving``: what operators do so that those who decide with it forget one that has left.
-    ``shows_health``: the command that tells that all is well, and behind ``   # `` what it says. In
-    it ``<hosts>`` are all that have the program, ``<host>`` is the first.
-
-    ``away``: what operators call all its programs together, if an upgrade stops them all for
-    minutes.
-
-    ``in_words`` returns a command as a version of it understands it.
-
-    ``lanes`` are the kinds of its lanes in a timeline, with the states that each may show.
-    ``beliefs`` are those of them that tell what an observer holds for true, with what it is called.
-    ``marks`` are the events of its log that are shown on the lane of the process that logs them.
-    ``milestones`` are columns of a table of trials, each with the event whose first time it holds.
-    ``log`` is what the log of the real program says about an outage.
-    ``decides``: the options, each with its block, that decide how long a stage of an outage lasts.
-    ``changes`` are what `sengu improve` tries of it in a design (``models/base/changes.py``).
+    Attributes:
+        singular, plural: the names of its programs in a count.
+        role: its description in the legend of a drawing.
+        name: the name of its package, its design block and its page in ``docs/models``.
+        omits: the limits of the model that a reviewer must know.
+        evidence: how well the model is validated; None for a user's script or a part of a system.
+        letter: its symbol in a drawing; without one, it is not drawn.
+        process: its name in ``process@host``; empty if the design names its processes.
+        selector: the word that selects all its programs in a profile (``on: redis``).
+        host_selector: the word that selects their hosts.
+        stores_data: it is a data store.
+        has_role_check: a Consul script check can ask its servers which is the master.
+        leader: its documentation's term for a master.
+        all_write: all its servers accept writes.
+        unit: its systemd unit, if that differs from ``process``.
+        package: its Debian package, if that differs from ``unit``.
+        runs: a process on the same host that it starts and stops itself.
+        stops: the unit for ``systemctl stop``, if ``unit`` is a wrapper that exits first.
+        upgrade: how a new Debian package takes effect: ``stop`` before and start after,
+            ``restart`` after, a restart by the ``package`` itself, or a ``reload`` by the package.
+        upgraded_with: a process on the same host whose package must have the same version.
+        upgrade_note: the main warning of its upgrade guide.
+        leaving: how an operator removes a departed member from the quorum.
+        shows_health: a health command, then ``   # `` and its expected output. ``<hosts>`` stands
+            for all hosts of the program, and ``<host>`` for the first.
+        away: the collective name of its programs, if an upgrade stops them all for minutes.
+        in_words: translates a command for a version of the program.
+        lanes: the kinds of its timeline lanes, each with its possible states.
+        beliefs: the lanes that show an observer's view, with their titles.
+        marks: the log events that are marked on the lane of the process that logs them.
+        milestones: columns of a table of trials, each with the event whose first time it holds.
+        log: the messages of the real program's log about an outage.
+        changes: the changes that are tried as fixes (see ``models/base/changes.py``).
     """
 
     singular: str
@@ -196,11 +190,11 @@ class System:
 
 
 class PlacedProgram(NamedTuple):
-    """One program of a design: where the file says so, its process, its host.
+    """One program of a design: its path in the file, its process and its host.
 
-    ``text`` is what a drawing says of it; empty if it is on every host and not drawn. ``copies`` is
-    the host whose data it copies, ``watches`` the group of servers that it watches. ``group`` is
-    the name of its block in the file; Consul and etcd have none.
+    ``text`` is its label in a drawing; empty if it runs on every host and is not drawn. ``copies``
+    is the host that it replicates from, and ``watches`` the server group that it monitors.
+    ``group`` is the name of its block in the file; Consul and etcd have none.
     """
 
     system: System

@@ -14,15 +14,15 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-def synchronous(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Let each commit wait for one of the replicas; or go on without, where none is to spare."""
+def propose_synchronous_commit(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose synchronous commit; ``preferred`` durability if no replica can be spared."""
     for name, cluster in design.cloudnative_pg.items():
-        servers, wanted = design.postgresql[name], cluster.synchronous
+        servers, current = design.postgresql[name], cluster.synchronous
         path = f"cloudnative-pg.{name}.synchronous"
-        if wanted is not None:
-            if wanted.data_durability == "required" and wanted.number >= len(servers.replicas):
+        if current is not None:
+            if current.data_durability == "required" and current.number >= len(servers.replicas):
                 text = f"Write postgresql.synchronous.dataDurability: preferred for {name}"
-                price = "while a replica is away, the last writes can be lost"
+                price = "while a replica is unavailable, the last writes can be lost"
                 yield ProposedChange(text, (f"{path}.data-durability=preferred",), price=price)
             continue
         waits = [
@@ -30,15 +30,15 @@ def synchronous(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
             for host in servers.replicas
         ]
         if waits:
-            way = "required" if len(waits) > 1 else "preferred"
-            said = f"{{method: any, number: 1, dataDurability: {way}}}"
-            settings = (f"{path}={{number: 1, data-durability: {way}}}",)
-            text = f"Write postgresql.synchronous: {said} for {name}"
+            durability = "required" if len(waits) > 1 else "preferred"
+            manifest = f"{{method: any, number: 1, dataDurability: {durability}}}"
+            settings = (f"{path}={{number: 1, data-durability: {durability}}}",)
+            text = f"Write postgresql.synchronous: {manifest} for {name}"
             yield ProposedChange(text, settings, "writes_lost", (), min(waits))
 
 
-def times(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Neither let a primary that is alone go on for minutes, nor wait before it is replaced."""
+def propose_shorter_delays(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose stopping an isolated primary at once, and failing over without a delay."""
     for name, cluster in design.cloudnative_pg.items():
         path = f"cloudnative-pg.{name}"
         if 0 < cluster.smart_shutdown_timeout < cluster.stop_delay:
@@ -55,8 +55,8 @@ def times(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
             )
 
 
-def update_method(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Switch over in a rolling update, instead of restarting the primary."""
+def propose_switchover_updates(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a switchover during rolling updates, instead of a restart of the primary."""
     for name, cluster in design.cloudnative_pg.items():
         update = cluster.primary_update_strategy, cluster.primary_update_method
         if update == ("unsupervised", "restart") and design.postgresql[name].replicas:
@@ -68,14 +68,14 @@ def update_method(design: DesignSpec, system: System) -> Iterator[ProposedChange
             )
 
 
-def second_operator(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Another pod of the operator, at another site if there is one."""
+def propose_second_operator(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a second operator pod, at another site if there is one."""
     for name, cluster in design.cloudnative_pg.items():
         if len(cluster.operator) == 1:
             (own,) = cluster.operator
-            others = (one for one in design.postgresql[name].hosts if one != own)
+            others = (host for host in design.postgresql[name].hosts if host != own)
             site = design.hosts[own].site
-            for host in sorted(others, key=lambda one: design.hosts[one].site == site)[:1]:
+            for host in sorted(others, key=lambda other: design.hosts[other].site == site)[:1]:
                 text = "Write replicas: 2 in the operator's Deployment, with anti-affinity"
                 yield ProposedChange(text, (f"cloudnative-pg.{name}.operator=[{own}, {host}]",))
 
@@ -114,5 +114,10 @@ CLOUDNATIVE_PG: Final = System(
         "setting-myself-as-primary": by_name,
     },
     log=CLOUDNATIVE_PG_LOG,
-    changes=(synchronous, times, update_method, second_operator),
+    changes=(
+        propose_synchronous_commit,
+        propose_shorter_delays,
+        propose_switchover_updates,
+        propose_second_operator,
+    ),
 )

@@ -13,7 +13,7 @@ CONSUL: Final = System(
     singular="Consul server",
     plural="Consul servers",
     letter="C",
-    role="Consul server, which keeps the published names",
+    role="Consul server, which stores the service catalog",
     name="consul",
     evidence=Evidence(
         "Consul",
@@ -26,9 +26,9 @@ CONSUL: Final = System(
     selector="consul-agents",
     # "General Upgrade Process" and "Backup and restore a Consul datacenter" in its documentation.
     upgrade_note=(
-        "Only `consul snapshot save FILE`, before, leaves a way back. The servers come before the "
-        "clients, and the leader last: `consul info` shows who that is. "
-        "While an agent restarts, programs on its host get no names from it."
+        "To be able to roll back, first run `consul snapshot save FILE`. Upgrade servers before "
+        "clients, and the leader last: `consul info` shows which server that is. "
+        "While an agent restarts, programs on its host cannot resolve names through it."
     ),
     shows_health=(
         "for h in <hosts>; do ssh $h consul info | grep -E 'state =|num_peers'; done"

@@ -10,7 +10,7 @@ from sengu.models.base.system import System
 ENDPOINT: Final = System(
     singular="endpoint",
     plural="endpoints",
-    role="an address that leads to the master of a data store",
+    role="an address that routes to the master of a data store",
     name="endpoint",
     evidence=Evidence(
         "managed endpoints",
@@ -18,7 +18,7 @@ ENDPOINT: Final = System(
         "Failover times are the providers' published figures.",
     ),
     omits=(
-        "How long a managed database takes for a failover is stated by its provider, and not "
-        "simulated. What lies before it is: the name, the pool, the application."
+        "The failover time of a managed database is its provider's published figure, and is not "
+        "simulated. The DNS name, the connection pool and the application are."
     ),
 )

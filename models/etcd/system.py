@@ -13,12 +13,12 @@ ETCD: Final = System(
     singular="etcd member",
     plural="etcd members",
     letter="E",
-    role="etcd, which keeps the key of the leader",
+    role="etcd, which stores the leader key",
     name="etcd",
     evidence=Evidence(
         "etcd",
         Level.FITTED,
-        "Elections follow the source; they and the client's time-outs are compared with "
+        "Elections follow the source; they and the client's timeouts are compared with "
         "measurements.",
     ),
     omits="Learners, snapshots, compaction, quotas and a slow disk are left out.",
@@ -30,10 +30,10 @@ ETCD: Final = System(
     upgrade="package",
     # Its upgrade guides for 3.4 and 3.5; "etcd" and "etcd3" in Patroni's configuration.
     upgrade_note=(
-        "Keep a way back: `etcdctl snapshot save FILE`. "
+        "To be able to roll back, first run `etcdctl snapshot save FILE`. "
         "One minor release at a time: from 3.3 to 3.4 on all members, and then to 3.5. Since 3.4 "
         "etcd serves its old API only with enable-v2: true. A Patroni with `etcd:` in its file, "
-        "and not `etcd3:`, needs that: without it nobody writes any more."
+        "and not `etcd3:`, needs that: without it, all writes stop."
     ),
     leaving="`etcdctl member remove` for the old one first, then `member add` for the new one",
     lanes={"etcd": {"leader": "nominal", "members missing": "recovering", "no leader": "failed"}},

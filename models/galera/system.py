@@ -22,18 +22,19 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-def arbitrator(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """A vote at another site, without data: where one host or site has half of them."""
+def propose_arbitrator(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose garbd, a voter without data, if one host or site has half of the votes."""
     for name, cluster in design.galera.items():
         voters = (*cluster.members, *cluster.garbd)
-        most = max(Counter(design.hosts[one].site for one in voters).values())
+        most = max(Counter(design.hosts[host].site for host in voters).values())
         if len(voters) % 2 == 0 or (2 * most > len(voters) and len(design.sites) > 1):
             site = free_site(design) if len(design.sites) > 1 else design.sites[0]
-            host, made = new_host(site)
+            host, host_setting = new_host(site)
             votes = ", ".join((*cluster.garbd, host))
             where = f"on a new host {at_site(design, site)}"
             yield ProposedChange(
-                f"Add garbd, an arbitrator, {where}", (made, f"galera.{name}.garbd=[{votes}]")
+                f"Add garbd, an arbitrator, {where}",
+                (host_setting, f"galera.{name}.garbd=[{votes}]"),
             )
 
 
@@ -51,7 +52,7 @@ GALERA: Final = System(
     ),
     omits=(
         "Conflicts between writes of several nodes, flow control, full copies (SST), load and "
-        "locks are left out; what a client has given up may be committed all the same."
+        "locks are left out; a write that a client abandoned may still be committed."
     ),
     process="mysql",
     selector="mysql",
@@ -65,7 +66,7 @@ GALERA: Final = System(
         "# the whole size, and Synced but after wsrep_desync"
     ),
     upgrade="stop",
-    upgrade_note="Each node that joins again stops the writes of all, for 0.5 to 2.5 s.",
+    upgrade_note="Each node that rejoins stops all writes for 0.5 to 2.5 s.",
     lanes={
         "galera": {
             "synced": "leading",
@@ -81,7 +82,7 @@ GALERA: Final = System(
     milestones={"suspected": "suspects", "removed": "view"},
     log=GALERA_LOG,
     decides={"detect": (("galera", "evs-suspect-timeout"),)},
-    changes=(propose_voter_move, propose_more_voters, arbitrator, propose_supervisor),
+    changes=(propose_voter_move, propose_more_voters, propose_arbitrator, propose_supervisor),
 )
 
 GARBD: Final = System(

@@ -15,8 +15,8 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-def sooner(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Expel a silent member at the first look: the next one comes 15 s later."""
+def propose_immediate_expulsion(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose expelling a silent member at the first check; the next is 15 s later."""
     key = "group-replication-member-expel-timeout"
     for name, group in design.group_replication.items():
         if group.group_replication_member_expel_timeout:
@@ -25,8 +25,8 @@ def sooner(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
             yield ProposedChange(text, (f"group-replication.{name}.{key}=0s",), price=price)
 
 
-def comes_back(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Let an expelled member come back by itself."""
+def propose_autorejoin(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose automatic rejoin for expelled members."""
     for name, group in design.group_replication.items():
         if not group.group_replication_autorejoin_tries:
             path = f"group-replication.{name}.group-replication-autorejoin-tries=3"
@@ -52,8 +52,8 @@ GROUP_REPLICATION: Final = System(
         "often later than predicted. Start-up, recovery and TCP's backoff are fitted.",
     ),
     omits=(
-        "Multi-primary mode, flow control, the message cache, load and locks are left out; what "
-        "a client has given up may be committed all the same. Not simulated: after a "
+        "Multi-primary mode, flow control, the message cache, load and locks are left out; a "
+        "write that a client abandoned may still be committed. Not simulated: after a "
         "crash and a quick restart, a real group may fail to expel the next member that it loses."
     ),
     process="mysql",
@@ -91,5 +91,11 @@ GROUP_REPLICATION: Final = System(
     milestones={"expelled": "expelled", "elected": "primary-elected"},
     log=GROUP_LOG,
     decides={"agree": (("group-replication", "group-replication-member-expel-timeout"),)},
-    changes=(propose_voter_move, propose_more_voters, sooner, comes_back, propose_supervisor),
+    changes=(
+        propose_voter_move,
+        propose_more_voters,
+        propose_immediate_expulsion,
+        propose_autorejoin,
+        propose_supervisor,
+    ),
 )

@@ -18,21 +18,21 @@ _Time = TypeVar("_Time", int, float)
 
 
 def connects_for(inter: _Time, timeout_connect: _Time, *, timeout_check: object) -> _Time:
-    """Return how long a health check waits for a connection; ``timeout_check``: whether one is set.
+    """Return the connect timeout of a health check; ``timeout_check``: whether that is set.
 
     Source: ``src/check.c``; manual, ``timeout check``.
     """
     return min(inter, timeout_connect) if timeout_check else inter
 
 
-def _marked(event: str, fields: Fields) -> str:
-    """Say which server of which section is marked, as the log does."""
+def _label_server_state(event: str, fields: Fields) -> str:
+    """Label an event with its section and server, as the log does."""
     section, _, server = str(fields["server"]).rpartition("/")
     return f"{section}/{server.rpartition('@')[2]} {event}"
 
 
-def sessions_end(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Close the connections to a server that goes down, so that clients look for the new master."""
+def propose_session_shutdown(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose closing the sessions of a failed server, so that clients find the new master."""
     for name, proxy in design.haproxy.items():
         for listen, section in proxy.listen.items():
             if section.on_marked_down is None and section.of in design.stores:
@@ -42,8 +42,8 @@ def sessions_end(design: DesignSpec, system: System) -> Iterator[ProposedChange]
                 )
 
 
-def asks_for_synced(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Ask clustercheck what a Galera node is worth: a login succeeds if it refuses everything."""
+def propose_clustercheck(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose clustercheck for Galera: a node accepts logins even when it refuses queries."""
     for name, proxy in design.haproxy.items():
         for listen, section in proxy.listen.items():
             if section.of in design.galera and section.check != "httpchk":
@@ -86,8 +86,13 @@ HAPROXY: Final = System(
             **HALTED,
         }
     },
-    marks={"UP": _marked, "DOWN": _marked},
+    marks={"UP": _label_server_state, "DOWN": _label_server_state},
     log=HAPROXY_LOG,
-    changes=(asks_for_synced, sessions_end, propose_local_proxies, propose_supervisor),
+    changes=(
+        propose_clustercheck,
+        propose_session_shutdown,
+        propose_local_proxies,
+        propose_supervisor,
+    ),
     decides={"publish": (("haproxy", "inter"),)},
 )

@@ -14,13 +14,13 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-def _entered(event: str, fields: Fields) -> str:
-    """Say the new state."""
+def _label_state(event: str, fields: Fields) -> str:
+    """Label an event with the new VRRP state."""
     return event.split()[1]
 
 
-def track_haproxy(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Move the address away from a host whose HAProxy has died."""
+def propose_track_script(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a track script that moves the address away from a dead HAProxy."""
     for name, instance in design.keepalived.items():
         for proxy, haproxy in design.haproxy.items():
             if not instance.track_script and {*instance.hosts} <= {*haproxy.hosts}:
@@ -58,8 +58,8 @@ KEEPALIVED: Final = System(
         }
     },
     beliefs={"keepalived": "keepalived"},
-    marks={f"Entering {role} STATE": _entered for role in ("MASTER", "BACKUP", "FAULT")},
+    marks={f"Entering {role} STATE": _label_state for role in ("MASTER", "BACKUP", "FAULT")},
     log=KEEPALIVED_LOG,
-    changes=(track_haproxy, propose_supervisor),
+    changes=(propose_track_script, propose_supervisor),
     decides={"publish": (("keepalived", "advert-int"),)},
 )

@@ -12,7 +12,7 @@ KUBERNETES: Final = System(
     singular="Kubernetes API server",
     plural="Kubernetes API servers",
     letter="K",
-    role="Kubernetes API server with its etcd, which keeps the key of the leader",
+    role="Kubernetes API server with its etcd, which stores the leader key",
     name="kubernetes",
     evidence=Evidence(
         "Kubernetes",

@@ -9,9 +9,9 @@ from sengu.models.base.changes import (
     at_site,
     new_host,
     propose_fewer_replicas,
+    propose_replica,
     propose_supervisor,
     round_trip_ns,
-    servers,
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, ProposedChange, System
@@ -22,60 +22,61 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-GIVES_UP_SOON: Final = (
+FAST_DETECTION: Final = (
     "slave-net-timeout=4s",
     "master-connect-retry=1s",
     "master-retry-count=86400",
 )
-"""What ``docs/configuration-failure-detection.md`` of Orchestrator wants of replicas."""
+"""The replica settings that Orchestrator's ``docs/configuration-failure-detection.md`` advises."""
 
 
-def orchestrator(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """An Orchestrator, set up as its docs advise, where only operators would promote a replica."""
-    monitored = (one.of for one in design.mysqlfailover.values())
+def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose Orchestrator, configured as its docs advise, for a store with manual failover."""
+    monitored = (monitor.of for monitor in design.mysqlfailover.values())
     watched = {*design.orchestrator, *design.endpoint, *monitored}
     for name, group in design.mysql.items():
         if group.slaves and name not in watched and group.version.startswith("8"):
             site = design.hosts[group.slaves[0]].site
-            host, made = new_host(site)
-            own = f"{{hosts: [{host}], recover-non-writeable-master: yes, restart: 100ms}}"
+            host, host_setting = new_host(site)
+            block = f"{{hosts: [{host}], recover-non-writeable-master: yes, restart: 100ms}}"
             needed = (
-                f"mysql.{name}.{one}" for one in ("gtid-mode=yes", "read-only=yes", *GIVES_UP_SOON)
+                f"mysql.{name}.{option}"
+                for option in ("gtid-mode=yes", "read-only=yes", *FAST_DETECTION)
             )
             yield ProposedChange(
                 f"Let Orchestrator, on a new host {at_site(design, site)}, fail {name} over",
-                (made, f"orchestrator.{name}={own}", *needed),
+                (host_setting, f"orchestrator.{name}={block}", *needed),
                 price="it needs GTIDs, and read_only in each my.cnf",
             )
 
 
-def slaves(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose one more slave, which is also added to each mysqlfailover's list."""
-    for change in servers(design, system):
+def propose_monitored_replica(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose one more replica, and add it to each mysqlfailover's list."""
+    for change in propose_replica(design, system):
         path, _, hosts = change.settings[-1].partition("=")
-        told = tuple(
+        monitor_settings = tuple(
             f"mysqlfailover.{monitor}.slaves={hosts}"
-            for monitor, one in design.mysqlfailover.items()
-            if path == f"mysql.{one.of}.slaves" and one.slaves
+            for monitor, spec in design.mysqlfailover.items()
+            if path == f"mysql.{spec.of}.slaves" and spec.slaves
         )
-        yield change._replace(settings=change.settings + told)
+        yield change._replace(settings=change.settings + monitor_settings)
 
 
-def semi_sync(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Let each commit wait until a slave has received it."""
+def propose_semi_sync(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose that each commit waits until a replica has received it."""
     for name, group in design.mysql.items():
         if group.semi_sync != "off" or not group.slaves:
             continue
         settings = tuple(f"mysql.{name}.rpl-semi-sync-{side}-enabled=yes" for side in group.roles)
-        slower_ns = min(round_trip_ns(design, group.master, one) for one in group.slaves)
+        slower_ns = min(round_trip_ns(design, group.master, host) for host in group.slaves)
         text = f"Turn on semi-synchronous replication in MySQL {name}"
         # "Semisynchronous Replication Installation": MySQL does not start with the options alone.
         price = "each my.cnf needs its plugins as well: plugin_load_add"
         yield ProposedChange(text, settings, "writes_lost", (), slower_ns, price)
 
 
-def synced_logs(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Let a power loss take no commit."""
+def propose_durable_logs(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose flushing both logs on commit, so that a power loss loses no commit."""
     for name, group in design.mysql.items():
         if (group.commits_per_sync, group.innodb_flush_log_at_trx_commit) != (1, 1):
             keys = ("sync-binlog", "innodb-flush-log-at-trx-commit")
@@ -93,12 +94,12 @@ MYSQL: Final = System(
     evidence=Evidence(
         "MySQL",
         Level.FITTED,
-        "Follows the manual; replicas' time-outs and semi-synchronous waits are compared with "
+        "Follows the manual; replicas' timeouts and semi-synchronous waits are compared with "
         "8.4.2.",
     ),
     omits=(
-        "Purged binary logs, filters, multi-threaded slaves, conflicts that stop the SQL thread, "
-        "load and locks are left out; a rebuilt slave has its data at once."
+        "Purged binary logs, filters, multi-threaded replicas, conflicts that stop the SQL thread, "
+        "load and locks are left out; a rebuilt replica has its data at once."
     ),
     process="mysql",
     selector="mysql",
@@ -125,11 +126,11 @@ MYSQL: Final = System(
         }
     },
     changes=(
-        orchestrator,
-        slaves,
+        propose_orchestrator,
+        propose_monitored_replica,
         propose_fewer_replicas,
-        semi_sync,
-        synced_logs,
+        propose_semi_sync,
+        propose_durable_logs,
         propose_supervisor,
     ),
     log=MYSQL_LOG,

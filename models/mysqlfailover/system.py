@@ -1,4 +1,4 @@
-"""System record of a mysqlfailover: labels and timeline lanes."""
+"""System record of mysqlfailover: labels and timeline lanes."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from sengu.models.base.system import Fields, System, by_name
 from sengu.models.mysqlfailover.log_lines import MYSQLFAILOVER_LOG
 
 
-def _exit(event: str, fields: Fields) -> str:
+def _label_exit(event: str, fields: Fields) -> str:
     return f"exit: {fields['reason']}"
 
 
@@ -18,7 +18,7 @@ MYSQLFAILOVER: Final = System(
     singular="mysqlfailover",
     plural="mysqlfailover",
     letter="F",
-    role="mysqlfailover, which watches MySQL and promotes the slave",
+    role="mysqlfailover, which watches MySQL and promotes a replica",
     name="mysqlfailover",
     evidence=Evidence(
         "mysqlfailover",
@@ -50,7 +50,7 @@ MYSQLFAILOVER: Final = System(
         "exec-before": by_name,
         "exec-after": by_name,
         "failover-complete": by_name,
-        "exit": _exit,
+        "exit": _label_exit,
     },
     milestones={
         "db_suspected": "master-may-be-down",

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.changes import propose_more_voters, propose_supervisor, propose_voter_move
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, ProposedChange, System, by_name
-from sengu.models.mysql.system import GIVES_UP_SOON
+from sengu.models.mysql.system import FAST_DETECTION
 from sengu.models.orchestrator.log_lines import ORCHESTRATOR_LOG
 from sengu.sim.clock import from_seconds
 
@@ -16,18 +16,16 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-def settings(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """What ``docs/configuration-failure-detection.md`` and ``configuration-recovery.md`` advise."""
+def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose what ``docs/configuration-failure-detection.md`` and ``-recovery.md`` advise."""
     for name, spec in design.orchestrator.items():
         servers, own = design.mysql[name], f"orchestrator.{name}"
         if not spec.recover_master_cluster_filters:
             text = f"Let Orchestrator fail {name} over by itself"
             yield ProposedChange(text, (f"{own}.recover-master-cluster-filters=yes",))
         if servers.net_timeout_ns > from_seconds(10):
-            quick = tuple(f"mysql.{name}.{one}" for one in GIVES_UP_SOON)
-            yield ProposedChange(
-                f"Let the replicas of {name} give a silent source up in 4 s", quick
-            )
+            quick = tuple(f"mysql.{name}.{option}" for option in FAST_DETECTION)
+            yield ProposedChange(f"Set slave_net_timeout to 4 s on the replicas of {name}", quick)
         starts_writable = servers.read_only is not True and not servers.super_read_only
         makes_writable = f"{own}.recover-non-writeable-master=yes"
         price = "making a source writable counts as a recovery, and blocks the next failover"
@@ -52,8 +50,8 @@ ORCHESTRATOR: Final = System(
         "Step times are fitted to failovers under 3.2.6; six blocked recoveries were predicted.",
     ),
     omits=(
-        "What its hooks do, replicas of replicas and its own database are left out; of its "
-        "Raft only the majority and the time of an election."
+        "The effects of hooks, chained replicas and its own database are left out. Of its "
+        "Raft, only the majority and the election time are simulated."
     ),
     process="orchestrator",
     selector="orchestrator",
@@ -88,5 +86,5 @@ ORCHESTRATOR: Final = System(
         "detect": (("orchestrator", "instance-poll-seconds"),),
         "agree": (("mysql", "slave-net-timeout"),),
     },
-    changes=(settings, propose_voter_move, propose_more_voters, propose_supervisor),
+    changes=(propose_advised_settings, propose_voter_move, propose_more_voters, propose_supervisor),
 )

@@ -16,19 +16,19 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-def _demotion(event: str, fields: Fields) -> str:
+def _label_demotion(event: str, fields: Fields) -> str:
     return f"demotes ({fields['mode']})"
 
 
 CONFIG_FILE: Final = "/etc/patroni/config.yml"
-"""That of Debian's patroni.service."""
+"""The configuration file of Debian's patroni.service."""
 
 PATRONICTL: Final = f"patronictl -c {CONFIG_FILE}"
-"""Without a file it knows no cluster."""
+"""patronictl needs the file to find the cluster."""
 
 
-def synchronous_mode(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Let each commit wait for a standby; with several, `quorum` waits for the fastest."""
+def propose_synchronous_mode(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose synchronous commit; with several replicas, `quorum` waits for the fastest."""
     for name, group in design.patroni.items():
         servers = design.postgresql[name]
         if group.synchronous_mode or not servers.replicas:
@@ -44,8 +44,8 @@ def synchronous_mode(design: DesignSpec, system: System) -> Iterator[ProposedCha
         yield ProposedChange(text, settings, "writes_lost", (), slower_ns)
 
 
-def usual_lease(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Patroni's own times, where a manifest has longer ones; `sengu tune` chooses finer."""
+def propose_default_lease(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose Patroni's default timeouts where a manifest has longer ones."""
     for name, group in design.patroni.items():
         if design.kubernetes is not None and group.ttl > 30 * NS_PER_S:
             text = (
@@ -53,11 +53,11 @@ def usual_lease(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
                 "leaderLeaseDurationSeconds and syncPeriodSeconds)"
             )
             times = ("ttl=30s", "loop-wait=10s", "retry-timeout=10s")
-            yield ProposedChange(text, tuple(f"patroni.{name}.{one}" for one in times))
+            yield ProposedChange(text, tuple(f"patroni.{name}.{option}" for option in times))
 
 
-def watchdog(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """A watchdog, which resets the host of a primary whose Patroni keeps silent."""
+def propose_watchdog(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a watchdog, which resets the primary's host if its Patroni hangs."""
     for name, group in design.patroni.items():
         if not (group.watchdog.usable or design.hosts[design.postgresql[name].primary].pod):
             device = f"patroni.{name}.watchdog={{mode: required, device: /dev/watchdog}}"
@@ -68,8 +68,8 @@ def watchdog(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
             yield ProposedChange(text, (device,), "split_brain_s", hosts, price=price)
 
 
-def failsafe_mode(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Let a primary without etcd or Consul stay one while it reaches all members."""
+def propose_failsafe_mode(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose failsafe mode: without the DCS, a primary stays up while it reaches all members."""
     for name, group in design.patroni.items():
         if not group.failsafe_mode:
             yield ProposedChange(
@@ -108,7 +108,7 @@ PATRONI: Final = System(
     },
     beliefs={"patroni": "Patroni"},
     marks={
-        "demoting-self": _demotion,
+        "demoting-self": _label_demotion,
         "acquired-lock": by_name,
         "promoted": by_name,
         "watchdog-resets-host": by_name,
@@ -119,6 +119,12 @@ PATRONI: Final = System(
         "promoted": "promoted",
     },
     log=PATRONI_LOG,
-    changes=(usual_lease, synchronous_mode, watchdog, failsafe_mode, propose_supervisor),
+    changes=(
+        propose_default_lease,
+        propose_synchronous_mode,
+        propose_watchdog,
+        propose_failsafe_mode,
+        propose_supervisor,
+    ),
     decides={"detect": (("patroni", "ttl"),)},
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import propose_fewer_replicas, propose_supervisor, servers
+from sengu.models.base.changes import propose_fewer_replicas, propose_replica, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, ProposedChange, System, writes_lost
 from sengu.models.postgresql.log_lines import POSTGRESQL_LOG
@@ -14,15 +14,20 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-def started_without_patroni(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Let a supervisor start a crashed server again, which Patroni does where there is one."""
-    run = {f"postgresql.{name}.restart=100ms" for name in design.patroni}
-    yield from (one for one in propose_supervisor(design, system) if not run & {*one.settings})
+def propose_restart_without_patroni(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a supervisor for servers that Patroni does not already restart."""
+    managed = {f"postgresql.{name}.restart=100ms" for name in design.patroni}
+    yield from (
+        change for change in propose_supervisor(design, system) if not managed & {*change.settings}
+    )
 
 
 STOPS: Final = "'postgresql@*'"
-"""Debian's postgresql.service only stands for its clusters. Who stops that does not wait for them:
-a standby that was promoted then lacked the end of the log, and no other could follow it."""
+"""The units to stop. Debian's postgresql.service is only a wrapper, and does not wait for them.
+
+A replica that was promoted after stopping the wrapper lacked the end of the log, and no other
+replica could follow it.
+"""
 
 POSTGRESQL: Final = System(
     singular="PostgreSQL",
@@ -64,5 +69,5 @@ POSTGRESQL: Final = System(
     },
     marks={"writes-lost": writes_lost},
     log=POSTGRESQL_LOG,
-    changes=(servers, propose_fewer_replicas, started_without_patroni),
+    changes=(propose_replica, propose_fewer_replicas, propose_restart_without_patroni),
 )

@@ -13,7 +13,7 @@ INTERVALS: Final = {
     "group_replication": "monitor-groupreplication-healthcheck-interval",
     "mysql": "monitor-read-only-interval",
 }
-"""By the kind of store, how often its servers are asked."""
+"""The option that sets the monitoring interval, by kind of store."""
 
 PROXYSQL: Final = System(
     singular="ProxySQL",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.changes import propose_fewer_replicas, propose_supervisor, servers
+from sengu.models.base.changes import propose_fewer_replicas, propose_replica, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, ProposedChange, System, writes_lost
 from sengu.models.redis.log_lines import REDIS_LOG
@@ -14,18 +14,18 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-def needs_a_replica(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Refuse writes that no replica would get, as on a master that is cut off."""
+def propose_min_replicas(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose refusing writes that no replica would receive, as on a partitioned master."""
     for name, group in design.redis.items():
         if group.replicas and not group.min_replicas_to_write:
             path = f"redis.{name}.min-replicas-to-write=1"
             text = f"Set min-replicas-to-write 1 in Redis {name}"
-            stops = "writes stop while no replica is in step"
-            yield ProposedChange(text, (path,), "writes_lost", price=stops)
+            price = "writes stop while no replica is in step"
+            yield ProposedChange(text, (path,), "writes_lost", price=price)
 
 
-def append_only_file(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Write each change to disk, so that a restart finds it there."""
+def propose_append_only(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose the append-only file, so that data survives a restart."""
     for name, group in design.redis.items():
         if not group.appendonly:
             path = f"redis.{name}.appendonly=yes"
@@ -73,10 +73,10 @@ REDIS: Final = System(
     marks={"writes-lost": writes_lost},
     log=REDIS_LOG,
     changes=(
-        servers,
+        propose_replica,
         propose_fewer_replicas,
-        needs_a_replica,
-        append_only_file,
+        propose_min_replicas,
+        propose_append_only,
         propose_supervisor,
     ),
 )

@@ -1,4 +1,4 @@
-"""System record of a script of the user's own: labels and timeline lanes."""
+"""System record of a user's script: labels and timeline lanes."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Final
 from sengu.models.base.system import HALTED, Fields, System
 
 
-def _said(event: str, fields: Fields) -> str:
+def _label_first_field(event: str, fields: Fields) -> str:
     return str(next(iter(fields.values())))
 
 
@@ -17,7 +17,7 @@ SCRIPT: Final = System(
     letter="X",
     role="a script of your own",
     name="script",
-    omits="What a script computes takes no time. It sees of a program what it asks it.",
+    omits="A script's computations take no time. It sees only what it queries.",
     selector="scripts",
     lanes={
         "script": {
@@ -27,5 +27,5 @@ SCRIPT: Final = System(
         },
         "address": {"has the address": "leading", "without it": "following"},
     },
-    marks={"says": _said, "raised": _said},
+    marks={"says": _label_first_field, "raised": _label_first_field},
 )

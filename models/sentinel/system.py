@@ -16,12 +16,12 @@ if TYPE_CHECKING:
     pass
 
 
-def _of_the_master(event: str, fields: Fields) -> str:
+def _label_master_event(event: str, fields: Fields) -> str:
     return event if fields.get("role") == "master" else ""
 
 
-def majority_quorum(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Lower a quorum that is above the majority, which a failover needs anyway."""
+def propose_majority_quorum(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose lowering a quorum that exceeds the majority, which a failover needs anyway."""
     for name, group in design.sentinel.items():
         if group.quorum > (majority := len(group.processes) // 2 + 1):
             text = f"Set the quorum of the Sentinels of {name} to {majority}"
@@ -50,9 +50,9 @@ SENTINEL: Final = System(
     upgrade="package",
     # sentinelGetLeader counts all that it has ever seen; "Adding or removing Sentinels".
     leaving=(
-        "then SENTINEL RESET at each other Sentinel, 30 s apart, or they go on to count the old one"
+        "then run SENTINEL RESET on each other Sentinel, 30 s apart, so they forget the old one"
     ),
-    # Debian 12: both redis-server and redis-sentinel need redis-tools of their very version.
+    # Debian 12: redis-server and redis-sentinel both need the same version of redis-tools.
     upgraded_with="redis",
     lanes={
         "sentinel": {
@@ -66,7 +66,7 @@ SENTINEL: Final = System(
     },
     beliefs={"sentinel": "Sentinel"},
     marks={
-        "+sdown": _of_the_master,
+        "+sdown": _label_master_event,
         "+odown": by_name,
         "+try-failover": by_name,
         "+promoted-slave": by_name,
@@ -77,6 +77,6 @@ SENTINEL: Final = System(
         "-failover-abort-slave-timeout": by_name,
     },
     log=SENTINEL_LOG,
-    changes=(majority_quorum, propose_voter_move, propose_more_voters, propose_supervisor),
+    changes=(propose_majority_quorum, propose_voter_move, propose_more_voters, propose_supervisor),
     decides={"detect": (("sentinel", "down-after-milliseconds"),)},
 )

@@ -10,11 +10,11 @@ from sengu.models.base.system import HALTED, Fields, System
 from sengu.models.vip_manager.log_lines import VIP_MANAGER_LOG
 
 
-def _taken(event: str, fields: Fields) -> str:
+def _label_acquired(event: str, fields: Fields) -> str:
     return "takes the address"
 
 
-def _given_up(event: str, fields: Fields) -> str:
+def _label_released(event: str, fields: Fields) -> str:
     return "gives it up"
 
 
@@ -41,7 +41,7 @@ VIP_MANAGER: Final = System(
         }
     },
     beliefs={"vip-manager": "vip-manager"},
-    marks={"Configuring address": _taken, "Removing address": _given_up},
+    marks={"Configuring address": _label_acquired, "Removing address": _label_released},
     changes=(propose_supervisor,),
     log=VIP_MANAGER_LOG,
 )

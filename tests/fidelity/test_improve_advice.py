@@ -8,7 +8,11 @@ import pytest
 
 import sengu
 from sengu.models.application.clients import CLIENTS
-from sengu.models.application.system import APPLICATION, finds_the_master, gives_up_sooner
+from sengu.models.application.system import (
+    APPLICATION,
+    propose_client_timeout,
+    propose_master_discovery,
+)
 from tests.validation.real_programs.client_advice import CASES, said
 from tests.validation.real_programs.run_sheets import ADVICE, ADVICE_TABLE
 
@@ -29,7 +33,10 @@ def test_a_client_is_told_what_was_tried_with_it(store: str, client: str) -> Non
     driver = said(f"URL={store}://app@db1/shop", client).driver.lower()
     tried = [text for key, case in CASES.items() if DRIVER[key] == driver for text in case.takes]
     words = {word for text in tried for word in (text, text.replace(": ", "="), *text.split("&"))}
-    for change in (*gives_up_sooner(design, APPLICATION), *finds_the_master(design, APPLICATION)):
+    for change in (
+        *propose_client_timeout(design, APPLICATION),
+        *propose_master_discovery(design, APPLICATION),
+    ):
         option = change.text.removeprefix("Set ").removesuffix(" in the clients of app")
         assert option.rpartition("all hosts, and ")[2] in words, change.text
 

@@ -82,7 +82,7 @@ class FaultTable:
 
         design = self._designs[side]
         faults = [fault for fault in ordered_faults(design) if fault.name.startswith(kinds)]
-        survey_with(map_over, design, faults, seeds, known=add)
+        survey_with(map_over, design, faults, seeds, on_outcome=add)
 
     def _ranked(self, profile: ProfileSpec) -> list[Json]:
         design, outcomes = self._designs[0], self._outcomes[0].values()

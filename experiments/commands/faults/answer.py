@@ -13,7 +13,7 @@ from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.display import Verbatim, format_paragraph
 from sengu.experiments.api.progress import emit, show_progress
-from sengu.experiments.fmea.changes import AWAY, Change, change_headline, changes
+from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, changes
 from sengu.experiments.fmea.clauses import hosts_of_masters, struck_hosts
 from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.fmea.failure_modes import (
@@ -119,8 +119,8 @@ def analyse_design(
             seed=read_integer("seed", seed),
             workers=read_workers(workers),
             dask=dask,
-            finished=progress.make_counter(number * (len(single) + len(double))),
-            known=known,
+            on_progress=progress.make_counter(number * (len(single) + len(double))),
+            on_outcome=known,
         )
     if pairs:
         alone = [one for one in found if len(one.parts) == 1]
@@ -155,7 +155,7 @@ def answered(
 def _check_limit(found: Faults | FaultChanges, limit_s: float, limit: str) -> ExitStatus:
     """Exit code 1 if a fault does more harm than that: which ones, and what harm."""
     if isinstance(found, Faults):
-        over = {one.fault: AWAY for one in found.found if one.exceeds(limit_s)}
+        over = {one.fault: OUTAGE for one in found.found if one.exceeds(limit_s)}
     else:
         over = {one.fault: one.exceeds(limit_s) for one in found.worse}
     # No design serves its users while all its servers are stopped on purpose.
@@ -178,7 +178,7 @@ def single_faults(design: DesignSpec, trials: int, seed: int, how: Execution) ->
             seed=seed,
             workers=how.workers,
             dask=how.dask,
-            finished=progress.make_counter(len(possible) * trials),
+            on_progress=progress.make_counter(len(possible) * trials),
         )
 
 

@@ -1,4 +1,4 @@
-"""Each fault of a design against its consequences: what one must know is in the fields."""
+"""The FMEA table as a figure: one row for each fault, one coloured cell for each harm."""
 
 from __future__ import annotations
 
@@ -35,14 +35,14 @@ from sengu.experiments.fmea.wording import (
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-MOST_ROWS: Final = 40
-"""The others are less bad; the table has them."""
+MAX_ROWS: Final = 40
+"""The rows that are drawn. Less harmful faults appear only in the table."""
 
 LONGEST_NAME: Final = 48
-"""In letters; of faults that are alike, only the first is named if the line would be longer."""
+"""The longest row label, in characters. A longer group is named after its first fault."""
 
 ROW_EMS: Final = 1.6
-"""The height of a line, by the size of letters."""
+"""The height of a row, relative to the font size."""
 
 HEADS: Final = (
     "users are\nnot served",
@@ -53,97 +53,97 @@ HEADS: Final = (
 
 
 class TableCell(NamedTuple):
-    """One consequence of one fault: its words and its colour."""
+    """The text and fill colour of a cell."""
 
     text: str
     colour: str
 
     @property
     def ink(self) -> str:
-        """The colour of its words."""
+        """The colour of its text."""
         return text_colour(self.colour)
 
 
 def plot_faults(
-    findings: Sequence[FaultOutcome], ax: Axes, *, design: str, grow: bool = False
+    outcomes: Sequence[FaultOutcome], ax: Axes, *, design: str, grow: bool = False
 ) -> Axes:
-    """Draws a line for each fault that does harm, with a field for each consequence.
+    """Draw a row for each harmful fault, with a cell for each consequence.
 
     Args:
-        findings: those that do harm, the worst first. Faults that are alike share a line.
-        ax: where to draw; returned.
-        design: its name, for the title.
-        grow: make the figure as high as the lines.
+        outcomes: the harmful faults, the worst first. Equal faults share a row.
+        ax: the axes to draw on, which are returned.
+        design: the design's name, for the title.
+        grow: resize the figure to fit the rows.
 
     Raises:
         NotDrawable: if no fault does harm.
     """
-    groups = alike(findings)
+    groups = alike(outcomes)
     if not groups:
         raise NotDrawable(f"no fault of {design} does harm")
-    shown = groups[:MOST_ROWS]
+    shown = groups[:MAX_ROWS]
     with house_style(em(ax)):
         ax.set_xlim(0, len(HEADS))
         ax.set_ylim(len(shown), 0)
-        ax.set_yticks([row + 0.5 for row in range(len(shown))], [_label(one) for one in shown])
+        ax.set_yticks([row + 0.5 for row in range(len(shown))], [_label(group) for group in shown])
         ax.set_xticks([column + 0.5 for column in range(len(HEADS))], HEADS)
         ax.tick_params(length=0, labeltop=True, labelbottom=False)
         for side in ax.spines.values():
             side.set_visible(False)
         for row, group in enumerate(shown):
-            for column, field in enumerate(fields(group[0])):
-                _draw(ax, row, column, field)
-        set_heading(ax, headline(findings, design))
+            for column, cell in enumerate(fields(group[0])):
+                _draw(ax, row, column, cell)
+        set_heading(ax, headline(outcomes, design))
         set_footnote(ax, _note(len(groups) - len(shown)))
         if grow:
             ensure_height(ax, ROW_EMS * len(shown), exactly=True)
     return ax
 
 
-def fields(finding: FaultOutcome) -> tuple[TableCell, ...]:
-    """The consequences of a fault, in the order of `HEADS`."""
-    said = fault_row(finding)
-    varies = said.down.text != said.worst.text and said.worst.ends == SOME_TIME
-    split = _time(said.two_masters, after=said.rivals)
-    many = LOST_WRITES if said.writes_lost >= MANY_WRITES else AT_RISK
+def fields(outcome: FaultOutcome) -> tuple[TableCell, ...]:
+    """Return the cells of a fault, in the order of `HEADS`."""
+    row = fault_row(outcome)
+    varies = row.down.text != row.worst.text and row.worst.ends == SOME_TIME
+    split = _time(row.two_masters, after=row.rivals)
+    many = LOST_WRITES if row.writes_lost >= MANY_WRITES else AT_RISK
     return (
-        _time(said.worst, "up to " if varies else "", said.partly),
+        _time(row.worst, "up to " if varies else "", row.partly),
         split._replace(colour=SPLIT_BRAIN) if split.text else split,
-        TableCell(said.lost, many if said.lost else WHITE),
-        _afterwards(said),
+        TableCell(row.lost, many if row.lost else WHITE),
+        _afterwards(row),
     )
 
 
-def _time(wait: OutageDuration, before: str = "", after: str = "") -> TableCell:
-    if not wait.ends:
+def _time(duration: OutageDuration, before: str = "", after: str = "") -> TableCell:
+    if not duration.ends:
         return TableCell("", WHITE)
-    if wait.ends == PERSON:
-        return TableCell(wait.text + after, DOWN)
-    is_long = wait.ends == REPAIR or wait.seconds >= LONG_S
-    return TableCell(before + wait.text + after, DEGRADED if is_long else AT_RISK)
+    if duration.ends == PERSON:
+        return TableCell(duration.text + after, DOWN)
+    is_long = duration.ends == REPAIR or duration.seconds >= LONG_S
+    return TableCell(before + duration.text + after, DEGRADED if is_long else AT_RISK)
 
 
-def _afterwards(said: FaultRow) -> TableCell:
-    if said.returns == "by a person":
+def _afterwards(row: FaultRow) -> TableCell:
+    if row.returns == "by a person":
         return TableCell("an operator must act", DOWN)
-    if said.unprotected:
+    if row.unprotected:
         return TableCell("unprotected", AT_RISK)
-    return TableCell("" if said.returns == "never gone" else "well", WHITE)
+    return TableCell("" if row.returns == "never gone" else "recovered", WHITE)
 
 
-def _draw(ax: Axes, row: int, column: int, field: TableCell) -> None:
+def _draw(ax: Axes, row: int, column: int, cell: TableCell) -> None:
     from matplotlib.patches import Rectangle
 
-    box = Rectangle((column + 0.01, row + 0.04), 0.98, 0.92, facecolor=field.colour, linewidth=0)
+    box = Rectangle((column + 0.01, row + 0.04), 0.98, 0.92, facecolor=cell.colour, linewidth=0)
     ax.add_patch(box)
-    ax.text(column + 0.5, row + 0.5, field.text, ha="center", va="center", color=field.ink,
+    ax.text(column + 0.5, row + 0.5, cell.text, ha="center", va="center", color=cell.ink,
             fontsize="small")  # fmt: skip
 
 
 def _label(group: Sequence[FaultOutcome]) -> str:
     name = name_of(group)
-    few = len(name) <= LONGEST_NAME or len(group) == 1
-    return name if few else f"{group[0].fault} and {len(group) - 1} more"
+    fits = len(name) <= LONGEST_NAME or len(group) == 1
+    return name if fits else f"{group[0].fault} and {len(group) - 1} more"
 
 
 def _note(left_out: int) -> str:
@@ -151,4 +151,4 @@ def _note(left_out: int) -> str:
         "The worst of several trials of each fault. Unprotected: the next failure may not be "
         "survived until an operator acts."
     )
-    return f"{note} {left_out} lines with less harm are left out." if left_out else note
+    return f"{note} {left_out} less harmful rows are omitted." if left_out else note

@@ -96,10 +96,10 @@ def faults(
         "threshold": "--threshold AMOUNT",
     },
     writes=(
-        FileOption("--csv FILE", "Write a table with a row a fault.", "csv"),
+        FileOption("--csv FILE", "Write a table with one row for each fault.", "csv"),
         FileOption(
             "--figure FILE",
-            "Draw it: .png, .svg or .pdf.",
+            "Draw the result: .png, .svg or .pdf.",
             "figure",
             Output.PICTURE,
             not_with="profile",
@@ -126,56 +126,62 @@ def faults(
 ) -> Faults | FaultChanges | YearlyFaults | FaultChains:
     """See what happens when each part of a design fails.
 
-    Each host goes down, hangs and is cut off; each process dies, is restarted and hangs; each site
-    is lost; and so on, one at a time. The worst comes first, and a command draws it.
+    Each host goes down, hangs and is partitioned; each process is killed, restarted and hung; each
+    site is lost; and so on, one fault at a time. The worst come first, with a command that replays
+    them.
 
     With ``--find``, search instead for the shortest chain of faults that causes a harm.
 
     Args:
-        of: a name as in ``sengu list``, or a YAML file.
-        against: the design before a change: show only what is better or worse now.
-        max_down: exit code 1 if users wait longer for service after a fault, or for an operator.
-            With ``--against``, only faults that are worse now count, also if two masters accept
-            writes for longer, or 1,000 acknowledged writes more are lost.
-        pairs: try a second fault while a host, a site or a path is down.
-        lasts: how long it takes to repair what has failed.
-        trials: at how many moments each fault is tried; by default 8, and 2 with ``--pairs``.
+        of: a name from ``sengu list``, or a YAML file.
+        against: the design before a change. Show only what is better or worse now.
+        max_down: exit with code 1 if an outage is longer than this, or needs an operator. With
+            ``--against``, only faults that got worse count; so do a longer split brain and 1,000
+            more lost writes.
+        pairs: inject a second fault while a host, a site or a link is down.
+        lasts: the time to repair each fault.
+        trials: the trials of each fault; by default 8, or 2 with ``--pairs``.
         seed, workers, dask, settings: as for :func:`run`.
-        profile: say instead what each fault costs a year: how often it comes by this profile, times
-            what one of them brings. With ``--find``: the rates by which chains are estimated.
+        profile: report the annual cost of each fault under this profile instead. With ``--find``:
+            the failure rates from which the frequency of a chain is estimated.
         find: search for chains of faults that cause split-brain, lost-writes, or an outage that
-            does not end. Exit code 1 if one is found.
-        depth: the most faults in a chain; by default 3.
-        budget: the most chains to try; by default 2,000, or all single faults and 1,000 more.
-        threshold: how much harm is ignored. By default 10s of split brain, 50 lost writes, and an
+            does not end. Exit with code 1 if one is found.
+        depth: the maximum number of faults in a chain; by default 3.
+        budget: the maximum number of chains; by default 2,000, or all single faults plus 1,000.
+        threshold: the harm to ignore. By default 10s of split brain, 50 lost writes, and an
             outage that ends within 10min of the last repair.
 
-    Raises SpecError for a design that is not sound, ValueError for any other argument.
+    Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
     from sengu.experiments.commands.faults.answer import answered, estimate_yearly_faults
 
-    how: dict[str, Any] = {"pairs": pairs, "lasts": lasts, "trials": trials}
-    run: dict[str, Any] = {"seed": seed, "workers": workers, "dask": dask}
+    table_options: dict[str, Any] = {"pairs": pairs, "lasts": lasts, "trials": trials}
+    run_options: dict[str, Any] = {"seed": seed, "workers": workers, "dask": dask}
     scope: dict[str, Any] = {"depth": depth, "budget": budget, "threshold": threshold}
-    _check_combination(find, profile, scope, how | {"against": against, "max_down": max_down})
+    _check_combination(
+        find, profile, scope, table_options | {"against": against, "max_down": max_down}
+    )
     if find is not None:
         from sengu.experiments.commands.faults.search.command import find_chains
 
-        return find_chains(of, find, profile=profile, settings=settings, **scope, **run)
+        return find_chains(of, find, profile=profile, settings=settings, **scope, **run_options)
     if profile is None:
-        return answered(of, against, max_down, settings, **how, **run)
+        return answered(of, against, max_down, settings, **table_options, **run_options)
     return estimate_yearly_faults(of, profile, settings, seed, workers, dask)
 
 
 def _check_combination(
-    find: object, profile: object, of_search: Mapping[str, object], of_table: Mapping[str, object]
+    find: object,
+    profile: object,
+    search_options: Mapping[str, object],
+    table_options: Mapping[str, object],
 ) -> None:
     """Raise ArgumentError for an argument that the chosen kind of answer would ignore."""
     from sengu.experiments.api.arguments import ArgumentError, make_conflict_error
 
-    for name, value in of_search.items():
+    for name, value in search_options.items():
         if value is not None and find is None:
             raise ArgumentError(name, "is for --find, which is not given")
-    for name, value in of_table.items():
+    for name, value in table_options.items():
         if value not in (None, False, LASTS) and (find is not None or profile is not None):
             raise make_conflict_error("profile" if find is None else "find", name)

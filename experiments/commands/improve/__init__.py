@@ -1,8 +1,8 @@
 """Propose design changes, and simulate the benefit and cost of each.
 
 question.py   `sengu.improve` and its command
-answer.py     what helps, as people read it
-variant.py    a design with changes, and what a year of single incidents has with it
-search.py     which changes are tried, and in which order
-wording.py    what is said of them: a sentence each, and a table
+answer.py     the result, as text and JSON
+variant.py    a changed design and its annual harm
+search.py     selects and evaluates the changes
+wording.py    the sentences and the table
 """

@@ -19,18 +19,18 @@ from sengu.experiments.api.display import format_paragraph
 from sengu.experiments.api.outputs import require_replaceable
 from sengu.experiments.api.prices import Prices, list_paid_hosts
 from sengu.experiments.api.progress import emit, show_progress
-from sengu.experiments.commands.improve.search import Found, Search
+from sengu.experiments.commands.improve.search import Search, SearchResult
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.commands.improve.wording import (
+    annual_saving,
     costs_of,
     describe_additions,
     describe_baseline,
-    describe_lesser,
+    describe_dominated,
     describe_price,
     describe_result,
     describe_year,
     improvement_table,
-    saved,
 )
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.study.analysis.assumed_rates import describe_rates
@@ -42,106 +42,110 @@ if TYPE_CHECKING:
 
     from sengu.models.assembly.design.design import DesignSpec
 
-MOST_TOLD = 8
-"""Sentences and rows; ``rows`` has all."""
+MAX_SHOWN = 8
+"""The number of changes that are printed; ``rows`` has all."""
 
 
-def improved(
-    chosen: Design,
+def find_improvements(
+    design: Design,
     profile: Profile,
     prices: Prices,
     seed: int,
     workers: int,
 ) -> Improvements:
     """Try changes; the baseline and the first helpful change are printed at once."""
-    chosen.require_service()
+    design.require_service()
     first = read_integer("seed", seed)
     so_far: list[Variant] = []
 
-    def told(one: Variant) -> None:
-        if not one.changes:
-            emit(describe_baseline(one))
-        elif one.helped(so_far[0]):
+    def on_result(variant: Variant) -> None:
+        if not variant.changes:
+            emit(describe_baseline(variant))
+        elif variant.helped(so_far[0]):
             progress.show(lambda: improvement_table(so_far[0], so_far[1:], prices))
         else:
             return
-        so_far.append(one)
+        so_far.append(variant)
 
-    def worth(one: Variant, today: Variant) -> float:
-        less_s = one.less("down_s", today).estimate
-        return saved(prices, one, today) if any(prices[:2]) else less_s
+    def worth(variant: Variant, baseline: Variant) -> float:
+        less_s = variant.less("down_s", baseline).estimate
+        return annual_saving(prices, variant, baseline) if any(prices[:2]) else less_s
 
-    def built(settings: Sequence[str]) -> DesignSpec | None:
-        made = changed(chosen, settings)
-        return None if made is None else made.spec
+    def build(settings: Sequence[str]) -> DesignSpec | None:
+        result = changed(design, settings)
+        return None if result is None else result.spec
 
     with show_progress(0) as progress, worker_map(read_workers(workers)) as map_over:
         search = Search(
-            chosen.spec,
+            design.spec,
             profile.spec,
-            built,
+            build,
             first,
             map_over,
-            told,
-            lambda one, today: emit(f"Recommended: {describe_result(one, today)}"),
+            on_result,
+            lambda variant, baseline: emit(f"Recommended: {describe_result(variant, baseline)}"),
             progress.make_counter,
         )
-        return Improvements(chosen, profile, search.found(worth), prices)
+        return Improvements(design, profile, search.run(worth), prices)
 
 
-def changed(chosen: Design, settings: Sequence[str]) -> Design | None:
-    """The design with these settings, and without hosts that have nothing left to do.
+def changed(design: Design, settings: Sequence[str]) -> Design | None:
+    """Return the design with these settings, and without hosts that are left idle.
 
-    None if the programs would refuse it.
+    Returns None if the result is invalid.
     """
     try:
         with warnings.catch_warnings():
-            warnings.simplefilter("ignore")  # what is remarkable was said of the design as it is
-            made = Design.of(chosen, settings)
-            idle = list_paid_hosts(chosen.spec) - list_paid_hosts(made.spec)
+            warnings.simplefilter("ignore")  # already reported for the unchanged design
+            result = Design.of(design, settings)
+            idle = list_paid_hosts(design.spec) - list_paid_hosts(result.spec)
             if idle:
-                hosts = YAML(typ="safe").load(made.yaml)["hosts"]
-                left = {name: one for name, one in hosts.items() if name not in idle}
-                made = Design.of(made, [f"hosts={json.dumps(left)}"])
+                hosts = YAML(typ="safe").load(result.yaml)["hosts"]
+                remaining = {name: host for name, host in hosts.items() if name not in idle}
+                result = Design.of(result, [f"hosts={json.dumps(remaining)}"])
     except SpecError:
         return None
-    return made
+    return result
 
 
 class Improvements(Rows):
     """The recommended changes of a design.
 
     Attributes:
-        design, profile: what was tried, and what goes wrong.
-        found: what was tried, as it is.
-        rates: the kind of sites and links that the rates assume, and the rate that decides.
-        designs: the design with each change that helps, the best first: for :func:`sengu.compare`.
-        rows: for each of them what a year has with it, and what it costs, as plain values.
+        design, profile: the design and its failure rates.
+        found: the raw result of the search.
+        rates: the kind of sites and links that the rates assume, and the dominant rate.
+        designs: the design with each helpful change, the best first, for :func:`sengu.compare`.
+        rows: the annual harm and the costs of each of them, as plain values.
     """
 
-    def __init__(self, chosen: Design, profile: Profile, found: Found, prices: Prices) -> None:
-        self.design, self.profile, self.found, self._prices = chosen, profile, found, prices
-        made = [changed(chosen, one.settings) for one in found.helpful]
-        names = (f"{chosen.name}-{number}" for number in range(1, len(made) + 1))
-        self.designs = tuple(one.named(name) for one, name in zip(made, names, strict=True) if one)
+    def __init__(
+        self, design: Design, profile: Profile, found: SearchResult, prices: Prices
+    ) -> None:
+        self.design, self.profile, self.found, self._prices = design, profile, found, prices
+        designs = [changed(design, variant.settings) for variant in found.helpful]
+        names = (f"{design.name}-{number}" for number in range(1, len(designs) + 1))
+        self.designs = tuple(
+            result.named(name) for result, name in zip(designs, names, strict=True) if result
+        )
 
     @property
     def rates(self) -> list[str]:
-        """The kind of sites and links that the rates assume, and the rate that decides."""
+        """The kind of sites and links that the rates assume, and the dominant rate."""
         down_s: dict[str, float] = {}
-        for one in self.found.today.faults:
-            cause = one.source.cause
-            down_s[cause] = down_s.get(cause, 0.0) + one.mean_of("down_s")
+        for fault in self.found.baseline.faults:
+            cause = fault.source.cause
+            down_s[cause] = down_s.get(cause, 0.0) + fault.mean_of("down_s")
         costly = sorted(down_s, key=lambda cause: -down_s[cause])
         return [*describe_rates(self.design.spec, self.profile.name, self.profile.spec, costly)]
 
     @property
     def rows(self) -> list[dict[str, Any]]:
         """A row for each change that helps."""
-        return [self._row(one) for one in self.found.helpful]
+        return [self._row(variant) for variant in self.found.helpful]
 
     def _minutes(self, variant: Variant, key: str, harm: str) -> dict[str, float]:
-        less = variant.less(harm, self.found.today)
+        less = variant.less(harm, self.found.baseline)
         low, high = (less.estimate if end is None else end for end in (less.low, less.high))
         seconds = {
             "per_year": variant.mean_of(harm),
@@ -149,20 +153,20 @@ class Improvements(Rows):
         }
         return {f"{key}_min_{name}": round(value / 60, 3) for name, value in seconds.items()}
 
-    def _row(self, one: Variant) -> dict[str, object]:
+    def _row(self, variant: Variant) -> dict[str, object]:
         return {
-            "change": one.text,
-            "set": list(one.settings),
-            **self._minutes(one, "downtime", "class_down_s"),
-            **self._minutes(one, "unserved", "down_s"),
-            "split_brain_s_per_year": round(one.mean_of("split_brain_s"), 3),
-            "writes_lost_per_year": round(one.mean_of("writes_lost"), 2),
-            "failovers_needless_per_year": round(one.mean_of("needless_failovers"), 3),
-            "recommended": not one.worse(self.found.today),
-            "hosts": one.hosts,
-            "write_ms_more": one.slower_ns / 1e6,
-            "costs": [*costs_of(one, self.found.today)],
-            "saves_per_year": round(saved(self._prices, one, self.found.today), 2),
+            "change": variant.text,
+            "set": list(variant.settings),
+            **self._minutes(variant, "downtime", "class_down_s"),
+            **self._minutes(variant, "unserved", "down_s"),
+            "split_brain_s_per_year": round(variant.mean_of("split_brain_s"), 3),
+            "writes_lost_per_year": round(variant.mean_of("writes_lost"), 2),
+            "failovers_needless_per_year": round(variant.mean_of("needless_failovers"), 3),
+            "recommended": not variant.worse(self.found.baseline),
+            "hosts": variant.hosts,
+            "write_ms_more": variant.slower_ns / 1e6,
+            "costs": [*costs_of(variant, self.found.baseline)],
+            "saves_per_year": round(annual_saving(self._prices, variant, self.found.baseline), 2),
         }
 
     def remarks(self) -> Iterable[str]:
@@ -180,40 +184,40 @@ class Improvements(Rows):
         folder = Path(directory)
         folder.mkdir(parents=True, exist_ok=True)
         files = []
-        for one, tried in zip(self.designs, self.found.helpful, strict=True):
-            files.append(_file_of(one, folder))
-            require_replaceable("out", files[-1], f"# {tried.text}.")
-            with atomic_write(files[-1]) as beside:
-                beside.write_text(f"# {tried.text}.\n{one.yaml}", encoding="utf-8")
+        for design, variant in zip(self.designs, self.found.helpful, strict=True):
+            files.append(_file_of(design, folder))
+            require_replaceable("out", files[-1], f"# {variant.text}.")
+            with atomic_write(files[-1]) as temporary:
+                temporary.write_text(f"# {variant.text}.\n{design.yaml}", encoding="utf-8")
         return files
 
     def parts(self) -> Iterable[Table | str]:
-        """The helpful changes, the best first; those that add nothing to it; the rates; a table."""
-        today, helpful = self.found.today, self.found.helpful[:MOST_TOLD]
-        vain = "; ".join(one.text for one in self.found.vain)
-        yield describe_year(today)
+        """Yield the helpful changes (best first), the redundant ones, the rates and a table."""
+        baseline, helpful = self.found.baseline, self.found.helpful[:MAX_SHOWN]
+        ineffective = "; ".join(variant.text for variant in self.found.ineffective)
+        yield describe_year(baseline)
         if not helpful:
-            yield f"Nothing that was tried makes it better: {vain or 'no fault costs enough'}."
+            yield f"None of the simulated changes helps: {ineffective or 'no fault costs enough'}."
             yield from self.rates
             return
-        for number, one in enumerate(helpful, start=1):
-            price = describe_price(one, today, self._prices)
-            yield f"{number}. {describe_result(one, today)}{price}"
+        for number, variant in enumerate(helpful, start=1):
+            price = describe_price(variant, baseline, self._prices)
+            yield f"{number}. {describe_result(variant, baseline)}{price}"
         if self.found.best is not None:
             number = self.found.helpful.index(self.found.best) + 1
-            if beside := describe_additions(number, self.found.beside):
-                yield beside
-        if lesser := describe_lesser(self.found.lesser, today):
-            yield lesser
+            if redundant := describe_additions(number, self.found.redundant):
+                yield redundant
+        if dominated := describe_dominated(self.found.dominated, baseline):
+            yield dominated
         yield from format_paragraph(["", *self.rates])
-        yield improvement_table(today, helpful, self._prices)
-        if vain:
-            yield f"Tried in vain: {vain}."
+        yield improvement_table(baseline, helpful, self._prices)
+        if ineffective:
+            yield f"No benefit: {ineffective}."
 
     def __repr__(self) -> str:
         return f"<{len(self.found.helpful)} changes that help {self.design.name}>"
 
 
-def _file_of(one: Design, folder: Path) -> Path:
-    name = re.sub(r"[^\w.-]+", "-", one.name)
+def _file_of(design: Design, folder: Path) -> Path:
+    name = re.sub(r"[^\w.-]+", "-", design.name)
     return folder / f"{name}.yaml"

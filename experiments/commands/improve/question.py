@@ -1,4 +1,4 @@
-"""`sengu.improve` and ``sengu improve``: what to change in a design."""
+"""`sengu.improve` and ``sengu improve``: recommend changes to a design."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     writes=(
         FileOption(
             "--out DIR",
-            "Write a design for each change that helps, to compare them.",
+            "Write a design file for each helpful change.",
             "write",
             Output.FOLDER,
         ),
@@ -39,33 +39,32 @@ def improve(
     workers: int = 0,
     settings: Sequence[str] = (),
 ) -> Improvements:
-    """Find out what to change in a design, and what is worth it.
+    """Find the changes that improve a design, and what they cost.
 
-    sengu tries what an experienced colleague would: another site for a witness, one more server or
-    one less, synchronous commit, a watchdog, and so on. It says what each brings in a year, and
-    what it costs.
+    sengu tries the usual remedies: another site for a witness, one server more or less, synchronous
+    commit, a watchdog, and so on. It reports the annual benefit and the costs of each.
 
     Args:
-        of: a name as in ``sengu list``, or a YAML file.
-        profile: what goes wrong, and how often. None takes that for the sites and links of the
-            design.
-        host_costs: what a host costs a year, such as ``1200`` or ``1200 EUR``. With the costs of
-            downtime it says whether a change pays.
-        minute_costs: what a minute of downtime costs.
+        of: a name from ``sengu list``, or a YAML file.
+        profile: the failure rates. None selects the default for the design's sites and links.
+        host_costs: the annual cost of a host, such as ``1200`` or ``1200 EUR``. With the cost of
+            downtime, it shows whether a change pays for itself.
+        minute_costs: the cost of a minute of downtime.
         seed: the same seed gives the same numbers.
-        workers: processes; 0 means one for each processor.
-        settings: values to change, each as ``path=value``; those of the profile begin with
-            ``profile.``
+        workers: the number of processes; 0 means one for each processor.
+        settings: overrides, each as ``path=value``. Paths in the profile begin with ``profile.``
 
-    Raises SpecError for a design that is not sound, ValueError for any other argument.
+    Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
     from sengu.experiments.api.design_input import choose_profile
     from sengu.experiments.api.designs import Design
     from sengu.experiments.api.prices import read_prices
-    from sengu.experiments.commands.improve.answer import improved
+    from sengu.experiments.commands.improve.answer import find_improvements
     from sengu.experiments.spec.catalogue import split_overrides
 
     prices = read_prices(host_costs, minute_costs)
     for_design, for_profile = split_overrides(settings)
-    chosen = Design.of(of, for_design)
-    return improved(chosen, choose_profile(chosen, profile, for_profile), prices, seed, workers)
+    design = Design.of(of, for_design)
+    return find_improvements(
+        design, choose_profile(design, profile, for_profile), prices, seed, workers
+    )

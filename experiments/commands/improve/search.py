@@ -1,7 +1,7 @@
-"""Candidate changes of a design, and the order in which they are tried.
+"""Select the candidate changes of a design, and evaluate them.
 
-First each alone, where there is something to gain. Then two that are in vain alone, together. Then
-what the best one leaves to do.
+Each promising change is first evaluated alone. Then come pairs of changes that are ineffective
+alone, and finally further changes on top of the best one.
 """
 
 from __future__ import annotations
@@ -26,177 +26,206 @@ from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 
-MOST_PAIRS: Final = 4
-"""Chosen: so many pairs are tried of changes that are in vain alone."""
+MAX_PAIRS: Final = 4
+"""Chosen: the maximum number of pairs of individually ineffective changes."""
 
-MOST_AFTER: Final = 4
-"""Chosen: so many changes are tried beside the best one."""
+MAX_ADDITIONS: Final = 4
+"""Chosen: the maximum number of changes to try on top of the best one."""
 
-FIRST: Final = 3
-"""Chosen: the best of so many changes, those with most to gain, is told before others are tried."""
+EARLY_CANDIDATES: Final = 3
+"""Chosen: the best of this many most promising changes is reported before the rest are tried."""
 
 Changes = tuple[ProposedChange, ...]
 
 
-class Found(NamedTuple):
-    """The search's results: the baseline, the helpful changes (best first), and the rest.
+class SearchResult(NamedTuple):
+    """The result of a search: the baseline, the helpful changes (best first), and the rest.
 
-    ``lesser``: what helps, and another one does the same or more for no more. ``best``: the change
-    with which others were tried, ``beside`` those that bring nothing then.
+    ``dominated``: helpful changes that another one beats at no higher cost. ``best``: the change on
+    top of which others were tried; ``redundant``: those that added nothing to it.
     """
 
-    today: Variant
+    baseline: Variant
     helpful: list[Variant]
-    lesser: list[Variant]
-    vain: list[Variant]
+    dominated: list[Variant]
+    ineffective: list[Variant]
     best: Variant | None
-    beside: list[Variant]
+    redundant: list[Variant]
 
 
 class Search:
-    """Tries changes of a design; the result depends on the seed alone.
+    """Evaluates changes to a design; the result depends only on the seed.
 
-    ``built`` makes the design with some settings, or None if the programs would refuse it.
-    ``told`` hears of each design as soon as it was looked at, ``sure`` of the first change that
-    helps for sure, and of the design without it. ``finished_of`` hears of how many looks there will
-    be; what it returns hears of each that is done.
+    ``build`` returns the design with some settings, or None if it is invalid. ``on_result`` is
+    called with each evaluated design, and ``on_first_gain`` with the first significant improvement
+    and the baseline. ``make_counter`` receives the total number of replications, and returns a
+    progress callback.
     """
 
     def __init__(
         self,
         design: DesignSpec,
         profile: ProfileSpec,
-        built: Callable[[tuple[str, ...]], DesignSpec | None],
+        build: Callable[[tuple[str, ...]], DesignSpec | None],
         seed: int,
         map_over: MapInOrder,
-        told: Callable[[Variant], object] = lambda tried: None,
-        sure: Callable[[Variant, Variant], object] = lambda tried, today: None,
-        finished_of: Callable[[int], Callable[[int], object]] = lambda total: lambda looks: None,
+        on_result: Callable[[Variant], object] = lambda tried: None,
+        on_first_gain: Callable[[Variant, Variant], object] = lambda tried, baseline: None,
+        make_counter: Callable[[int], Callable[[int], object]] = lambda total: (
+            lambda replications: None
+        ),
     ) -> None:
-        self._design, self._profile, self._built = design, profile, built
-        self._map_over, self._finished_of = map_over, finished_of
-        self._told, self._sure = told, sure
-        self._seed, self._looks = seed, dict[tuple[Changes, int], YearSample]()
+        self._design, self._profile, self._build = design, profile, build
+        self._map_over, self._make_counter = map_over, make_counter
+        self._on_result, self._on_first_gain = on_result, on_first_gain
+        self._seed, self._samples = seed, dict[tuple[Changes, int], YearSample]()
         self._sources: dict[Changes, list[IncidentSource]] = {}
         self._designs: dict[Changes, DesignSpec] = {(): design}
 
-    def found(self, worth: Callable[[Variant, Variant], float]) -> Found:
-        """Try what could help; ``worth`` says what a change is worth against today."""
-        (first,) = self._tried([()], range(1))
-        self._told(first)
-        proposed = [(one,) for one in self._proposed(first)]
-        self._report_first(proposed[:FIRST], lambda one: worth(one, first))
-        tried = self._judged(proposed, first)
-        (today,) = self._tried([()], range(REPLICATIONS))
-        least_s = min((one.mean_of("down_s") for one in tried), default=0.0)
-        if least_s > today.mean_of("down_s") / 2:
-            tried += self._judged(
-                _pairs([one for one in tried if not one.is_worth(today)], today), today
+    def run(self, worth: Callable[[Variant, Variant], float]) -> SearchResult:
+        """Evaluate the promising changes; ``worth`` rates a change against the baseline."""
+        (first,) = self._simulate([()], range(1))
+        self._on_result(first)
+        proposed = [(change,) for change in self._candidates(first)]
+        self._report_first(proposed[:EARLY_CANDIDATES], lambda variant: worth(variant, first))
+        variants = self._evaluate(proposed, first)
+        (baseline,) = self._simulate([()], range(REPLICATIONS))
+        least_s = min((variant.mean_of("down_s") for variant in variants), default=0.0)
+        if least_s > baseline.mean_of("down_s") / 2:
+            variants += self._evaluate(
+                _pairs(
+                    [variant for variant in variants if not variant.is_worth(baseline)], baseline
+                ),
+                baseline,
             )
 
         def rank(variant: Variant) -> tuple[bool, float]:
             """Recommended changes come before trade-offs."""
-            return bool(variant.worse(today)), -worth(variant, today)
+            return bool(variant.worse(baseline)), -worth(variant, baseline)
 
-        good = sorted((one for one in tried if one.is_worth(today)), key=rank)
-        helpful = [one for one in good if not any(other.beats(one) for other in good)]
-        lesser = [one for one in good if one not in helpful]
-        vain = [one for one in tried if one not in good]
-        if not helpful or not helpful[0].helps("down_s", today):
-            return Found(today, helpful, lesser, vain, None, [])
+        good = sorted((variant for variant in variants if variant.is_worth(baseline)), key=rank)
+        helpful = [variant for variant in good if not any(other.beats(variant) for other in good)]
+        dominated = [variant for variant in good if variant not in helpful]
+        ineffective = [variant for variant in variants if variant not in good]
+        if not helpful or not helpful[0].helps("down_s", baseline):
+            return SearchResult(baseline, helpful, dominated, ineffective, None, [])
         best = helpful[0]
-        beside = self._beside(best)
-        more = [one for one in beside if one.helps("down_s", best)]
-        helpful += sorted(more, key=rank)[:1]
+        redundant = self._extend_best(best)
+        additions = [variant for variant in redundant if variant.helps("down_s", best)]
+        helpful += sorted(additions, key=rank)[:1]
         helpful.sort(key=rank)
-        return Found(today, helpful, lesser, vain, best, [one for one in beside if one not in more])
+        return SearchResult(
+            baseline,
+            helpful,
+            dominated,
+            ineffective,
+            best,
+            [variant for variant in redundant if variant not in additions],
+        )
 
-    def _report_first(self, several: Iterable[Changes], worth: Callable[[Variant], float]) -> None:
+    def _report_first(
+        self, candidates: Iterable[Changes], worth: Callable[[Variant], float]
+    ) -> None:
         """Report the best of some changes early, if its gain is significant."""
-        some = self._tried([one for one in several if self._can_be(one)], range(1))
-        if some:
-            leader = max(some, key=worth)
-            (today,) = self._tried([()], range(REPLICATIONS))
-            (best,) = self._surer([leader], today)
-            if best.helps("down_s", today) and not best.worse(today):
-                self._sure(best, today)
+        variants = self._simulate(
+            [changes for changes in candidates if self._is_valid(changes)], range(1)
+        )
+        if variants:
+            leader = max(variants, key=worth)
+            (baseline,) = self._simulate([()], range(REPLICATIONS))
+            (best,) = self._refine([leader], baseline)
+            if best.helps("down_s", baseline) and not best.worse(baseline):
+                self._on_first_gain(best, baseline)
 
-    def _beside(self, best: Variant) -> list[Variant]:
+    def _extend_best(self, best: Variant) -> list[Variant]:
         """Try further changes together with the best one."""
-        done = {path for one in best.changes for path in _paths(one)}
-        left = [
-            one
-            for one in self._proposed(best)
-            if one.against == "down_s" and not done & _paths(one)
+        touched = {path for change in best.changes for path in _paths(change)}
+        remaining = [
+            change
+            for change in self._candidates(best)
+            if change.against == "down_s" and not touched & _paths(change)
         ]
-        return self._judged([(*best.changes, one) for one in left[:MOST_AFTER]], best)
+        return self._evaluate(
+            [(*best.changes, change) for change in remaining[:MAX_ADDITIONS]], best
+        )
 
-    def _proposed(self, to: Variant) -> list[ProposedChange]:
-        """The changes that the design's systems propose, by their possible gain."""
-        proposed = proposed_changes(to.design)
-        gains = {one: could_gain(one, to.faults) for one in proposed}
+    def _candidates(self, variant: Variant) -> list[ProposedChange]:
+        """Return the changes that the design's systems propose, the most promising first."""
+        proposed = proposed_changes(variant.design)
+        gains = {change: could_gain(change, variant.faults) for change in proposed}
 
-        def is_little(one: ProposedChange) -> bool:
-            if one.against == "hosts":
+        def is_negligible(change: ProposedChange) -> bool:
+            if change.against == "hosts":
                 return False
-            return gains[one] < max(LEAST[one.against], NOTABLE * to.mean_of(one.against))
+            return gains[change] < max(
+                LEAST[change.against], NOTABLE * variant.mean_of(change.against)
+            )
 
-        left = [one for one in proposed if not is_little(one)]
-        return sorted(left, key=lambda one: (one.against != "down_s", -gains[one]))
+        promising = [change for change in proposed if not is_negligible(change)]
+        return sorted(promising, key=lambda change: (change.against != "down_s", -gains[change]))
 
-    def _judged(self, several: Iterable[Changes], before: Variant) -> list[Variant]:
-        """Look at each once, and again at what helps and is beaten by none."""
-        once = self._tried([one for one in several if self._can_be(one)], range(1))
-        good = [one for one in once if one.is_worth(before)]
-        best = [one for one in good if not any(other.beats(one) for other in good)]
-        (before,) = self._tried([before.changes], range(REPLICATIONS))
-        surer = {one.changes: one for one in self._surer(best, before)}
-        return [surer.get(one.changes, one) for one in once]
+    def _evaluate(self, candidates: Iterable[Changes], before: Variant) -> list[Variant]:
+        """Simulate each change once, then refine those that help and are not dominated."""
+        variants = self._simulate(
+            [changes for changes in candidates if self._is_valid(changes)], range(1)
+        )
+        good = [variant for variant in variants if variant.is_worth(before)]
+        best = [variant for variant in good if not any(other.beats(variant) for other in good)]
+        (before,) = self._simulate([before.changes], range(REPLICATIONS))
+        refined = {variant.changes: variant for variant in self._refine(best, before)}
+        return [refined.get(variant.changes, variant) for variant in variants]
 
-    def _surer(self, several: Sequence[Variant], before: Variant) -> list[Variant]:
-        """Look again at each, for as long as it is likely to help."""
-        found = {one.changes: one for one in several}
-        for looks in range(2, REPLICATIONS + 1):
-            left = [one.changes for one in found.values() if one.may_be_worth(before, REPLICATIONS)]
-            found |= {one.changes: one for one in self._tried(left, range(looks))}
-        return [*found.values()]
+    def _refine(self, candidates: Sequence[Variant], before: Variant) -> list[Variant]:
+        """Add replications to each change for as long as it is likely to help."""
+        latest = {variant.changes: variant for variant in candidates}
+        for replications in range(2, REPLICATIONS + 1):
+            promising = [
+                variant.changes
+                for variant in latest.values()
+                if variant.may_be_worth(before, REPLICATIONS)
+            ]
+            latest |= {
+                variant.changes: variant
+                for variant in self._simulate(promising, range(replications))
+            }
+        return [*latest.values()]
 
-    def _can_be(self, changes: Changes) -> bool:
+    def _is_valid(self, changes: Changes) -> bool:
         if changes not in self._designs:
-            settings = dict.fromkeys(value for one in changes for value in one.settings)
-            design = self._built(tuple(settings))
+            settings = dict.fromkeys(value for change in changes for value in change.settings)
+            design = self._build(tuple(settings))
             if design is None:
                 return False
             self._designs[changes] = design
         return True
 
-    def _tried(self, several: Sequence[Changes], looks: range) -> list[Variant]:
+    def _simulate(self, candidates: Sequence[Changes], replications: range) -> list[Variant]:
         work = [
             (changes, look)
-            for changes in several
-            for look in looks
-            if (changes, look) not in self._looks
+            for changes in candidates
+            for look in replications
+            if (changes, look) not in self._samples
         ]
-        finished = self._finished_of(len(self._looks) + len(work))
+        finished = self._make_counter(len(self._samples) + len(work))
         orders = [(self._designs[changes], look) for changes, look in work]
-        done = self._map_over(partial(_look, self._profile, self._seed), orders)
+        done = self._map_over(partial(_sample, self._profile, self._seed), orders)
         for place, (sources, look) in zip(work, done, strict=True):
-            self._sources[place[0]], self._looks[place] = sources, look
+            self._sources[place[0]], self._samples[place] = sources, look
             finished(1)
             if place[0] and place[1] == 0:
-                self._told(self._of(place[0], looks=range(1)))
-        return [self._of(changes, looks) for changes in several]
+                self._on_result(self._variant(place[0], replications=range(1)))
+        return [self._variant(changes, replications) for changes in candidates]
 
-    def _of(self, changes: Changes, looks: range) -> Variant:
-        seen = [self._looks[changes, look] for look in looks]
+    def _variant(self, changes: Changes, replications: range) -> Variant:
+        samples = [self._samples[changes, look] for look in replications]
         faults = [
-            YearlyFault(one, tuple(look.a_year[one.number] for look in seen))
-            for one in self._sources[changes]
+            YearlyFault(source, tuple(look.a_year[source.number] for look in samples))
+            for source in self._sources[changes]
         ]
         return Variant(tuple(by_weight(faults)), changes, self._designs[changes])
 
 
-def _look(
+def _sample(
     profile: ProfileSpec, seed: int, order: tuple[DesignSpec, int]
 ) -> tuple[list[IncidentSource], YearSample]:
     design, number = order
@@ -204,18 +233,21 @@ def _look(
     return sources, sample_year(design, profile, sources, seed, number)
 
 
-def _pairs(vain: Iterable[Variant], today: Variant) -> Iterator[Changes]:
-    """Two changes against the same harm that are in vain alone, the most to gain first."""
-    alone = sorted((one.changes[0] for one in vain), key=lambda one: -could_gain(one, today.faults))
-    found = [
+def _pairs(ineffective: Iterable[Variant], baseline: Variant) -> Iterator[Changes]:
+    """Yield pairs of ineffective changes against the same harm, the most promising first."""
+    alone = sorted(
+        (entry.changes[0] for entry in ineffective),
+        key=lambda entry: -could_gain(entry, baseline.faults),
+    )
+    pairs = [
         pair
         for pair in combinations(alone, 2)
         if pair[0].against == pair[1].against != "hosts" and not _paths(pair[0]) & _paths(pair[1])
     ]
-    yield from found[:MOST_PAIRS]
+    yield from pairs[:MAX_PAIRS]
 
 
 def _paths(change: ProposedChange) -> set[str]:
-    """The settings that a change touches; a new host can serve two changes."""
-    paths = {one.partition("=")[0] for one in change.settings}
-    return {one for one in paths if not one.startswith("hosts.new-")}
+    """Return the paths that a change sets, except new hosts, which two changes can share."""
+    paths = {setting.partition("=")[0] for setting in change.settings}
+    return {path for path in paths if not path.startswith("hosts.new-")}

@@ -1,7 +1,7 @@
-"""A design with some changes, and what its faults bring in a year.
+"""A design with some changes, and its annual harm.
 
-All designs meet the same incidents: faults of the same lengths, at the same moments. So their
-difference is known from few of them.
+All designs meet the same incidents (common random numbers), so few incidents are enough to estimate
+their differences.
 """
 
 from __future__ import annotations
@@ -23,16 +23,16 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 
 NOTABLE: Final = 0.05
-"""Chosen: who changes a design wants at least so much less of a harm."""
+"""Chosen: the smallest relative reduction of a harm that justifies a change."""
 
 
 @dataclass(frozen=True)
 class Variant(YearlyTotal):
-    """A design with some changes, or with none, and what a year has with them.
+    """A design with zero or more changes, and its annual harm.
 
     Attributes:
-        changes: what is changed; empty for the design as it is.
-        design: with the changes.
+        changes: the changes; empty for the baseline.
+        design: the changed design.
     """
 
     changes: tuple[ProposedChange, ...]
@@ -41,76 +41,78 @@ class Variant(YearlyTotal):
     @property
     def text(self) -> str:
         """The change, as an instruction."""
-        first, *others = (one.text for one in self.changes)
-        return " and ".join([first, *(f"{one[:1].lower()}{one[1:]}" for one in others)])
+        first, *others = (change.text for change in self.changes)
+        return " and ".join([first, *(f"{text[:1].lower()}{text[1:]}" for text in others)])
 
     @property
     def settings(self) -> tuple[str, ...]:
         """The changes as ``--set`` takes them; two may need the same new host."""
-        return tuple(dict.fromkeys(value for one in self.changes for value in one.settings))
+        return tuple(dict.fromkeys(value for change in self.changes for value in change.settings))
 
     @property
     def slower_ns(self) -> int:
-        """By how much each write takes longer."""
-        return sum(one.slower_ns for one in self.changes)
+        """The added latency of each write."""
+        return sum(change.slower_ns for change in self.changes)
 
     @property
     def hosts(self) -> int:
-        """How many hosts have something to do."""
+        """The number of hosts that run something."""
         return len(list_paid_hosts(self.design))
 
     def may_help(self, harm: str, before: Variant) -> bool:
-        """Whether there is so much less of it that somebody would notice."""
+        """Return whether the estimated reduction of a harm is large enough to matter."""
         less = self.less(harm, before).estimate
         return less >= max(LEAST[harm], NOTABLE * before.mean_of(harm))
 
     def helps(self, harm: str, before: Variant, looks: int = 0) -> bool:
-        """The same, and significantly."""
+        """Return whether the reduction of a harm is large enough, and significant."""
         less = self.less(harm, before, looks)
         return self.may_help(harm, before) and (less.low is None or less.low > 0)
 
     def worse(self, before: Variant) -> list[str]:
-        """The harms of which there is significantly more: with any, a change is a trade-off."""
-        found = recommend_by_incidents({"changed": self, "before": before})
-        return [HARM_OF[metric] for metric in found.better["before", "changed"]]
+        """Return the harms that increase significantly. Any of them makes a change a trade-off."""
+        recommendation = recommend_by_incidents({"changed": self, "before": before})
+        return [HARM_OF[metric] for metric in recommendation.better["before", "changed"]]
 
     def helped(self, before: Variant) -> list[str]:
-        """The harms of which there is less, the weightiest first.
+        """Return the harms that are reduced, the most important first.
 
-        Who has less of two masters and so much more downtime has gained nothing.
+        Less split brain does not count if downtime grows by as much.
         """
-        found = [one for one in LEAST if self.helps(one, before)]
+        reduced = [harm for harm in LEAST if self.helps(harm, before)]
         if self.in_trouble_s >= before.in_trouble_s:
-            return [one for one in found if one != "split_brain_s"]
-        return found
+            return [harm for harm in reduced if harm != "split_brain_s"]
+        return reduced
 
     def may_be_worth(self, before: Variant, looks: int) -> bool:
-        """Whether it is likely to be worth it after so many looks."""
-        return self.hosts < before.hosts or any(self.helps(one, before, looks) for one in LEAST)
+        """Return whether the change is likely to prove worthwhile after ``looks`` replications."""
+        return self.hosts < before.hosts or any(self.helps(harm, before, looks) for harm in LEAST)
 
     def is_worth(self, before: Variant) -> bool:
-        """Whether there is less of some harm, or as little with fewer hosts."""
+        """Return whether the change reduces a harm, or saves hosts without adding harm."""
         if self.helped(before):
             return True
         return self.hosts < before.hosts and not self.worse(before)
 
     def beats(self, other: Variant) -> bool:
-        """Whether it is better than another change in something, and worse in nothing."""
+        """Return whether this change dominates another: better in one way, and worse in none."""
         costs = self.hosts, self.slower_ns
-        if any(mine > its for mine, its in zip(costs, (other.hosts, other.slower_ns), strict=True)):
+        if any(
+            own > theirs for own, theirs in zip(costs, (other.hosts, other.slower_ns), strict=True)
+        ):
             return False
         return bool(self.helped(other)) and not self.worse(other)
 
 
 def could_gain(change: ProposedChange, faults: Iterable[YearlyFault]) -> float:
-    """How much of a harm comes from the faults against which a change may help."""
+    """Return the annual harm from the faults that a change may mitigate."""
     harm = change.against
     return (
         0.0
         if harm == "hosts"
         else sum(
-            one.mean_of(harm)
-            for one in faults
-            if not change.struck or strikes(one.source.target, change.struck)
+            fault.mean_of(harm)
+            for fault in faults
+            if not change.struck or strikes(fault.source.target, change.struck)
         )
     )

@@ -16,8 +16,8 @@ from sengu.sim.clock import NS_PER_S
 if TYPE_CHECKING:
     from rich.table import Table
 
-MOST_CAUSES: Final = 3
-"""Chosen: so many faults are named that cost most."""
+MAX_CAUSES: Final = 3
+"""Chosen: the number of costliest faults that are named."""
 
 _NOTE: Final = (
     "In brackets: 95 % CI of the yearly mean. All designs meet the same incidents (paired), so\n"
@@ -31,119 +31,124 @@ _NAMES: Final = {
 }
 
 
-def saved(prices: Prices, tried: Variant, before: Variant) -> float:
-    """What a change saves a year; less than 0 if it costs more than it brings."""
-    minutes = tried.less("down_s", before).estimate / 60
-    return prices.minute * minutes - prices.host * (tried.hosts - before.hosts)
+def annual_saving(prices: Prices, variant: Variant, before: Variant) -> float:
+    """Return the money that a change saves a year; negative if it costs more than it saves."""
+    minutes = variant.less("down_s", before).estimate / 60
+    return prices.minute * minutes - prices.host * (variant.hosts - before.hosts)
 
 
-def describe_baseline(today: Variant) -> str:
-    """From which faults the downtime is; how much there is, later looks know better."""
-    total_s = today.mean_of("down_s")
-    causes = [one.name for one in today.faults if one.mean_of("down_s") > NOTABLE * total_s]
+def describe_baseline(baseline: Variant) -> str:
+    """Name the faults that cause most downtime. The amount is printed later, when it is precise."""
+    total_s = baseline.mean_of("down_s")
+    causes = [
+        fault.name for fault in baseline.faults if fault.mean_of("down_s") > NOTABLE * total_s
+    ]
     if not causes:
         return "No fault costs much downtime."
-    return f"Most of the downtime is from {join_words(causes[:MOST_CAUSES])}."
+    return f"Most of the downtime is from {join_words(causes[:MAX_CAUSES])}."
 
 
-def describe_year(today: Variant) -> str:
-    """What a year has without any change, as `sengu run` tells it."""
-    downtime = today.range_of("down_s").text(format_minutes)
+def describe_year(baseline: Variant) -> str:
+    """Describe the annual downtime of the unchanged design."""
+    downtime = baseline.range_of("down_s").text(format_minutes)
     return f"Today a year has {downtime} of downtime."
 
 
-def describe_result(tried: Variant, before: Variant) -> str:
-    """What a change brings, and what it costs, in a sentence."""
-    helped = tried.helped(before)
-    if not helped and tried.hosts >= before.hosts:
-        # It surely has less downtime than with the best change alone.
+def describe_result(variant: Variant, before: Variant) -> str:
+    """Describe the benefits and costs of a change."""
+    helped = variant.helped(before)
+    if not helped and variant.hosts >= before.hosts:
+        # It has significantly less downtime than the best change alone.
         helped = ["down_s"]
-    brings = [
-        f"{_format_harm(one, tried)} a year in place of {_amount(one, before)}" for one in helped
+    benefits = [
+        f"{_format_harm(harm, variant)} a year instead of {_amount(harm, before)}"
+        for harm in helped
     ]
-    brings += [
-        f"perhaps also {_format_harm(one, tried)} in place of {_amount(one, before)}"
-        for one in LEAST
-        if one not in helped and tried.may_help(one, before)
+    benefits += [
+        f"perhaps also {_format_harm(harm, variant)} instead of {_amount(harm, before)}"
+        for harm in LEAST
+        if harm not in helped and variant.may_help(harm, before)
     ]
-    costs = [*costs_of(tried, before)]
-    told = ", ".join(brings) or "nothing gets worse"
-    change = f"{tried.text} (a trade-off)" if tried.worse(before) else tried.text
-    return f"{change}: {told}." + (f" {capital('; '.join(costs))}." if costs else "")
+    costs = [*costs_of(variant, before)]
+    summary = ", ".join(benefits) or "nothing gets worse"
+    change = f"{variant.text} (a trade-off)" if variant.worse(before) else variant.text
+    return f"{change}: {summary}." + (f" {capital('; '.join(costs))}." if costs else "")
 
 
-def costs_of(tried: Variant, before: Variant) -> Iterator[str]:
-    """What a change costs, each in a few words."""
-    more = tried.hosts - before.hosts
+def costs_of(variant: Variant, before: Variant) -> Iterator[str]:
+    """Yield the costs of a change, each in a few words."""
+    more = variant.hosts - before.hosts
     if more:
-        yield f"{pluralise(abs(more), 'host')} {'more' if more > 0 else 'less'}"
-    if slower_ns := tried.slower_ns - before.slower_ns:
+        yield f"{pluralise(abs(more), 'host')} {'more' if more > 0 else 'fewer'}"
+    if slower_ns := variant.slower_ns - before.slower_ns:
         yield f"each write takes {short_number(slower_ns / NS_PER_S * 1000)} ms longer"
     needless = "needless_failovers"
-    if tried.mean_of(needless) > before.mean_of(needless) + 0.05:
+    if variant.mean_of(needless) > before.mean_of(needless) + 0.05:
         yield (
-            f"{tried.told(needless)} needless failovers a year in place of {before.told(needless)}"
+            f"{variant.told(needless)} needless failovers a year instead of {before.told(needless)}"
         )
-    for harm in tried.worse(before):
-        now, today = _amount(harm, tried), _amount(harm, before)
-        against = "slightly more than today" if now == today else f"today {today}"
-        yield f"{_format_harm(harm, tried)} a year, {against}"
-    yield from (one.price for one in tried.changes if one.price and one not in before.changes)
+    for harm in variant.worse(before):
+        now, baseline = _amount(harm, variant), _amount(harm, before)
+        against = "slightly more than today" if now == baseline else f"today {baseline}"
+        yield f"{_format_harm(harm, variant)} a year, {against}"
+    yield from (
+        change.price for change in variant.changes if change.price and change not in before.changes
+    )
 
 
-def describe_additions(number: int, beside: Sequence[Variant]) -> str:
-    """What brings no more once a change is made; empty if nothing was tried."""
-    if not beside:
+def describe_additions(number: int, redundant: Sequence[Variant]) -> str:
+    """List the changes that add nothing to the best one; empty if none was tried."""
+    if not redundant:
         return ""
-    named = "; ".join(_lower(one.changes[-1].text) for one in beside)
-    return f"With {number} done, these bring no less downtime: {named}."
+    named = "; ".join(_lower(variant.changes[-1].text) for variant in redundant)
+    return f"After change {number}, these reduce downtime no further: {named}."
 
 
-def describe_price(tried: Variant, before: Variant, prices: Prices) -> str:
-    """Whether a change pays for itself; empty without prices, or if it costs and saves nothing."""
-    money = round(saved(prices, tried, before))
-    told = f"{abs(money):,} {prices.currency}".strip()
+def describe_price(variant: Variant, before: Variant, prices: Prices) -> str:
+    """Say whether a change pays for itself; empty without prices or a net effect."""
+    money = round(annual_saving(prices, variant, before))
+    amount = f"{abs(money):,} {prices.currency}".strip()
     if money > 0:
-        return f" It pays for itself, and saves {told} a year."
-    return f" It costs {told} a year more than it saves." if money else ""
+        return f" It pays for itself, and saves {amount} a year."
+    return f" It costs {amount} a year more than it saves." if money else ""
 
 
-def describe_lesser(lesser: Sequence[Variant], before: Variant) -> str:
-    """What helps less than another change that costs no more; empty without any."""
-    if not lesser:
+def describe_dominated(dominated: Sequence[Variant], before: Variant) -> str:
+    """List the changes that help less than another at no lower cost; empty if there are none."""
+    if not dominated:
         return ""
     named = "; ".join(
-        f"{_lower(one.text)} "
-        f"({', '.join(_format_harm(harm, one) for harm in one.helped(before)[:1])})"
-        for one in lesser
+        f"{_lower(variant.text)} "
+        f"({', '.join(_format_harm(harm, variant) for harm in variant.helped(before)[:1])})"
+        for variant in dominated
     )
-    return f"These help too, and less: {named}."
+    return f"These also help, but less: {named}."
 
 
-def improvement_table(today: Variant, several: Sequence[Variant], prices: Prices) -> Table:
-    """A row for each change that helps: what a year has with it, and what it costs."""
+def improvement_table(baseline: Variant, variants: Sequence[Variant], prices: Prices) -> Table:
+    """Return a table with the annual harm and the costs of each helpful change."""
     heads = ["downtime", "2 masters", "writes lost", "needless failovers", "hosts", "slower writes"]
     priced = any(prices[:2])
     table = number_table("", [*heads, *(["saves a year"] * priced)], _NOTE)
-    for number, one in enumerate([today, *several]):
-        cells = [one.ranged(harm, "\n") for harm in HARMS]
-        cells.append(str(one.hosts))
+    for number, variant in enumerate([baseline, *variants]):
+        cells = [variant.ranged(harm, "\n") for harm in HARMS]
+        cells.append(str(variant.hosts))
         cells.append(
-            f"{short_number(one.slower_ns / NS_PER_S * 1000)} ms" if one.slower_ns else "-"
+            f"{short_number(variant.slower_ns / NS_PER_S * 1000)} ms" if variant.slower_ns else "-"
         )
         if priced:
-            cells.append(f"{saved(prices, one, today):,.0f}" if number else "")
+            cells.append(f"{annual_saving(prices, variant, baseline):,.0f}" if number else "")
         table.add_row(str(number) if number else "today", *cells)
     return table
 
 
-def _format_harm(harm: str, tried: Variant) -> str:
-    return _NAMES[harm].format(_amount(harm, tried))
+def _format_harm(harm: str, variant: Variant) -> str:
+    return _NAMES[harm].format(_amount(harm, variant))
 
 
-def _amount(harm: str, tried: Variant) -> str:
-    told = tried.told(harm)
-    return "no" if harm == "writes_lost" and told == "0" else told
+def _amount(harm: str, variant: Variant) -> str:
+    text = variant.told(harm)
+    return "no" if harm == "writes_lost" and text == "0" else text
 
 
 def _lower(text: str) -> str:

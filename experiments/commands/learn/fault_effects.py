@@ -133,7 +133,7 @@ def measure_effects(
             trials=moments,
             seed=trying.seed,
             workers=trying.workers,
-            finished=finished,
+            on_progress=finished,
         )
         found |= {result.fault: result.trials for result in results}
     return {

@@ -1,6 +1,6 @@
-"""The output of `sengu FILE`: what was read and which rules are broken, then the simulations.
+"""The output of `sengu FILE`: the input and its broken rules, then the simulations.
 
-Each part is printed as soon as it is known, so the simulator is imported only when it is needed.
+Each part is printed as soon as it is known, so the simulator is imported only when needed.
 """
 
 from __future__ import annotations
@@ -27,8 +27,8 @@ if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
     from sengu.experiments.api.designs import Design
 
-MOST_LINES: Final = 5
-"""Chosen: the broken rules, and the things not simulated, that are listed without ``--all``."""
+MAX_LINES: Final = 5
+"""Chosen: the broken rules and unsimulated settings that are listed without ``--all``."""
 
 
 class Printed(Answer):
@@ -66,36 +66,36 @@ def report_on(
         _check_files(deployment, everything=everything)
         place, design = written_design(deployment, out, words)
         designs[place] = design
-    for word, chosen in designs.items():
-        if chosen is not None:
+    for word, checked in designs.items():
+        if checked is not None:
             from sengu.experiments.commands.look.simulation import FirstLook
 
-            FirstLook(chosen, word, words if configs else [word], profile, workers).run(everything)
+            FirstLook(checked, word, words if configs else [word], profile, workers).run(everything)
     return Printed()
 
 
 def _not_simulated(deployment: Deployment, *, everything: bool) -> Iterator[str]:
-    """What the answers leave out comes before them."""
+    """Yield the list of files and settings that the simulation ignores."""
     try:
         lines = left_out(deployment)
     except SpecError:
         return  # reported after the broken rules
     if lines:
-        shown = lines if everything else _first(lines)
+        shown = lines if everything else _truncate(lines)
         yield Verbatim("\n".join(("Not simulated:", *(f"  {line}" for line in shown), "")))
 
 
 def _check_files(deployment: Deployment, *, everything: bool) -> None:
     """Print the rules that configuration files break."""
-    found = check_configs(
+    findings = check_configs(
         deployment.configs, deployment.sites, deployment.versions, places=deployment.places
     )
-    serious = [finding for finding in found if finding.rule.level != "notice"]
-    if everything or not found:
-        emit(*describe_findings(found, deployment))
+    serious = [finding for finding in findings if finding.rule.level != "notice"]
+    if everything or not findings:
+        emit(*describe_findings(findings, deployment))
     else:
-        emit(*map(Verbatim, _first([*map(as_headline, serious)])))
-        emit(f"{counted(found)}; --all explains each, and what to write instead")
+        emit(*map(Verbatim, _truncate([*map(as_headline, serious)])))
+        emit(f"{counted(findings)}; --all explains each, and what to write instead")
     for line in deployment.notes:
         print_status(line)
 
@@ -107,12 +107,17 @@ def _check_design(word: str, *, everything: bool) -> Design | None:
     if design is None:
         print_status(f"to simulate it: sengu run DESIGN --profile {quote(word)}")
         return None
-    found: Findings = check_design(design)
-    emit(*map(Verbatim, map(as_lines, found) if everything else _first([*map(as_headline, found)])))
+    findings: Findings = check_design(design)
+    emit(
+        *map(
+            Verbatim,
+            map(as_lines, findings) if everything else _truncate([*map(as_headline, findings)]),
+        )
+    )
     return design
 
 
-def _first(lines: Sequence[str]) -> list[str]:
-    if len(lines) <= MOST_LINES:
+def _truncate(lines: Sequence[str]) -> list[str]:
+    if len(lines) <= MAX_LINES:
         return [*lines]
-    return [*lines[: MOST_LINES - 1], f"and {len(lines) - MOST_LINES + 1} more (--all)"]
+    return [*lines[: MAX_LINES - 1], f"and {len(lines) - MAX_LINES + 1} more (--all)"]

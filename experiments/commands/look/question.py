@@ -33,12 +33,12 @@ def look(
 ) -> Printed:
     """Check and simulate configuration files or a design, on one screen.
 
-    Prints what was read, the settings that contradict each other, the three worst findings with
-    their causes and fixes, and the downtime a year. From configuration files, sengu builds a design
-    and saves it in the current folder as my-design.yaml.
+    Prints what was read, contradictory settings, a verdict, the three worst findings with their
+    causes and fixes, and the annual downtime. From configuration files, sengu builds a design and
+    saves it in the current directory as my-design.yaml.
 
     Args:
-        files: configuration files, folders, or a design.
+        files: configuration files, directories, or a design.
         sites, versions, clients, places: as for :func:`check`.
         out: where to write the design.
         everything: explain each broken rule, and print all findings, faults and numbers.

@@ -1,1 +1,1 @@
-"""One fault at a stated time, and what follows."""
+"""Trials: simulate scripted faults in a design at rest, and measure the consequences."""

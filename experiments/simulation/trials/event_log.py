@@ -1,4 +1,4 @@
-"""The trace of a trial from its first fault on, to look events up by name."""
+"""An index of a trial's trace by event name, from its first fault on."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from sengu.sim.trace import Record
 
 Value = float | int | str
 Milestones = dict[str, Value]
-"""The row of a trial: what happened when, and what came of it."""
+"""The result row of a trial: event times and outcome metrics."""
 
 
 class Event(NamedTuple):
-    """One event: seconds since the first fault, who logged it, and its own words."""
+    """An event: seconds since the first fault, the entity that logged it, and its fields."""
 
     at_s: float
     entity: str
@@ -22,7 +22,7 @@ class Event(NamedTuple):
 
 
 class EventLog:
-    """Events by name, each list in order of time."""
+    """Events by name, each list in chronological order."""
 
     def __init__(self, records: Iterable[Record], zero_ns: int) -> None:
         self._by_name: dict[str, list[Event]] = {}
@@ -33,7 +33,7 @@ class EventLog:
                 self._by_name.setdefault(record.event, []).append(event)
 
     def all(self, name: str, /, *, entity: str = "", **words: object) -> list[Event]:
-        """Return the events of a name, of one entity and with these words if given."""
+        """Return the events with this name, optionally filtered by entity and field values."""
         return [
             event
             for event in self._by_name.get(name, ())
@@ -42,12 +42,12 @@ class EventLog:
         ]
 
     def first(self, name: str, /, *, entity: str = "", **words: object) -> Event | None:
-        """Return the first such event, None if there is none."""
+        """Return the first matching event, or None."""
         return next(iter(self.all(name, entity=entity, **words)), None)
 
 
 def as_events(records: Iterable[Record], start_ns: int) -> list[dict[str, object]]:
-    """Return records of a trace for JSON, with their times in s since ``start_ns``."""
+    """Convert trace records for JSON, with times in seconds since ``start_ns``."""
     return [
         {
             "time_s": (record.time_ns - start_ns) / NS_PER_S,

@@ -1,7 +1,7 @@
-"""Faults as one writes them on a command line: ``down a01 at 60s for 10min``.
+"""Parse fault commands such as ``down a01 at 60s for 10min``.
 
-``docs/reference/faults.md`` lists them all, by :func:`usage`. Every wrong command raises ValueError
-with one line that names the word and what was meant.
+``docs/reference/faults.md`` is generated from :func:`usage`. An invalid command raises a one-line
+ValueError that names the offending word and suggests a correction.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ _EXAMPLE: Final[dict[Sort, str]] = {
     "group": "a01,west",
 }
 
-_CALLED_ELSE: Final = {
+_SYNONYMS: Final = {
     **dict.fromkeys(("crash", "fail", "die"), "kill for a program, down for a host"),
     **dict.fromkeys(("stop", "halt"), "down for a program, shutdown for a host"),
     "poweroff": "shutdown, which stops its programs first, or down, which cuts the power",
@@ -35,9 +35,9 @@ _CALLED_ELSE: Final = {
     **dict.fromkeys(("pause", "freeze"), "hang"),
     "failover": "switchover for a planned one; any other follows a fault, such as down",
 }
-"""What operators type who do not know the verbs."""
+"""Hints for common words that are not fault verbs."""
 
-# The words by which the options of a kind are given.
+# The keywords of each fault option.
 _WORDS: Final[dict[str, tuple[str, ...]]] = {
     "refuse": ("refuse",),
     "direction": ("inbound", "outbound"),
@@ -49,12 +49,12 @@ _WORDS: Final[dict[str, tuple[str, ...]]] = {
     "share": ("share",),
     "fenced": ("fenced",),
     "period_ns": ("every",),
-    # Nobody is there to be paged by what a script orders.
+    # Scripted faults page nobody.
     "noticed": (),
 }
 _VALUED: Final = frozenset({"for", "after", "by", "fsync", "p", "share", "every"})
 _TIMED: Final = frozenset({"for", "after", "fsync", "every"})
-_NEEDS_AS_IN: Final[dict[str, str]] = {
+_CLAUSE_EXAMPLES: Final[dict[str, str]] = {
     "for": "for 3s",
     "after": "after 1s",
     "factor": "by 10",
@@ -66,18 +66,18 @@ _NEEDS_AS_IN: Final[dict[str, str]] = {
 }
 
 LONGEST_NS: Final = 100 * YEAR_NS
-"""Chosen: far longer than any question, and short of what 64 bits of nanoseconds can number."""
+"""Chosen: longer than any useful script, and within the range of 64-bit nanoseconds."""
 
-MOST_CYCLES: Final = 10_000
-"""Chosen: the cycles of a flapping link that are simulated within a minute."""
+MAX_CYCLES: Final = 10_000
+"""Chosen: the number of cycles of a flapping link that takes about a minute to simulate."""
 
 
 @dataclass(frozen=True)
 class FaultCommand:
-    """A command that was understood; ``target`` is the full name (``s2@a02`` for ``s2``).
+    """A parsed fault command; ``target`` is the full name (``s2@a02`` for ``s2``).
 
-    ``lasts_ns``: 0 if the fault is over at once (kill), None if it lasts to the end of the run, or
-    as long as the host takes to boot (reboot).
+    ``lasts_ns`` is 0 for an instantaneous fault (kill). It is None for one that lasts until the end
+    of the run, or for the host's boot time (reboot).
     """
 
     kind: str
@@ -87,7 +87,7 @@ class FaultCommand:
     options: FaultOptions
 
     def schedule(self, board: FaultBoard, targets: Targets) -> None:
-        """Put this fault on the board; raises ValueError if the world lacks its target."""
+        """Schedule this fault; raise ValueError if the world lacks its target."""
         effect = effect_of(SCRIPT, self.kind, self.target, targets, self.options)
         lasts_ns = self.lasts_ns
         if lasts_ns is None and FAULT_KINDS[self.kind].duration == "a boot":
@@ -96,9 +96,9 @@ class FaultCommand:
 
 
 def parse_fault(text: str, names: TargetNames) -> FaultCommand:
-    """Return the fault that ``text`` orders, its target looked up among ``names``.
+    """Parse a fault command, and resolve its target among ``names``.
 
-    Raises ValueError, one line, for anything else than the grammar above.
+    Raises a one-line ValueError if the command is invalid.
     """
     words = text.split()
     try:
@@ -108,19 +108,19 @@ def parse_fault(text: str, names: TargetNames) -> FaultCommand:
 
 
 def usage(kind: str, sort: Sort) -> str:
-    """Return an example of a fault of this kind; what may be left out stands in brackets."""
+    """Return an example command for a fault kind, with optional clauses in brackets."""
     fault_kind, lasting = FAULT_KINDS[kind], _lasting_word(kind)
     clauses = [(lasting, fault_kind.duration == "needed")] if lasting else []
     clauses += [(option, (option,) in fault_kind.needs) for option in fault_kind.options]
     words = [kind, _example(kind, sort), "at 60s"]
     for name, needed in clauses:
-        if text := _NEEDS_AS_IN.get(name, "|".join(_WORDS.get(name, ()))):
+        if text := _CLAUSE_EXAMPLES.get(name, "|".join(_WORDS.get(name, ()))):
             words.append(text if needed else f"[{text}]")
     return " ".join(words)
 
 
 def option_words(options: FaultOptions) -> str:
-    """Return the words that give a fault these options, such as ``p 0.3``."""
+    """Return the clauses that set these options, such as ``p 0.3``."""
     words = []
     for option in options.given():
         value = getattr(options, option)
@@ -140,8 +140,8 @@ def _parse(words: list[str], names: TargetNames) -> FaultCommand:
     if verb not in FAULT_KINDS:
         near = did_you_mean(verb, sorted(FAULT_KINDS))
         hint = near or f"; the verbs are {', '.join(FAULT_KINDS)}"
-        if verb in _CALLED_ELSE:
-            hint = f"; write {_CALLED_ELSE[verb]}"
+        if verb in _SYNONYMS:
+            hint = f"; write {_SYNONYMS[verb]}"
         raise ValueError(f"unknown verb '{verb}'{hint}")
     if not rest or rest[0] == "at":
         example = _example(verb, next(iter(FAULT_KINDS[verb].rows)))
@@ -154,82 +154,82 @@ def _parse(words: list[str], names: TargetNames) -> FaultCommand:
     if len(rest) == 2:
         raise ValueError("'at' needs a time, such as 60s")
     at_ns = _duration("at", rest[2])
-    given = _clauses(verb, rest[3:])
-    lasts_ns, options = _lasts_ns(verb, given), _options(verb, given)
-    if options.period_ns and (lasts_ns or 0) > MOST_CYCLES * options.period_ns:
-        raise ValueError(f"a link flaps at most {MOST_CYCLES:,} times; make 'every' longer")
+    clauses = _clauses(verb, rest[3:])
+    lasts_ns, options = _lasts_ns(verb, clauses), _options(verb, clauses)
+    if options.period_ns and (lasts_ns or 0) > MAX_CYCLES * options.period_ns:
+        raise ValueError(f"a link flaps at most {MAX_CYCLES:,} times; make 'every' longer")
     return FaultCommand(verb, target.text, at_ns, lasts_ns, options)
 
 
 def _example(verb: str, sort: Sort) -> str:
-    """Return an example of what a fault of this kind strikes."""
+    """Return an example target for a fault kind."""
     programs = FAULT_KINDS[verb].programs
     return f"{programs[0]}@a01" if programs else _EXAMPLE[sort]
 
 
 def _lasting_word(verb: str) -> str | None:
-    """Return the word that says how long a fault of this kind lasts, if it lasts."""
+    """Return the keyword that introduces a fault's duration; None if it has none."""
     if FAULT_KINDS[verb].duration == "at once":
         return None
     return "after" if verb == "restart" else "for"
 
 
 def _clauses(verb: str, words: list[str]) -> dict[str, str]:
-    """Return the words after the time, each with its value (empty if it takes none)."""
+    """Parse the clauses after the time; a keyword without a value maps to an empty string."""
     lasting = _lasting_word(verb)
     possible = [lasting] if lasting else []
     possible += [word for option in FAULT_KINDS[verb].options for word in _WORDS[option]]
-    every_word = {"for", "after", *(word for several in _WORDS.values() for word in several)}
-    given: dict[str, str] = {}
-    left = list(words)
-    while left:
-        word = left.pop(0)
+    every_word = {"for", "after", *(word for keywords in _WORDS.values() for word in keywords)}
+    clauses: dict[str, str] = {}
+    remaining = list(words)
+    while remaining:
+        word = remaining.pop(0)
         if word not in possible:
             takes = f"it takes {', '.join(possible)}" if possible else "it takes nothing more"
             if word in every_word:
                 raise ValueError(f"'{word}' does not go with {verb}; {takes}")
             hint = did_you_mean(word, sorted(possible)) or f"; {takes}"
             raise ValueError(f"unknown word '{word}'{hint}")
-        if word in given:
+        if word in clauses:
             raise ValueError(f"'{word}' is there twice")
-        given[word] = ""
+        clauses[word] = ""
         if word in _VALUED:
-            if not left or left[0] in every_word:
-                raise ValueError(f"'{word}' needs a value, such as {_as_in(verb, word)}")
-            given[word] = left.pop(0)
+            if not remaining or remaining[0] in every_word:
+                raise ValueError(f"'{word}' needs a value, such as {_clause_example(verb, word)}")
+            clauses[word] = remaining.pop(0)
         if word in _TIMED:
-            # Read at once, so that "10 min" is told that 10 has no unit, not that min is unknown.
-            _duration(word, given[word])
-    return given
+            # Parse now, so that "10 min" is reported as a missing unit, not as an unknown word.
+            _duration(word, clauses[word])
+    return clauses
 
 
-def _as_in(verb: str, word: str) -> str:
-    """Return an example of the clause that this word begins."""
+def _clause_example(verb: str, word: str) -> str:
+    """Return an example of the clause that begins with this keyword."""
     names = [option for option in FAULT_KINDS[verb].options if word in _WORDS[option]]
-    return _NEEDS_AS_IN[names[0] if names else word]
+    return _CLAUSE_EXAMPLES[names[0] if names else word]
 
 
-def _lasts_ns(verb: str, given: dict[str, str]) -> int | None:
+def _lasts_ns(verb: str, clauses: dict[str, str]) -> int | None:
     word = _lasting_word(verb)
     if word is None:
         return 0
-    if word not in given:
+    if word not in clauses:
         if FAULT_KINDS[verb].duration == "needed":
-            raise ValueError(f"{verb} needs '{word}', such as {_NEEDS_AS_IN[word]}")
+            raise ValueError(f"{verb} needs '{word}', such as {_CLAUSE_EXAMPLES[word]}")
         return None
-    return _positive(word, given[word])
+    return _positive(word, clauses[word])
 
 
-def _options(verb: str, given: dict[str, str]) -> FaultOptions:
+def _options(verb: str, clauses: dict[str, str]) -> FaultOptions:
     kind = FAULT_KINDS[verb]
-    lacking = [
-        " or ".join(f"'{_NEEDS_AS_IN[need]}'" for need in group)
+    missing = [
+        " or ".join(f"'{_CLAUSE_EXAMPLES[need]}'" for need in group)
         for group in kind.needs
-        if not any(word in given for need in group for word in _WORDS[need])
+        if not any(word in clauses for need in group for word in _WORDS[need])
     ]
-    if lacking:
-        raise ValueError(f"{verb} needs more words, such as {' and '.join(lacking)}")
-    if "inbound" in given and "outbound" in given:
+    if missing:
+        raise ValueError(f"{verb} needs more words, such as {' and '.join(missing)}")
+    if "inbound" in clauses and "outbound" in clauses:
         raise ValueError("'inbound' and 'outbound' together are both ways; leave both out")
     readers: dict[str, Callable[[str, str], object]] = {
         "refuse": _flag,
@@ -244,10 +244,10 @@ def _options(verb: str, given: dict[str, str]) -> FaultOptions:
         "period_ns": _positive,
     }
     values = {
-        option: readers[option](word, given[word])
+        option: readers[option](word, clauses[word])
         for option in kind.options
         for word in _WORDS[option]
-        if word in given
+        if word in clauses
     }
     return FaultOptions(**values)  # type: ignore[arg-type]
 

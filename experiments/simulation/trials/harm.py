@@ -1,7 +1,7 @@
 """Harm to each data store at the end of a trial: split brain and lost writes.
 
-Some acknowledged writes still exist then, but where nobody will read them: on a server that another
-one has replaced. They are lost as soon as it copies the new master.
+Some acknowledged writes still exist at that time, but only on a server that has been replaced. They
+count as lost, because that server will discard them when it follows the new master.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from sengu.models.base.stores.store import Store
 from sengu.sim.clock import to_seconds
 from sengu.sim.metering import StateMeter
 
-_MANY: Final = 1.5
-"""A single write that was on its way when a master died is not worth a sentence."""
+_MIN_REPORTED: Final = 1.5
+"""The smallest count that is reported: a single write in flight is not."""
 
-_NONE: Final = 0.001
-"""Less than that is no chance to lose a write, but rounding."""
+_ROUNDING_ERROR: Final = 0.001
+"""A smaller count is a rounding error, not a probability of losing a write."""
 
 
 class Harm(NamedTuple):
@@ -29,12 +29,12 @@ class Harm(NamedTuple):
     Attributes:
         store: its name.
         two_masters_s: how long two of its servers would have acknowledged a write.
-        lost: acknowledged writes that are lost, or will be as things stand.
-        lost_at_worst: the same if the wrong one of two masters stays. While both take writes,
-            nobody knows which one that is, and ``lost`` is the smaller side.
-        only_on: acknowledged writes that a single server has, by its address: one that is down,
-            that has been replaced, or that is one of two masters.
-        where: the same in words; empty if there are none.
+        lost: acknowledged writes that are lost, or will be unless someone recovers them.
+        lost_at_worst: the loss if the master with more writes is discarded. While both accept
+            writes the survivor is unknown, and ``lost`` assumes the smaller loss.
+        only_on: acknowledged writes that exist on a single server, by address. That server is
+            down, has been replaced, or is one of two masters.
+        where: a description of ``only_on``; empty if there are no such writes.
     """
 
     store: str
@@ -46,7 +46,7 @@ class Harm(NamedTuple):
 
     @property
     def row(self) -> dict[str, object]:
-        """The same as plain values, without the words."""
+        """The numeric fields, as plain values."""
         return {
             "two_masters_s": self.two_masters_s,
             "lost_in_the_end": self.lost,
@@ -56,44 +56,48 @@ class Harm(NamedTuple):
 
 
 def harm_of(trial: Trial) -> list[Harm]:
-    """What each data store has suffered in a trial that is over; a cluster is one store."""
+    """Return the harm to each data store in a finished trial; a cluster counts as one store."""
     managers, design = trial.world.managers, trial.config.design
     parts = {name: design.parts_of(name) for name in design.stores}
     return [
-        _joined(name, [_of_store(trial, managers[one]) for one in several])
-        for name, several in parts.items()
+        _merge_shards(name, [_store_harm(trial, managers[shard]) for shard in shards])
+        for name, shards in parts.items()
     ]
 
 
-def _joined(name: str, parts: Sequence[Harm]) -> Harm:
-    only_on = {address: count for one in parts for address, count in one.only_on.items()}
+def _merge_shards(name: str, parts: Sequence[Harm]) -> Harm:
+    only_on = {address: count for part in parts for address, count in part.only_on.items()}
     return Harm(
         name,
-        max(one.two_masters_s for one in parts),
-        sum(one.lost for one in parts),
-        sum(one.lost_at_worst for one in parts),
+        max(part.two_masters_s for part in parts),
+        sum(part.lost for part in parts),
+        sum(part.lost_at_worst for part in parts),
         only_on,
-        "; ".join(one.where for one in parts if one.where),
+        "; ".join(part.where for part in parts if part.where),
     )
 
 
-def _of_store(trial: Trial, manager: Manager) -> Harm:
+def _store_harm(trial: Trial, manager: Manager) -> Harm:
     store = manager.store
-    masters = [one for one in store.accepting if not manager.superseded(one)]
-    rivals = _rivals(store) if store.accepting and len(masters) != 1 else {}
+    masters = [server for server in store.accepting if not manager.superseded(server)]
+    rivals = _divergent_writes(store) if store.accepting and len(masters) != 1 else {}
     if not store.accepting:
-        # A new master that refuses writes for now has replaced the old one all the same.
+        # A new master has replaced the old one even if it refuses writes for now.
         running = (server for server in store.servers.values() if server.process.running)
-        masters = [one for one in running if one.is_master and not manager.superseded(one)]
+        masters = [
+            server for server in running if server.is_master and not manager.superseded(server)
+        ]
     survivors = masters or store.spares
-    found = rivals or (store.left_on(survivors) if survivors else {})
-    stays = (max(rivals.values()), min(rivals.values())) if rivals else (0.0, 0.0)
+    stranded = rivals or (store.left_on(survivors) if survivors else {})
+    surviving = (max(rivals.values()), min(rivals.values())) if rivals else (0.0, 0.0)
     counted = store.lost_once_left or not (store.accepting or masters)
-    least, most = (store.lost + (0.0 if counted else sum(found.values()) - one) for one in stays)
+    least, most = (
+        store.lost + (0.0 if counted else sum(stranded.values()) - count) for count in surviving
+    )
     acked = sum(
         trial.servers[address].acked(trial.start_ns, trial.end_ns) for address in store.servers
     )
-    only_on = {address: count for address, count in found.items() if count >= _MANY}
+    only_on = {address: count for address, count in stranded.items() if count >= _MIN_REPORTED}
     counts = {
         address: f"{round(count):,} are only on {address}" for address, count in only_on.items()
     }
@@ -101,8 +105,8 @@ def _of_store(trial: Trial, manager: Manager) -> Harm:
         where = f"{join_words([*counts.values()])}, and only one master can stay" if counts else ""
     else:
         where = "; ".join(
-            f"{said}, {_fate(store, address, replaced=bool(masters))}"
-            for address, said in counts.items()
+            f"{text}, {_describe_fate(store, address, replaced=bool(masters))}"
+            for address, text in counts.items()
         )
     return Harm(
         store.name,
@@ -114,22 +118,24 @@ def _of_store(trial: Trial, manager: Manager) -> Harm:
     )
 
 
-def _rivals(store: Store) -> dict[str, float]:
-    """What each of several masters has alone: those that accept writes, and those that did."""
-    found = {
-        one.address: store.has_alone(
-            one, [other for other in store.servers.values() if other is not one]
+def _divergent_writes(store: Store) -> dict[str, float]:
+    """Return the writes that only one master has, for each current or former master."""
+    exclusive = {
+        server.address: store.has_alone(
+            server, [other for other in store.servers.values() if other is not server]
         )
-        for one in store.servers.values()
-        if one.is_master or one in store.accepting
+        for server in store.servers.values()
+        if server.is_master or server in store.accepting
     }
-    accepting = {one.address for one in store.accepting}
+    accepting = {server.address for server in store.accepting}
     return {
-        address: count for address, count in found.items() if address in accepting or count >= _MANY
+        address: count
+        for address, count in exclusive.items()
+        if address in accepting or count >= _MIN_REPORTED
     }
 
 
-def _fate(store: Store, address: str, *, replaced: bool) -> str:
+def _describe_fate(store: Store, address: str, *, replaced: bool) -> str:
     halt = store.servers[address].process.halt
     if not replaced:
         return f"which is {halt}"
@@ -139,59 +145,57 @@ def _fate(store: Store, address: str, *, replaced: bool) -> str:
 
 
 class AffectedApplications:
-    """Notes in a trial which applications were not served.
-
-    Attributes:
-        names: theirs; none if all of the design were struck alike.
-    """
+    """Records which applications were down during a trial."""
 
     def __init__(self) -> None:
-        self._found: set[str] = set()
+        self._affected: set[str] = set()
         self._all: frozenset[str] = frozenset()
 
     def attach(self, trial: Trial) -> None:
-        """Take note from now on."""
+        """Start recording."""
         service = trial.world.service
         self._all = frozenset(service.applications)
-        nobody: tuple[str, ...] = ()
+        initial: tuple[str, ...] = ()
         meter = StateMeter(
-            trial.world.kernel, "harm/struck", lambda: tuple(service.failing), initial=nobody
+            trial.world.kernel, "harm/struck", lambda: tuple(service.failing), initial=initial
         )
-        meter.listen(lambda names, start_ns, end_ns: self._found.update(names))
+        meter.listen(lambda names, start_ns, end_ns: self._affected.update(names))
         self._meter = meter
 
     @property
     def names(self) -> list[str]:
-        """Those that were not served, if others were."""
+        """The applications that were down; empty if all of them were."""
         self._meter.close()
-        return sorted(self._found) if self._found < self._all else []
+        return sorted(self._affected) if self._affected < self._all else []
 
 
-def describe_classes(trial: Trial, harm: Sequence[Harm], struck: Sequence[str] = ()) -> str:
-    """How long the trial had each class; of several stores which one had two masters, and of
-    several applications which ones, ``struck``, were down.
+def describe_classes(trial: Trial, harm: Sequence[Harm], affected: Sequence[str] = ()) -> str:
+    """Describe the time spent in each availability class.
+
+    With several stores, name those with a split brain. ``affected`` names the applications that
+    were down, if only some were.
     """
-    double = {one.store: one.two_masters_s for one in harm if one.two_masters_s}
-    whose = {"split-brain": [*double] if len(harm) > 1 else [], "down": [*struck]}
-    named = {name: f" ({join_words(some)})" for name, some in whose.items() if some}
+    split = {store.store: store.two_masters_s for store in harm if store.two_masters_s}
+    subjects = {"split-brain": [*split] if len(harm) > 1 else [], "down": [*affected]}
+    named = {name: f" ({join_words(names)})" for name, names in subjects.items() if names}
     return ", ".join(
-        f"{name} {held_s:.1f} s{named.get(name, '')}"
-        for name, held_s in trial.class_seconds().items()
+        f"{name} {seconds:.1f} s{named.get(name, '')}"
+        for name, seconds in trial.class_seconds().items()
     )
 
 
-def _counted(lost: float, sign: str = "") -> str:
-    """A number of lost writes; a part of one is the chance that one was on its way."""
-    return "0 or 1" if _NONE < lost < 1 else f"{lost:{sign}.0f}"
+def _format_count(lost: float, sign: str = "") -> str:
+    """Format a number of lost writes; a fraction is the probability that one was in flight."""
+    return "0 or 1" if _ROUNDING_ERROR < lost < 1 else f"{lost:{sign}.0f}"
 
 
 def describe_lost_writes(harm: Sequence[Harm]) -> str:
-    """What the result of a trial says of lost writes: how many, of which store, and where."""
-    least, most = sum(one.lost for one in harm), sum(one.lost_at_worst for one in harm)
-    said = _counted(least) if most - least < _MANY else f"{least:.0f} to {most:.0f}"
-    said += " acknowledged writes lost"
-    if len(harm) > 1 and most > _NONE:
-        each = [f"{_counted(one.lost, ',')} of {one.store}" for one in harm]
-        said += f" ({', '.join(each)})"
-    where = "; ".join(one.where for one in harm if one.where)
-    return f"{said}{':' if most >= 1 else ', but'} {where}" if where else said
+    """Describe the lost writes of a trial: how many, in which store, and on which server."""
+    least, most = sum(store.lost for store in harm), sum(store.lost_at_worst for store in harm)
+    text = _format_count(least) if most - least < _MIN_REPORTED else f"{least:.0f} to {most:.0f}"
+    text += " acknowledged writes lost"
+    if len(harm) > 1 and most > _ROUNDING_ERROR:
+        each = [f"{_format_count(store.lost, ',')} of {store.store}" for store in harm]
+        text += f" ({', '.join(each)})"
+    where = "; ".join(store.where for store in harm if store.where)
+    return f"{text}{':' if most >= 1 else ', but'} {where}" if where else text

@@ -1,4 +1,4 @@
-"""A minute in which nothing goes wrong: it tells whether a design works at all."""
+"""Simulate one minute without faults, to check that a design works at all."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ _LASTS_NS: Final = 60 * NS_PER_S
 
 
 class Failure(NamedTuple):
-    """The reason why a design fails without any fault, and the path of the deciding key."""
+    """The reason why a design fails without any fault, and the path of the key responsible."""
 
     reason: str
     path: tuple[str, ...]
 
 
 def failure_without_faults(design: DesignSpec) -> Failure | None:
-    """Why users are down, or two masters write, though nothing went wrong; None if all is well."""
+    """Return why a design is down or split without any fault; None if it is healthy."""
     world = run_trial(TrialConfig(design, (), _LASTS_NS)).world
     if world.service.second not in ("down", "split-brain"):
         return None
@@ -51,7 +51,7 @@ def _failure(
 
 
 def _place_of(design: DesignSpec, store: str, option: str) -> tuple[str, ...]:
-    """The path to an option of a store, in whichever block has it."""
+    """Return the path of a store's option, in whichever block defines it."""
     for key in type(design).model_fields:
         block = getattr(design, key)
         if option and isinstance(block, Mapping) and hasattr(block.get(store), option):

@@ -1,4 +1,4 @@
-"""Many trials of one design at rest: each begins where the one before it began."""
+"""Run many trials of one design, each from the same checkpoint."""
 
 from __future__ import annotations
 
@@ -18,19 +18,19 @@ from sengu.experiments.simulation.trials.trial import (
 
 
 class TrialRunner:
-    """A design at rest that is struck by one script after the other.
+    """Runs fault scripts against a design at rest, one after another.
 
-    Each trial is what `run_trial` would make of the same order. What it holds is valid until the
-    next one begins, as both happen in the same world. ``names``: what faults may strike there.
+    Each trial gives the same result as `run_trial`. All trials share one world, so a result is
+    valid only until the next trial begins. ``names`` lists the possible fault targets.
     """
 
-    def __init__(self, order: TrialConfig, *attach: Attach) -> None:
-        self._order = order
-        self._beginning = Beginning(partial(_settled, order, *attach))
+    def __init__(self, config: TrialConfig, *attach: Attach) -> None:
+        self._config = config
+        self._beginning = Beginning(partial(_settled, config, *attach))
         self.names = self._beginning.again().world.targets.names
 
     def at_rest(self) -> Trial:
-        """Put the world back to where nothing has happened, for whoever does more than a script."""
+        """Reset the world to its checkpoint, for callers that drive the trial themselves."""
         return self._beginning.again()
 
     def run(self, faults: tuple[FaultCommand, ...], until_ns: int) -> Trial:
@@ -38,11 +38,11 @@ class TrialRunner:
         trial = self.at_rest()
         collect_after_trial()
         return inject_faults(
-            replace(trial, config=replace(self._order, faults=faults, until_ns=until_ns))
+            replace(trial, config=replace(self._config, faults=faults, until_ns=until_ns))
         )
 
 
-def _settled(order: TrialConfig, *attach: Attach) -> Trial:
-    trial = trial_at_rest(order, *attach)
+def _settled(config: TrialConfig, *attach: Attach) -> Trial:
+    trial = trial_at_rest(config, *attach)
     trial.world.kernel.settle()
     return trial

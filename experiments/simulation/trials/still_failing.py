@@ -1,4 +1,4 @@
-"""Diagnose what still fails at the end of a trial, when the state has settled unhealthy."""
+"""Diagnose what is still failing at the end of a trial."""
 
 from __future__ import annotations
 
@@ -10,22 +10,22 @@ from sengu.models.application.application import Application
 from sengu.models.application.pool import Pool
 
 FAILING: Final[frozenset[SecondClass]] = frozenset({"down", "degraded", "split-brain"})
-"""The classes of a second in which users lack something now, or lose it later."""
+"""The availability classes in which requests fail, or writes will be lost later."""
 
 
 def still_failing(world: World) -> dict[str, str]:
-    """Why requests fail or will be lost now, by the path of each instance to which that happens.
+    """Return why requests fail or writes will be lost, by the path of each affected process.
 
-    Of two masters, too, however content users are: what one of them takes will be lost. Nothing
-    while users get what they want, whatever instances are dead.
+    Also reports a split brain that users do not notice. Dead instances are not reported while all
+    requests succeed.
     """
     if world.service.second not in FAILING:
         return {}
-    reasons = {one.process.path: _reason(world, one) for one in world.instances}
+    reasons = {instance.process.path: _reason(world, instance) for instance in world.instances}
     masters = {
-        one.address: "both accept writes"
+        server.address: "both accept writes"
         for store in world.stores.values()
-        for one in (store.accepting if len(store.accepting) > 1 else ())
+        for server in (store.accepting if len(store.accepting) > 1 else ())
     }
     return masters | {path: reason for path, reason in reasons.items() if reason}
 
@@ -46,7 +46,7 @@ def _reason(world: World, instance: Application) -> str:
 
 
 def _unknown_name(world: World, target: str, lookup: str | None) -> str:
-    """Why a name in the design never resolves to a server, if it does not."""
+    """Return why a lookup name in the design never resolves; empty if it does."""
     design, consul = world.service.design, world.consul
     if lookup is None or consul is None or consul.dns.answer(lookup, min(consul.agents)).addresses:
         return ""
@@ -62,8 +62,10 @@ def _reason_of_pool(world: World, pool: Pool) -> str:
     if server is None:
         if unknown := _unknown_name(world, pool.store, pool.spec.lookup):
             return unknown
-        found = " or ".join(one.address for one in pool.resolution.servers)
-        return f"no connection to {found}" if found else f"no master of {pool.store} is found"
+        addresses = " or ".join(candidate.address for candidate in pool.resolution.servers)
+        return (
+            f"no connection to {addresses}" if addresses else f"no master of {pool.store} is found"
+        )
     if pool.writes_to is not None:
         replaced = world.managers[pool.store].superseded(server)
         return f"writes to {server.address}, which has been replaced" if replaced else ""

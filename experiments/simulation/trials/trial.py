@@ -1,9 +1,8 @@
-"""One trial: a design to which nothing happens but the faults that were ordered.
+"""One trial: a design that suffers only the scripted faults.
 
-Before the clock of the script starts, the world has been at rest for a while that is drawn anew
-for each replication. Whatever is done periodically (PINGs, INFO, timers, checks) therefore stands
-at a random point of its cycle when a fault strikes at its stated time, even in a design that says
-how its Sentinels were started.
+Before the script starts, the world rests for a random time that differs between replications. Every
+periodic activity (PINGs, INFO, timers, checks) is therefore at a random phase when a fault occurs,
+even if the design states when its Sentinels were started.
 """
 
 from __future__ import annotations
@@ -44,7 +43,7 @@ _RESTART_NS: Final = 600 * NS_PER_S
 class TrialConfig:
     """The parameters of a trial; fault times and ``until_ns`` count from the script's start.
 
-    ``people``: who is on call; None: nobody.
+    ``people``: the operators on call, if any.
     """
 
     design: DesignSpec
@@ -57,7 +56,7 @@ class TrialConfig:
 
     @property
     def first_fault_ns(self) -> int:
-        """When the first fault strikes, ns since the start of the script (0 without faults)."""
+        """The time of the first fault, ns since the start of the script (0 without faults)."""
         return min((fault.at_ns for fault in self.faults), default=0)
 
 
@@ -83,34 +82,34 @@ class ServerMeter:
 
     @property
     def accepting(self) -> list[tuple[int, int]]:
-        """When it accepted writes: intervals (start, end) in ns, in order."""
+        """The intervals (start, end) in which it accepted writes, in ns and in order."""
         return [(start_ns, end_ns) for accepts, start_ns, end_ns in self._accepts if accepts]
 
     def acked(self, start_ns: int, end_ns: int) -> float:
-        """Return how many writes it acknowledged between two times, by its clients' rates."""
+        """Return the writes that it acknowledged between two times, from its clients' rates."""
         return sum(
             rate * max(0, min(end, end_ns) - max(start, start_ns)) / NS_PER_S
             for rate, start, end in self._acked
         )
 
     def acks_from(self, at_ns: int) -> int | None:
-        """Return when, from ``at_ns`` on, it first acknowledged a write, ns; None if never."""
+        """Return the first time from ``at_ns`` on at which it acknowledged a write, or None."""
         return _first_from(at_ns, self._acked)
 
     def accepts_from(self, at_ns: int) -> int | None:
-        """Return when, from ``at_ns`` on, it first accepted writes, ns; None if never."""
+        """Return the first time from ``at_ns`` on at which it accepted writes, or None."""
         return _first_from(at_ns, self._accepts)
 
 
-def _first_from(at_ns: int, held: Iterable[tuple[float, int, int]]) -> int | None:
-    """Return when, from ``at_ns`` on, something was first above 0."""
-    later = (start_ns for value, start_ns, end_ns in held if value > 0 and end_ns > at_ns)
+def _first_from(at_ns: int, intervals: Iterable[tuple[float, int, int]]) -> int | None:
+    """Return the first time from ``at_ns`` on at which a meter's value was positive."""
+    later = (start_ns for value, start_ns, end_ns in intervals if value > 0 and end_ns > at_ns)
     return next((max(start_ns, at_ns) for start_ns in later), None)
 
 
 @dataclass(frozen=True)
 class Trial:
-    """A world under a script. ``start_ns`` is the kernel's time at which the script starts."""
+    """A world that runs a fault script. ``start_ns`` is the kernel time of the script's start."""
 
     config: TrialConfig
     world: World
@@ -121,12 +120,12 @@ class Trial:
 
     @property
     def fault_ns(self) -> int:
-        """The kernel's time of the first fault."""
+        """The kernel time of the first fault."""
         return self.start_ns + self.config.first_fault_ns
 
     @property
     def end_ns(self) -> int:
-        """The kernel's time of the end."""
+        """The kernel time of the trial's end."""
         return self.start_ns + self.config.until_ns
 
     @property
@@ -136,13 +135,13 @@ class Trial:
 
     @property
     def old_master(self) -> str:
-        """The address of the master that the design begins with."""
+        """The address of the design's initial master."""
         return self.store.first_master.address if self.store is not None else ""
 
     @property
     def writes_lost(self) -> float:
-        """The acknowledged writes of the script that are lost; those before its start are not."""
-        acked = sum(one.acked(self.start_ns, self.end_ns) for one in self.servers.values())
+        """The acknowledged writes that were lost, excluding those from before the script."""
+        acked = sum(meter.acked(self.start_ns, self.end_ns) for meter in self.servers.values())
         return min(self.recorder.writes_lost, acked)
 
     def since_start_s(self, at_ns: int) -> float:
@@ -150,27 +149,27 @@ class Trial:
         return (at_ns - self.start_ns) / NS_PER_S
 
     def class_seconds(self) -> dict[SecondClass, float]:
-        """Return how many seconds of the script had each class, s."""
-        held: dict[SecondClass, float] = {}
+        """Return the seconds that the script spent in each availability class."""
+        seconds: dict[SecondClass, float] = {}
         for second, start_ns, end_ns in self.classes:
-            shown_ns = min(end_ns, self.end_ns) - max(start_ns, self.start_ns)
-            if shown_ns > 0:
-                held[second] = held.get(second, 0.0) + to_seconds(shown_ns)
-        return held
+            overlap_ns = min(end_ns, self.end_ns) - max(start_ns, self.start_ns)
+            if overlap_ns > 0:
+                seconds[second] = seconds.get(second, 0.0) + to_seconds(overlap_ns)
+        return seconds
 
 
 Attach = Callable[[Trial], object]
-"""Called with a trial that is built and has not begun: adds meters, or somebody who reacts."""
+"""A hook that receives a trial before it starts, to add meters or actors."""
 
 
 @cache
 def no_faults() -> ProfileSpec:
-    """Return the profile under which nothing goes wrong by itself."""
+    """Return the profile without random faults."""
     return load_profile("no-faults")[1]
 
 
 def names_of(design: DesignSpec) -> TargetNames:
-    """Return what faults of a design's script may strike."""
+    """Return the possible fault targets of a design."""
     return build_world(design, no_faults(), Kernel(), traced=False).targets.names
 
 
@@ -183,21 +182,21 @@ def runs_on_ns(design: DesignSpec, command: FaultCommand) -> int:
 
 
 def parse_script(design: DesignSpec, texts: tuple[str, ...]) -> tuple[FaultCommand, ...]:
-    """Return the faults that texts order for a design; raises ValueError, one line, if wrong."""
+    """Parse fault commands for a design; raise a one-line ValueError if one is invalid."""
     names = names_of(design)
     return tuple(parse_fault(text, names) for text in texts)
 
 
-def run_trial(order: TrialConfig, *attach: Attach) -> Trial:
+def run_trial(config: TrialConfig, *attach: Attach) -> Trial:
     """Run one trial to its end; raises ValueError for a fault whose target does not exist."""
-    return inject_faults(trial_at_rest(order, *attach))
+    return inject_faults(trial_at_rest(config, *attach))
 
 
-def trial_at_rest(order: TrialConfig, *attach: Attach) -> Trial:
-    """Return a trial with its meters, in which nothing has happened and no fault is to come."""
-    profile = no_faults().model_copy(update={"people": order.people})
-    numbers = order.seed, order.replication
-    run = RunOrder("", order.design, "", profile, *numbers, engine=order.engine)
+def trial_at_rest(config: TrialConfig, *attach: Attach) -> Trial:
+    """Build a trial with its meters, without scheduling any fault."""
+    profile = no_faults().model_copy(update={"people": config.people})
+    numbers = config.seed, config.replication
+    run = RunOrder("", config.design, "", profile, *numbers, engine=config.engine)
     world, recorder = recorded(run, traced=True)
     kernel = world.kernel
     rest_ns = kernel.stream("inject", "rest").between(0, REST_NS)
@@ -206,15 +205,15 @@ def trial_at_rest(order: TrialConfig, *attach: Attach) -> Trial:
         for name, store in world.stores.items()
         for address, server in store.servers.items()
     }
-    trial = Trial(order, world, recorder, servers, rest_ns, recorder.classes.keep())
+    trial = Trial(config, world, recorder, servers, rest_ns, recorder.classes.keep())
     _trace_calls(world)
-    for call in attach:
-        call(trial)
+    for hook in attach:
+        hook(trial)
     return trial
 
 
 def _trace_calls(world: World) -> None:
-    """Have the trace say when calls from one application to another fail, in whole or in part."""
+    """Add trace events for calls between applications that fail, fully or partly."""
 
     def listen(instance: Application, call: Call) -> None:
         def failing() -> float:
@@ -234,7 +233,7 @@ def _trace_calls(world: World) -> None:
 
 
 def inject_faults(trial: Trial) -> Trial:
-    """Let the ordered faults strike, and run the trial to its end."""
+    """Schedule the trial's faults, and run it to its end."""
     world = trial.world
     for fault in trial.config.faults:
         at_ns = trial.start_ns + fault.at_ns

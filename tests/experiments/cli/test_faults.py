@@ -1,4 +1,4 @@
-"""``sengu faults`` as a check of a change: what it prints, and its exit code."""
+"""The output and exit code of ``sengu faults`` as a CI check."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ QUICK = ["--repeat", "1", "--workers", "1"]
 DESIGN = "sentinel-2-hosts"
 
 
-def test_the_exit_code_says_whether_service_is_away_too_long(
+def test_a_long_outage_fails_the_check(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     """A pull request would pass that makes an outage of an hour possible."""
     assert main(["faults", DESIGN, *QUICK, "--max-down", "60s"]) == 1
     captured = capsys.readouterr()
     assert "sengu inject sentinel-2-hosts --fault 'down a at 60s for 30min'" in captured.out
-    assert captured.err.startswith("sengu: service is away for more than 60s after down a, ")
+    assert captured.err.startswith("sengu: service is down for more than 60s after down a, ")
     assert main(["faults", DESIGN, *QUICK, "--against", DESIGN, "--max-down", "60s"]) == 0
     assert "nothing is worse" in capsys.readouterr().out
 
 
 @pytest.mark.slow
 def test_all_faults_are_in_the_files(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Whoever goes on with another tool would have less than the terminal shows."""
+    """Exported files would contain less than the terminal shows."""
     table, picture = tmp_path / "faults.csv", tmp_path / "faults.png"
     words = ["--csv", str(table), "--figure", str(picture), "--json"]
     assert main(["faults", DESIGN, *QUICK, *words]) == 0
@@ -39,7 +39,7 @@ def test_all_faults_are_in_the_files(tmp_path: Path, capsys: pytest.CaptureFixtu
 
 
 @pytest.mark.parametrize(
-    ("words", "said"),
+    ("words", "message"),
     [
         (["--against", "deck-redys"], "did you mean 'deck-redis'?"),
         (["--max-down", "60"], "--max-down: "),
@@ -47,11 +47,11 @@ def test_all_faults_are_in_the_files(tmp_path: Path, capsys: pytest.CaptureFixtu
         (["--figure", "faults.gif"], "--figure: "),
     ],
 )
-def test_mistakes_are_told_before_anything_is_tried(
-    words: list[str], said: str, capsys: pytest.CaptureFixture[str]
+def test_invalid_arguments_fail_before_simulating(
+    words: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Who waits half a minute should not learn then that an option was wrong."""
+    """Users would wait half a minute to learn that an option is invalid."""
     assert main(["faults", "deck-full", "--repeat", "1000000", *words]) == 2
     captured = capsys.readouterr()
-    assert said in captured.err
+    assert message in captured.err
     assert captured.err.count("\n") == 1

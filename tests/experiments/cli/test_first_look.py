@@ -1,4 +1,4 @@
-"""``sengu FILE...`` and what else people type who have not read the docs."""
+"""``sengu FILE...``, and other things that new users type."""
 
 from __future__ import annotations
 
@@ -32,13 +32,13 @@ HINTS = {
 
 
 @pytest.fixture(autouse=True)
-def _here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def _in_tmp_path(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     Path("sentinel.conf").write_text(SENTINEL)
 
 
-def test_what_is_left_out_comes_first(capsys: pytest.CaptureFixture[str]) -> None:
-    """A folder with a script in it would stop, or its reader trust what leaves out the names."""
+def test_unsimulated_input_is_listed_first(capsys: pytest.CaptureFixture[str]) -> None:
+    """A script among the files would stop the command, or be ignored without a note."""
     Path("sentinel.conf").write_text(f"{SENTINEL}sentinel client-reconfig-script shop /to-consul\n")
     Path("dnsmasq.conf").write_text("no-hosts\naddn-hosts=/etc/hosts.consul\nlocal-ttl=60\n")
     Path("to-consul.sh").write_text("#!/bin/sh\ncurl -X PUT localhost:8500\n")
@@ -55,7 +55,7 @@ def test_what_is_left_out_comes_first(capsys: pytest.CaptureFixture[str]) -> Non
 
 
 def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[str]) -> None:
-    """Who has a minute and two files would have to learn four commands."""
+    """A first look at two files would take four commands."""
     assert main(["sentinel.conf", "--all", "--workers", "1"]) == 0
     out, err = capsys.readouterr()
     findings, rest = out.split("error in", 1)
@@ -64,7 +64,7 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
     assert "Read as" not in err
     assert findings.startswith("sentinel.conf:2: error: No failover once one host is lost")
     dies, assumed = "When the master's host (192.0.2.11) dies", "No file names app1 and app2"
-    places = [rest.index(one) for one in (dies, "single fault", assumed, "An average year under")]
+    places = [rest.index(text) for text in (dies, "single fault", assumed, "An average year under")]
     assert places == sorted(places)
     assert "app1" not in rest[: rest.index("\n2. ")]
     assert "\n  or: sengu tune sentinel.conf\n" in rest
@@ -96,19 +96,19 @@ def test_a_design_is_simulated_as_it_is(capsys: pytest.CaptureFixture[str]) -> N
     assert [path.name for path in Path().iterdir()] == ["sentinel.conf"]
 
 
-def test_sengu_alone_says_what_to_type_first(capsys: pytest.CaptureFixture[str]) -> None:
-    """The first thing that anybody types would answer with twenty commands."""
+def test_sengu_without_arguments_suggests_a_first_command(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    """The bare command would answer with a list of twenty commands."""
     assert main([]) == 2
-    said = capsys.readouterr().out.splitlines()
-    assert len(said) < 15
-    assert "  sengu sentinel.conf" in said
+    lines = capsys.readouterr().out.splitlines()
+    assert len(lines) < 15
+    assert "  sengu sentinel.conf" in lines
 
 
 @pytest.mark.parametrize("line", HINTS)
-def test_what_people_type_instead_leads_somewhere(
-    line: str, capsys: pytest.CaptureFixture[str]
-) -> None:
-    """Somebody who does not know the words would have to read the manual to ask a question."""
+def test_common_mistakes_get_a_hint(line: str, capsys: pytest.CaptureFixture[str]) -> None:
+    """Users who guess a word would have to read the manual to ask a question."""
     assert main([word.replace("|", " ") for word in line.split()]) == 2
     err = capsys.readouterr().err
     assert HINTS[line] in err
@@ -116,15 +116,15 @@ def test_what_people_type_instead_leads_somewhere(
 
 
 def test_help_version_and_profiles_are_answered(capsys: pytest.CaptureFixture[str]) -> None:
-    """What other programs answer would be no command here."""
-    for words, said in (
+    """Conventional commands such as `help` and `version` would be refused."""
+    for words, expected in (
         (["help"], "Usage: sengu"),
         (["help", "run"], "Usage: sengu run"),
         (["version"], "sengu "),
         (["show", "cloud-2026"], "zone-outage:"),
     ):
         assert main(words) == 0
-        assert said in capsys.readouterr().out
+        assert expected in capsys.readouterr().out
 
 
 def test_milliseconds_need_no_unit_where_the_key_has_it(
@@ -148,13 +148,13 @@ def test_milliseconds_need_no_unit_where_the_key_has_it(
 def test_the_tab_key_completes(typed: str, completed: set[str]) -> None:
     """Names of designs would have to be copied from a list."""
     Path("mine.yaml").touch()
-    asked = {
+    variables = {
         "_SENGU_COMPLETE": "complete_bash",
         "COMP_WORDS": typed,
         "COMP_CWORD": str(typed.count(" ")),
     }
     command = [sys.executable, "-m", "sengu"]
-    done = subprocess.run(
-        command, env={**os.environ, **asked}, capture_output=True, text=True, check=False
+    process = subprocess.run(
+        command, env={**os.environ, **variables}, capture_output=True, text=True, check=False
     )
-    assert (done.returncode, {*done.stdout.split()}) == (0, completed), done.stderr
+    assert (process.returncode, {*process.stdout.split()}) == (0, completed), process.stderr

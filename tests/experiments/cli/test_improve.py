@@ -23,18 +23,20 @@ people: {crew: 1, acknowledge: 4min, fix: 40min, restart: 3min, manual-failover:
 """
 
 
-def test_a_change_is_told_and_written(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Somebody would read of a change, and have to write the design himself to see more of it."""
+def test_a_change_is_printed_and_written(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Users would have to write the changed design themselves to examine it."""
     design, profile, out = tmp_path / "mine.yaml", tmp_path / "crashes.yaml", tmp_path / "better"
     design.write_text(DESIGN)
     profile.write_text(PROFILE)
     words = ["--profile", str(profile), "--workers", "1", "--minute-costs", "10"]
     assert main(["improve", str(design), *words, "--out", str(out)]) == 0
-    told = capsys.readouterr()
-    assert "\n1. Let a supervisor start Redis again after a crash: " in told.out
-    assert "It pays for itself" in told.out
-    # One look knows no number that a later one would not contradict.
-    assert told.out.startswith("Most of the downtime is from crash redis@db.\n")
-    assert told.out.count("Today a year has ") == 1
-    assert f"sengu compare {design} {out / 'mine-1.yaml'}" in told.err
+    captured = capsys.readouterr()
+    assert "\n1. Let a supervisor restart Redis after a crash: " in captured.out
+    assert "It pays for itself" in captured.out
+    # The first line has no number, since later replications could contradict it.
+    assert captured.out.startswith("Most of the downtime is from crash redis@db.\n")
+    assert captured.out.count("Today a year has ") == 1
+    assert f"sengu compare {design} {out / 'mine-1.yaml'}" in captured.err
     assert sengu.design(out / "mine-1.yaml").spec.redis["shop"].restart is not None

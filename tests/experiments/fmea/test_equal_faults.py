@@ -1,4 +1,4 @@
-"""Equal hosts fail alike, so one of them is tried; and what most people ask first is told first."""
+"""Symmetry reduction: only one of several interchangeable hosts is simulated."""
 
 from __future__ import annotations
 
@@ -15,35 +15,37 @@ applications: {web: {instances: [a, app1, app2, app3, app4], stores: [shop]}}
 """
 
 
-def test_only_hosts_that_differ_in_nothing_are_equal() -> None:
-    """The failure of a host that has a Sentinel, or stands elsewhere, would never be tried."""
-    equals = HostSymmetry(Design.of(sengu.design(SHOP)).spec)
+def test_only_identical_hosts_are_interchangeable() -> None:
+    """A host with a Sentinel, or at another site, would never be simulated."""
+    symmetry = HostSymmetry(Design.of(sengu.design(SHOP)).spec)
     hosts = ("a", "b", "c", "app1", "app2", "app3", "app4")
-    assert {one: equals.first(one) for one in hosts if equals.first(one) != one} == {"app2": "app1"}
-    assert equals.first("web3@app2") == "web2@app1"
+    assert {host: symmetry.first(host) for host in hosts if symmetry.first(host) != host} == {
+        "app2": "app1"
+    }
+    assert symmetry.first("web3@app2") == "web2@app1"
 
 
 def test_equal_faults_have_the_same_consequences() -> None:
     """A design with twenty application servers would take ten times as long."""
-    told: list[str] = []
-    found = analyse_design(
+    first_sentences: list[str] = []
+    result = analyse_design(
         Design.of(sengu.design(SHOP)),
         pairs=False,
         lasts="30min",
         trials=1,
         seed=0,
         workers=1,
-        at_first=told.append,
+        at_first=first_sentences.append,
     )
-    of_fault = {one.fault: one for one in found.found}
-    one, other = of_fault["hang app1"], of_fault["hang app2"]
+    by_fault = {outcome.fault: outcome for outcome in result.found}
+    one, other = by_fault["hang app1"], by_fault["hang app2"]
     assert one.down_worst_s == other.down_worst_s
     assert (one.orders, other.orders) == (
         ("hang app1 at 60s for 30min",),
         ("hang app2 at 60s for 30min",),
     )
-    # It need not wait for the others, and is said in the same words.
-    assert told == [next(iter(found.parts()))]
+    # The failover time is printed early, in the same words as in the result.
+    assert first_sentences == [next(iter(result.parts()))]
 
 
 def test_the_nodes_of_a_large_cluster_are_tried_once_for_each_zone() -> None:
@@ -62,5 +64,7 @@ def test_the_nodes_of_a_large_cluster_are_tried_once_for_each_zone() -> None:
         **{"n0": "n3", "n3": "n0"},
         **{"cache-2": "cache-5", "cache-1": "cache-4"},
     }
-    is_replica = {f"{one.process}@{one.host}": bool(one.copies) for one in spec.programs()}
+    is_replica = {
+        f"{program.process}@{program.host}": bool(program.copies) for program in spec.programs()
+    }
     assert all(is_replica[symmetry.first(name)] == copies for name, copies in is_replica.items())

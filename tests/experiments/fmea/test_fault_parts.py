@@ -1,4 +1,4 @@
-"""A fault is tried in the part of a design that can notice it, with the same consequences."""
+"""A fault is simulated only in the part of a design that it can affect."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from sengu.experiments.spec.load import parse_spec
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.shipped_specs import design_of
 
-WAITS = "write-rate: 50/s, connect-timeout: 1s, read-timeout: 1s, retry-interval: 1s"
+CLIENT = "write-rate: 50/s, connect-timeout: 1s, read-timeout: 1s, retry-interval: 1s"
 TEXT = f"""\
 title: A shop and its depot
 hosts: {{{", ".join(f"h{number}: {{site: lan, boot: 1min}}" for number in range(1, 8))}}}
@@ -29,11 +29,11 @@ sentinel:
 applications:
   web:
     instances: {{w1: h3, w2: h2}}
-    stores: {{cart: {{resolver: sentinel, {WAITS}}}}}
+    stores: {{cart: {{resolver: sentinel, {CLIENT}}}}}
     restart: 1s
   depot:
     instances: {{d1: h6, d2: h7}}
-    stores: {{stock: {{resolver: sentinel, {WAITS}}}}}
+    stores: {{stock: {{resolver: sentinel, {CLIENT}}}}}
     restart: 1s
 """
 
@@ -45,7 +45,7 @@ def design() -> DesignSpec:
 
 @pytest.mark.slow
 def test_a_part_has_the_consequences_of_the_whole(design: DesignSpec) -> None:
-    """A large design would be told other faults than the same systems one by one."""
+    """A large design would get other results than its systems do separately."""
     parts, sizes = DesignParts(design), set()
     faults = possible_faults(design, REPAIRED_NS)
     for fault in (*faults, *possible_pairs(design, REPAIRED_NS)[::200]):
@@ -58,8 +58,8 @@ def test_a_part_has_the_consequences_of_the_whole(design: DesignSpec) -> None:
 
 
 @pytest.mark.parametrize("name", ["deck-redis", "patroni-3-hosts"])
-def test_what_talks_to_everybody_leaves_a_design_whole(name: str) -> None:
-    """Consul and etcd would be missing where they decide."""
+def test_shared_clusters_keep_a_design_whole(name: str) -> None:
+    """Consul and etcd would be missing from trials that depend on them."""
     whole = design_of(name)
     parts = DesignParts(whole)
     for fault in possible_faults(whole, REPAIRED_NS):
@@ -67,11 +67,11 @@ def test_what_talks_to_everybody_leaves_a_design_whole(name: str) -> None:
         assert parts.struck_by(fault).etcd == whole.etcd
 
 
-def test_what_is_wrong_from_the_beginning_is_told_of_every_fault(design: DesignSpec) -> None:
+def test_a_design_that_starts_unprotected_is_not_split(design: DesignSpec) -> None:
     """A store without a replica would be protected again after any fault."""
     stock = design.redis["stock"].model_copy(update={"replicas": ()})
-    lacking = design.model_copy(update={"redis": {**design.redis, "stock": stock}})
-    parts = DesignParts(lacking)
-    assert {parts.struck_by(one) is lacking for one in possible_faults(lacking, REPAIRED_NS)} == {
-        True
-    }
+    unprotected = design.model_copy(update={"redis": {**design.redis, "stock": stock}})
+    parts = DesignParts(unprotected)
+    assert {
+        parts.struck_by(fault) is unprotected for fault in possible_faults(unprotected, REPAIRED_NS)
+    } == {True}

@@ -1,4 +1,4 @@
-"""What `sengu faults` says in a sentence is what its table says, whatever was found."""
+"""The sentences of `sengu faults` agree with its table, for any outcomes."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ applications: {shop: {instances: [app], stores: [orders]}}
 PERSON, REPAIRED = "until an operator acts", "until repaired"
 
 
-def consequences(draw: random.Random) -> Consequences:
-    """Anything that may follow from a fault in one trial."""
+def random_consequences(draw: random.Random) -> Consequences:
+    """Draw arbitrary consequences for one trial."""
     serving, one_master, protection = draw.choices(RETURNS, weights=(3, 3, 1, 1), k=3)
     times = [0.2, 1.0, 9.0, 27.0, 33.0, 80.0, 100.0, 960.0, 1830.0, 2400.0]
     return Consequences(
@@ -38,61 +38,61 @@ def consequences(draw: random.Random) -> Consequences:
     )
 
 
-def findings(draw: random.Random) -> list[FaultOutcome]:
-    """Up to eight faults; no two are of a kind, so that each has a row."""
+def random_outcomes(draw: random.Random) -> list[FaultOutcome]:
+    """Draw up to eight faults of different kinds, so that each has its own row."""
     chosen = draw.sample(range(12), draw.randint(0, 8))
     return [
-        FaultOutcome(f"kind{one} a", (f"kind{one} a at 60s",), "5min", 0,
-                tuple(consequences(draw) for _ in range(draw.randint(1, 4))))
-        for one in chosen
+        FaultOutcome(f"kind{index} a", (f"kind{index} a at 60s",), "5min", 0,
+                tuple(random_consequences(draw) for _ in range(draw.randint(1, 4))))
+        for index in chosen
     ]  # fmt: skip
 
 
 def printed(table: object) -> list[tuple[str, ...]]:
-    """The rows of a table as they are printed."""
+    """Return the rows of a table as they are printed."""
     columns = [[str(cell) for cell in column.cells] for column in table.columns]  # type: ignore[attr-defined]
     return list(zip(*columns, strict=True))
 
 
 def number(text: str, words: str) -> int:
-    """The number before some words of a sentence; 0 if they are not in it."""
-    found = re.search(rf"(\d+) (?:single faults? lasts? )?{words}", text)
-    return int(found[1]) if found else 0
+    """Return the number that precedes some words in a sentence; 0 if they are absent."""
+    result = re.search(rf"(\d+) (?:single faults? lasts? )?{words}", text)
+    return int(result[1]) if result else 0
 
 
 def test_the_headline_counts_what_the_table_says() -> None:
-    """A design would be said to recover without a person, above rows that wait for one."""
+    """The headline would claim automatic recovery above rows that need an operator."""
     draw = random.Random(1)
     for _ in range(TABLES):
-        found = [one for one in findings(draw) if not one.harmless]
-        said, rows = headline(found, "d"), printed(fault_table(found, "")) if found else []
+        result = [outcome for outcome in random_outcomes(draw) if not outcome.harmless]
+        text, rows = headline(result, "d"), printed(fault_table(result, "")) if result else []
         returns = [row[-1] for row in rows]
-        by_hand = returns.count("by an operator")
-        repaired = sum("after repair" in one for one in returns)
-        assert (number(said, PERSON), number(said, REPAIRED)) == (by_hand, repaired), (said, rows)
-        recovers = "by itself" in said or "goes on" in said or "no single fault" in said
-        assert recovers == (not by_hand and not repaired), (said, rows)
-        if "within" in said:
+        manual = returns.count("by an operator")
+        repaired = sum("after repair" in cell for cell in returns)
+        assert (number(text, PERSON), number(text, REPAIRED)) == (manual, repaired), (text, rows)
+        recovers = "by itself" in text or "keeps serving" in text or "no single fault" in text
+        assert recovers == (not manual and not repaired), (text, rows)
+        if "within" in text:
             longest = max(waits(cell)[1] for row in rows for cell in row[1:3])
-            assert wait(said.partition("within ")[2].partition(";")[0]) == longest
+            assert wait(text.partition("within ")[2].partition(";")[0]) == longest
 
 
-def test_faults_of_assumed_hosts_count_where_no_other_host_is(tmp_path: Path) -> None:
-    """A my.cnf names no host: 'no single fault does harm' would stand above a table of them."""
+def test_assumed_hosts_count_if_there_are_no_others(tmp_path: Path) -> None:
+    """A my.cnf names no host: "no single fault does harm" would head a table of harm."""
     written = tmp_path / "pair.yaml"
     written.write_text(f"{PAIR}provenance: {{assumed-hosts: [db1, db2, app]}}\n")
-    found = analyse_design(Design.of(written), trials=1, workers=1)
-    said = [part.strip() for part in found.parts() if isinstance(part, str)]
-    assert len(found.harmful) > 1
-    assert f"{headline(found.harmful, 'pair')}." in said
+    result = analyse_design(Design.of(written), trials=1, workers=1)
+    text = [part.strip() for part in result.parts() if isinstance(part, str)]
+    assert len(result.harmful) > 1
+    assert f"{headline(result.harmful, 'pair')}." in text
 
 
 Wait = tuple[int, float]
-"""How long somebody waits: for a time, for the repair (and then s more), or for a person."""
+"""A duration: how it ends (by itself, by repair, by an operator), and its seconds."""
 
 
 def waits(cell: str) -> tuple[Wait, Wait]:
-    """The usual and the longest wait of a cell."""
+    """Parse the median and the longest duration of a cell."""
     words, _, usually = cell.replace(" (+ ", " + ").partition(" (usually ")
     usual, varies, worst = words.rpartition("up to ")
     if usually:
@@ -101,7 +101,7 @@ def waits(cell: str) -> tuple[Wait, Wait]:
 
 
 def wait(text: str) -> Wait:
-    """A wait as it is printed."""
+    """Parse a printed duration."""
     if text.startswith((PERSON, REPAIRED)):
         after = text.partition(" + ")[2].rstrip(")")
         return (2 if text.startswith(PERSON) else 1), wait(after)[1]
@@ -109,22 +109,22 @@ def wait(text: str) -> Wait:
     return 0, float(value) * {"s": 1, "min": 60, "h": 3600}[unit] if unit else 0.0
 
 
-def harder(returns: str) -> tuple[int, bool]:
-    """How much people must do for service, and whether they must act at all."""
+def recovery_rank(returns: str) -> tuple[int, bool]:
+    """Return the rank of a recovery, and whether an operator must act."""
     words = ["by itself", "after repair", "by an operator"]
-    rank = max([words.index(one) for one in words if one in returns], default=0)
+    rank = max([words.index(word) for word in words if word in returns], default=0)
     return rank, rank == 2 or "unprotected" in returns
 
 
-def moves(now: tuple[str, ...], before: tuple[str, ...]) -> set[int]:
-    """What a reader sees in two rows: 1 where something is clearly worse now, -1 where better."""
+def visible_changes(now: tuple[str, ...], before: tuple[str, ...]) -> set[int]:
+    """Return the changes between two rows: 1 for a clearly worse cell, -1 for a better one."""
     pairs: list[tuple[Wait, Wait]] = []
     for new, old in zip(now[1:3], before[1:3], strict=True):
         pairs += zip(waits(new), waits(old or new), strict=True)
     new_lost, old_lost = (int(cell.replace(",", "").replace("-", "0"))
                           for cell in (now[3], before[3] or now[3]))  # fmt: skip
     pairs.append(((0, new_lost), (0, old_lost)))
-    people = zip(harder(now[4]), harder(before[4] or now[4]), strict=True)
+    people = zip(recovery_rank(now[4]), recovery_rank(before[4] or now[4]), strict=True)
     pairs += [((new, 0.0), (old, 0.0)) for new, old in people]
     return {
         1 if new > old else -1
@@ -133,12 +133,12 @@ def moves(now: tuple[str, ...], before: tuple[str, ...]) -> set[int]:
     }
 
 
-def test_a_change_is_called_what_its_rows_say() -> None:
+def test_the_direction_of_a_change_matches_its_rows() -> None:
     """A pull request would pass that makes a design worse in one of the columns."""
     draw, design = random.Random(2), Design.of("deck-redis")
     for _ in range(TABLES):
-        before, now = (Faults(design, findings(draw), ["d"], tried=12) for _ in range(2))
+        before, now = (Faults(design, random_outcomes(draw), ["d"], tried=12) for _ in range(2))
         changed = FaultChanges(now, before)
-        for one in (*changed.worse, *changed.better):
-            rows = printed(change_table([one], ""))
-            assert moves(*rows) == ({1, -1} if one.mixed else {one.direction}), rows
+        for change in (*changed.worse, *changed.better):
+            rows = printed(change_table([change], ""))
+            assert visible_changes(*rows) == ({1, -1} if change.mixed else {change.direction}), rows

@@ -44,7 +44,7 @@ def test_the_cost_of_a_fault_is_what_one_would_reckon(monkeypatch: pytest.Monkey
     assert found.downtime.estimate == pytest.approx(740, rel=0.02)
     assert "crash db" in str(found)
     assert found.frame["times_per_year"].tolist() == pytest.approx([10, 1])
-    assert sengu.improve(ALONE, CRASHES, workers=1).found.today.years == found.year.years
+    assert sengu.improve(ALONE, CRASHES, workers=1).found.baseline.years == found.year.years
 
 
 def test_what_belongs_to_trials_is_refused_beside_a_profile() -> None:

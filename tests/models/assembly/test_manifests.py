@@ -16,7 +16,7 @@ from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.patroni.system import PATRONI, usual_lease
+from sengu.models.patroni.system import PATRONI, propose_default_lease
 
 
 def design_of(text: str) -> DesignSpec:
@@ -344,7 +344,7 @@ def test_a_sheet_has_the_operators_switchover_and_lifts_the_budget_of_a_single_i
 def test_a_long_lease_is_proposed_to_be_shorter_in_the_operators_words() -> None:
     """Each failover takes that long, and `improve` had nothing to say."""
     design = design_of(RESOURCES["Crunchy Data"])
-    (change,) = usual_lease(design, PATRONI)
+    (change,) = propose_default_lease(design, PATRONI)
     assert "leaderLeaseDurationSeconds" in change.text
     assert "patroni.orders.ttl=30s" in change.settings
 

@@ -114,14 +114,14 @@ def _facts(workers: int) -> Iterator[Fact]:
         chosen = Design.of(written or name)
         gains = gains_of(chosen, profile.spec, workers)
         found = sengu.improve(chosen, profile, workers=workers).found
-        least_s = NOTABLE * found.today.mean_of("down_s")
+        least_s = NOTABLE * found.baseline.mean_of("down_s")
         best = gains[0].less_s if gains else 0.0
         as_good = {one.text for one in gains if one.less_s >= max(least_s, AS_GOOD * best)}
         # Two changes together hold what each would bring.
         first = {change.text for one in found.helpful[:FIRST] for change in one.changes}
         told = "; ".join(one.text for one in found.helpful[:FIRST]) or "nothing"
         saves = f"{gains[0].text} saves {best / 60:.1f} min" if as_good else "nothing saves much"
-        down = f"{found.today.mean_of('down_s') / 60:.1f} min of downtime a year"
+        down = f"{found.baseline.mean_of('down_s') / 60:.1f} min of downtime a year"
         yield Fact(
             f"{name}: {saves} of {down}; told: {told}",
             bool(first & as_good) or not as_good,

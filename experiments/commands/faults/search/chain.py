@@ -1,4 +1,4 @@
-"""A chain of faults: what strikes when, and for how long."""
+"""A chain of faults, each with its start time and duration."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from sengu.models.assembly.faults.kinds import FAULT_KINDS
 from sengu.sim.clock import NS_PER_S
 
 TICK_NS: Final = NS_PER_S // 10
-"""The resolution of a chain's times. Chosen: nobody could reproduce a finer one on real servers."""
+"""The time resolution of a chain. Chosen: finer timing cannot be reproduced on real servers."""
 
 Family = Literal["stop", "pause", "network", "disk", "switchover", "defect"]
-"""Kinds of faults that act alike. Mechanisms and yearly rates do not distinguish within one."""
+"""A group of similar fault kinds. Mechanisms and annual rates treat them as one."""
 
 _KINDS: Final[dict[Family, str]] = {
     "stop": "down kill restart kill-backend shutdown reboot drain evict fence reload",
@@ -30,10 +30,10 @@ class Candidate(NamedTuple):
     """A fault without its times.
 
     Attributes:
-        kind, target, options: its words in ``sengu inject``.
-        hosts: the hosts that it strikes.
-        program: the program of the process that it strikes; empty for any other target.
-        weight: how often the search tries this variant, relative to others.
+        kind, target, options: its syntax in ``sengu inject``.
+        hosts: the hosts that it affects.
+        program: the program of its target process; empty for any other target.
+        weight: the relative frequency with which the search tries this variant.
     """
 
     kind: str
@@ -45,11 +45,11 @@ class Candidate(NamedTuple):
 
     @property
     def has_duration(self) -> bool:
-        """Whether a chain says how long it lasts; a kill or a reboot takes its own time."""
+        """Whether the chain sets its duration; a kill or a reboot has its own."""
         return FAULT_KINDS[self.kind].duration in ("open", "needed")
 
     def is_like(self, other: Candidate) -> bool:
-        """Whether another fault differs from this one by its place alone."""
+        """Return whether another fault differs from this one only in its target."""
         return (self.kind, self.options, self.program) == (other.kind, other.options, other.program)
 
 
@@ -62,7 +62,7 @@ class Step(NamedTuple):
 
     @property
     def end_ns(self) -> int:
-        """When it is repaired, ns since the start of the script."""
+        """The time of its repair, ns since the start of the script."""
         return self.at_ns + self.lasts_ns
 
     @property
@@ -76,19 +76,19 @@ class Step(NamedTuple):
         )
 
     def is_active(self, at_ns: int) -> bool:
-        """Whether it has begun before that time, and is not repaired yet."""
+        """Return whether the fault is in progress at a time."""
         return self.at_ns < at_ns < self.end_ns
 
 
 class Chain(NamedTuple):
-    """Faults in the order in which they begin, and the seed of the world that they strike."""
+    """Faults in order of their start times, and the seed of their world."""
 
     steps: tuple[Step, ...]
     seed: int
 
     @property
     def end_ns(self) -> int:
-        """When the last fault is repaired, ns since the start of the script."""
+        """The time of the last repair, ns since the start of the script."""
         return max((step.end_ns for step in self.steps), default=0)
 
     @property
@@ -98,7 +98,7 @@ class Chain(NamedTuple):
 
     @property
     def name(self) -> str:
-        """Such as ``isolate db1, then down db3``."""
+        """A short name, such as ``isolate db1, then down db3``."""
         return THEN.join(f"{step.fault.kind} {step.fault.target}" for step in self.steps)
 
     def with_step(self, index: int, *steps: Step) -> Chain:
@@ -107,16 +107,16 @@ class Chain(NamedTuple):
         return Chain(tuple(sorted(changed, key=lambda step: step.at_ns)), self.seed)
 
     def shifted(self, by_ns: int, first: int = 0) -> Chain:
-        """Return the chain with all steps from the ``first`` on begun later."""
+        """Return the chain with all steps from index ``first`` on delayed."""
         later = (step._replace(at_ns=step.at_ns + by_ns) for step in self.steps[first:])
         return Chain((*self.steps[:first], *later), self.seed)
 
 
 def in_seconds(time_ns: int) -> str:
-    """Return ``125s`` or ``2.5s``: times in one unit are easy to compare."""
+    """Format a time as ``125s`` or ``2.5s``: times in one unit are easy to compare."""
     return f"{time_ns / NS_PER_S:.3f}".rstrip("0").rstrip(".") + "s"
 
 
 def whole_seconds(time_ns: float) -> int:
-    """Round a duration to whole seconds, and to one at least; ns."""
+    """Round a duration to whole seconds, at least one; in ns."""
     return max(1, round(time_ns / NS_PER_S)) * NS_PER_S

@@ -1,4 +1,4 @@
-"""Runs chains against a design. Each trial starts from a checkpoint of the world at rest."""
+"""Run chains against a design. Each trial starts from a checkpoint of the world at rest."""
 
 from __future__ import annotations
 
@@ -22,16 +22,16 @@ T = TypeVar("T")
 R = TypeVar("R")
 
 WORLDS: Final = 4
-"""Chosen: a search uses so many seeds. They differ in the phases of timers, and in who leads."""
+"""Chosen: the number of seeds in a search. They vary timer phases and elected leaders."""
 
 
 class Run(NamedTuple):
-    """A chain and what followed.
+    """A chain and its result.
 
     Attributes:
         harm: the amount that the goal measures.
         phases: the states that the world passed through.
-        error: the exception, if a model crashed. Then it is unknown whether the chain does harm.
+        error: the exception, if a model crashed. The harm is then unknown.
     """
 
     chain: Chain
@@ -43,8 +43,8 @@ class Run(NamedTuple):
 class Experiment(NamedTuple):
     """A design, the harm to look for, and the first seed. It is sent to worker processes.
 
-    ``on_crash`` is called with each run in which a model raises an exception, whatever the run was
-    for: searching, shrinking or estimating a rate.
+    ``on_crash`` is called with each run in which a model raises an exception, whether while
+    searching, shrinking or estimating a rate.
     """
 
     design: DesignSpec
@@ -58,24 +58,24 @@ class Experiment(NamedTuple):
         return range(self.seed, self.seed + WORLDS)
 
     def until_ns(self, chain: Chain) -> int:
-        """Return when the trial of a chain ends."""
+        """Return the end time of a chain's trial."""
         return chain.end_ns + self.goal.after_ns
 
     def order(self, chain: Chain) -> TrialConfig:
-        """Return the order for a trial of a chain in a world of its own, as `sengu inject` runs."""
+        """Return the parameters of a chain's trial, as `sengu inject` would run it."""
         faults = parse_script(self.design, chain.texts)
         return TrialConfig(self.design, faults, self.until_ns(chain), chain.seed)
 
     def run(self, chain: Chain) -> Run:
         """Simulate a chain; raises ValueError if the design lacks one of its targets."""
-        rig, recorder = _RIGS.get(self.design, chain.seed)
-        faults = tuple(parse_fault(text, rig.names) for text in chain.texts)
+        runner, recorder = _RUNNERS.get(self.design, chain.seed)
+        faults = tuple(parse_fault(text, runner.names) for text in chain.texts)
         try:
-            harm = self.goal.measure(rig.run(faults, self.until_ns(chain)))
+            harm = self.goal.measure(runner.run(faults, self.until_ns(chain)))
         except (SpecError, CodeError):
             raise  # the user's own script is wrong
         except Exception as error:
-            _RIGS.clear()
+            _RUNNERS.clear()
             crash = Run(chain, 0.0, error=f"{type(error).__name__}: {error}".removesuffix(": "))
             if self.on_crash is not None:
                 self.on_crash(crash)
@@ -83,7 +83,7 @@ class Experiment(NamedTuple):
         return Run(chain, harm, tuple(recorder.phases))
 
     def is_harmful(self, run: Run) -> bool:
-        """Whether a run has done more harm than the threshold."""
+        """Return whether a run's harm exceeds the threshold."""
         return run.harm > self.goal.threshold
 
     def harms(self, chain: Chain) -> bool:
@@ -91,7 +91,7 @@ class Experiment(NamedTuple):
         return self.is_harmful(self.run(chain))
 
     def harmful_seeds(self, chain: Chain) -> int:
-        """Return in how many of its worlds a chain is harmful."""
+        """Return the number of seeds with which a chain is harmful."""
         return sum(self.harms(chain._replace(seed=seed)) for seed in self.seeds)
 
     def map(
@@ -113,7 +113,7 @@ class Experiment(NamedTuple):
 
 def release_worlds() -> None:
     """Free the worlds that this process holds for further trials."""
-    _RIGS.clear()
+    _RUNNERS.clear()
 
 
 def _run_batch(
@@ -125,30 +125,30 @@ def _run_batch(
     return start, ([work(experiment, item) for item in items], crashes)
 
 
-class _RigCache:
+class _RunnerCache:
     """The worlds of the design that this process simulated last, by seed."""
 
     def __init__(self) -> None:
         self._design: DesignSpec | None = None
-        self._rigs: dict[int, tuple[TrialRunner, StateRecorder]] = {}
+        self._runners: dict[int, tuple[TrialRunner, StateRecorder]] = {}
 
     def get(self, design: DesignSpec, seed: int) -> tuple[TrialRunner, StateRecorder]:
         """Return the world of a seed, built on first use."""
         if design is not self._design and design != self._design:
             self.clear()
         self._design = design
-        if seed not in self._rigs:
+        if seed not in self._runners:
             recorder = StateRecorder()
-            self._rigs[seed] = (
+            self._runners[seed] = (
                 TrialRunner(TrialConfig(design, (), 0, seed), recorder.attach),
                 recorder,
             )
-        return self._rigs[seed]
+        return self._runners[seed]
 
     def clear(self) -> None:
         """Drop all worlds."""
-        self._design, self._rigs = None, {}
+        self._design, self._runners = None, {}
         collect_after_run()
 
 
-_RIGS: Final = _RigCache()
+_RUNNERS: Final = _RunnerCache()

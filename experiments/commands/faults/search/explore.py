@@ -1,7 +1,7 @@
-"""The search loop: rounds of chains, until the budget is spent or nothing shorter can be found.
+"""The search loop: rounds of chains, until the budget is spent or no shorter chain is left.
 
-A round is chosen before any of it runs, and its results are read in order. So the outcome depends
-on the seed and the budget, never on the workers.
+A round is chosen before any of it runs, and its results are read in order. The outcome therefore
+depends on the seed and the budget, never on the workers.
 """
 
 from __future__ import annotations
@@ -19,18 +19,20 @@ from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.fmea.failure_modes import BEGINS_NS, REPAIRED_NS
 from sengu.experiments.study.workers import MapInOrder
 
-MOST_MECHANISMS: Final = 5
-"""Chosen: the rows of an answer."""
+MAX_MECHANISMS: Final = 5
+"""Chosen: the maximum number of chains in a result."""
 
 ROUND: Final = range(12, 4097)
-"""The sizes of a round. It grows with the search: early results steer most, and large rounds keep
-many workers busy."""
+"""The range of round sizes.
+
+Rounds grow with the search: early results guide it most, and large rounds keep many workers busy.
+"""
 
 BATCH: Final = 16
 """Chosen: the chains that a worker takes at once, a few tenths of a second."""
 
-MOST_DRAWS: Final = 20
-"""Chosen: if so many draws for each place in a round bring no new chain, the space is exhausted."""
+MAX_DRAWS: Final = 20
+"""Chosen: the space is exhausted after this many draws per chain of a round."""
 
 ALL_WORLDS_WEIGHT: Final = 3
 """Chosen: a long single fault of at least this weight is tried with every seed."""
@@ -40,7 +42,7 @@ class Search:
     """A guided search for harmful chains.
 
     Attributes:
-        searched: how many chains have been tried, by their number of faults.
+        searched: the number of chains tried, by length.
         crashes: the runs of `experiment` in which a model raised an exception.
         frontier: the states that were reached without harm.
         near_miss: the run with the most harm below the threshold, if any did harm.
@@ -52,13 +54,13 @@ class Search:
         space: FaultSpace,
         depth: int,
         *,
-        wanted: int = MOST_MECHANISMS,
+        wanted: int = MAX_MECHANISMS,
         singles_first: bool = False,
     ) -> None:
-        """``wanted``: how many mechanisms to find.
+        """Prepare a search for ``wanted`` mechanisms.
 
         With ``singles_first``, all single faults are tried before any longer chain. Otherwise they
-        get a third of each round, so that a small budget reaches longer chains too.
+        get a third of each round, so that a small budget also reaches longer chains.
         """
         self.crashes: list[Run] = []
         self.experiment = experiment._replace(on_crash=self.crashes.append)
@@ -67,31 +69,31 @@ class Search:
         self.frontier = Frontier(experiment, space)
         self.near_miss: Run | None = None
         self._wanted, self._singles_first = wanted, singles_first
-        self._found: list[Run] = []
+        self._harmful: list[Run] = []
         self._planned = deque(_single_faults(space, experiment.seeds))
         self._tried: set[Chain] = set()
 
     @property
     def found(self) -> list[Run]:
         """One harmful run for each mechanism: the shortest chains first, then the most harmful."""
-        runs = sorted(self._found, key=lambda run: (len(run.chain.steps), -run.harm))
+        runs = sorted(self._harmful, key=lambda run: (len(run.chain.steps), -run.harm))
         return runs[: self._wanted]
 
     @property
     def untried_singles(self) -> int:
-        """How many of the planned single faults the budget did not reach."""
+        """The number of planned single faults that the budget did not reach."""
         return sum(chain not in self._tried for chain in self._planned)
 
     def run(
         self,
         budget: int,
         map_over: MapInOrder = map,
-        finished: Callable[[int], object] = lambda chains: None,
+        on_progress: Callable[[int], object] = lambda chains: None,
     ) -> Search:
-        """Search until ``budget`` chains have been tried in all; ``finished`` hears of progress."""
+        """Search until ``budget`` chains have been tried; report each round to ``on_progress``."""
         while chains := self.next_round(budget):
             self.evaluate(chains, map_over)
-            finished(len(chains))
+            on_progress(len(chains))
         return self
 
     def next_round(self, budget: int) -> list[Chain]:
@@ -104,7 +106,7 @@ class Search:
             return []
         planned = size if depth == 1 or not done else size // 3
         chains: list[Chain] = []
-        for _ in range(size * MOST_DRAWS):
+        for _ in range(size * MAX_DRAWS):
             is_planned = self._planned and (len(chains) < planned or not self.frontier.states)
             if len(chains) == size or (depth < self.depth and depth == 1 and not self._planned):
                 break
@@ -115,31 +117,31 @@ class Search:
         return chains
 
     def evaluate(self, chains: Sequence[Chain], map_over: MapInOrder = map) -> None:
-        """Run a round, and learn from it."""
+        """Run a round, and record its harmful chains and new states."""
         experiment, harmful = self.experiment, list[Run]()
         for run in experiment.map(map_over, Experiment.run, chains, BATCH):
             self.searched[len(run.chain.steps)] += 1
             if experiment.is_harmful(run):
-                if not any(subsumes(known, run) for known in (*self._found, *harmful)):
+                if not any(subsumes(known, run) for known in (*self._harmful, *harmful)):
                     harmful.append(run)
             elif not run.error:
                 self.frontier.add(run)
                 if run.harm > (self.near_miss.harm if self.near_miss else 0.0):
                     self.near_miss = run
         for run in experiment.map(map_over, drop_faults, harmful):
-            if not any(subsumes(known, run) for known in self._found):
+            if not any(subsumes(known, run) for known in self._harmful):
                 length = len(run.chain.steps)
-                self._found = [
+                self._harmful = [
                     old
-                    for old in self._found
+                    for old in self._harmful
                     if len(old.chain.steps) <= length or not subsumes(run, old)
                 ] + [run]
 
     @property
     def _useful_depth(self) -> int:
-        """Once enough mechanisms are known, only shorter chains are of interest."""
-        found = self.found
-        return len(found[-1].chain.steps) - 1 if len(found) == self._wanted else self.depth
+        """The longest chain still of interest: shorter ones only, once enough are known."""
+        runs = self.found
+        return len(runs[-1].chain.steps) - 1 if len(runs) == self._wanted else self.depth
 
 
 def _single_faults(space: FaultSpace, seeds: Sequence[int]) -> Iterator[Chain]:
@@ -155,7 +157,7 @@ def _single_faults(space: FaultSpace, seeds: Sequence[int]) -> Iterator[Chain]:
     for fault in distinct.values():
         weight = fault.weight
         if fault.target in space.design.sites:
-            weight *= 2  # what a site shares fails together
+            weight *= 2  # the hosts of a site fail together
         elif space.bystanders.intersection(fault.hosts):
             weight /= 10
         for lasts_ns, share in durations.items():
@@ -164,7 +166,7 @@ def _single_faults(space: FaultSpace, seeds: Sequence[int]) -> Iterator[Chain]:
                 steps.setdefault(step, weight * share)
     firsts = [*zip(sorted(steps, key=lambda step: -steps[step]), cycle(seeds), strict=False)]
     yield from (Chain((step,), seed) for step, seed in firsts)
-    # Whether a fault does harm may turn on an election, so the likeliest are tried in all worlds.
+    # The harm may depend on an election, so the likeliest faults are tried with all seeds.
     for step, seed in firsts:
         if steps[step] >= ALL_WORLDS_WEIGHT:
             yield from (Chain((step,), other) for other in seeds if other != seed)

@@ -1,12 +1,11 @@
 """The frontier of a search: the states seen so far, and the choice of the next chain.
 
-Each harmless trial passes through some states. A state that has been seen before, also with
-interchangeable hosts swapped, adds nothing. From a new one the search can go on: it replays the
-chain up to there, and then starts another fault or repairs one. It prefers states in which
-protection is lost, and those from which it has rarely gone on.
+Each harmless trial passes through some states. A state that has been seen before, up to symmetry,
+adds nothing. The search continues from a new state by replaying the chain up to it, and then
+starting or repairing a fault. It prefers states without redundancy, and rarely visited ones.
 
-One move is not left to chance: where the service has survived a fault by moving to another server,
-the same fault follows it there. That removes its supports one by one.
+One move is deterministic: if the service survived a fault by failing over, the same fault is
+applied to the new master. That removes the service's supports one by one.
 """
 
 from __future__ import annotations
@@ -36,17 +35,17 @@ from sengu.sim.streams import Streams
 T = TypeVar("T")
 
 P_REPAIR_ONLY: Final = 0.15
-"""Chosen: the share of moves that only repair a fault earlier, while another could be added."""
+"""Chosen: the share of moves that repair a fault earlier instead of adding one."""
 
 P_PURSUIT: Final = 0.5
 """Chosen: the share of moves that follow the master with the same fault, while any are left."""
 
 AROUND_TIMER: Final = (0.5, 0.9, 1.2, 2.2)
-"""Chosen: durations as multiples of a time-out: well within, just within, just over, twice over."""
+"""Chosen: durations as multiples of a timeout: well below, just below, just above, double."""
 
 
 class Opening(NamedTuple):
-    """A way into a state: a chain, and the phase of its trial that lasts until ``end_ns``."""
+    """An entry into a state: a chain, and the phase of its trial that lasts until ``end_ns``."""
 
     chain: Chain
     phase: Phase
@@ -55,7 +54,7 @@ class Opening(NamedTuple):
 
 @dataclass
 class _Cell:
-    """An abstract state: the different ways into it, and how often the search went on from it."""
+    """An abstract state: its entries, and the number of times the search expanded it."""
 
     promise: float = 0.0
     visits: int = 0
@@ -63,7 +62,7 @@ class _Cell:
 
 
 class Frontier:
-    """The states from which a search can go on, by the number of faults that lead to them."""
+    """The states that a search can expand, by the number of faults that lead to them."""
 
     def __init__(self, experiment: Experiment, space: FaultSpace) -> None:
         self._experiment, self._space = experiment, space
@@ -77,7 +76,7 @@ class Frontier:
         return len({key for cells in self._levels.values() for key in cells})
 
     def add(self, run: Run) -> None:
-        """Note the states of a harmless run, from its last fault on."""
+        """Record the states of a harmless run, from its last fault on."""
         chain, space = run.chain, self._space
         cells = self._levels.setdefault(len(chain.steps), {})
         faults = tuple(space.signature(step.fault) for step in chain.steps)
@@ -89,7 +88,7 @@ class Frontier:
                 phase.start_ns, end_ns, TICK_NS
             ):
                 continue
-            # A state that is over within a second is hard to hit, by chance or on purpose.
+            # A state that lasts less than a second is hard to hit, by chance or on purpose.
             weight = prior * min(1.0, (end_ns - phase.start_ns) / NS_PER_S)
             cell = cells.setdefault(self._key(phase), _Cell())
             cell.promise = max(cell.promise, weight * self._danger(run, phase))
@@ -116,10 +115,10 @@ class Frontier:
             return self._repair(opening.chain, at_ns)
         return self._extend(opening, at_ns)
 
-    # What a state is worth -------------------------------------------------------------------
+    # Scoring ---------------------------------------------------------------------------------
 
     def _key(self, phase: Phase) -> Hashable:
-        """The state without the names of hosts."""
+        """Return a key for a state that ignores host names."""
         servers = sorted(
             (self._space.roles[server.host], *server[2:], server.address in phase.stale)
             for server in phase.state.servers
@@ -127,7 +126,7 @@ class Frontier:
         return *servers, phase.state.control, phase.state.service
 
     def _danger(self, run: Run, phase: Phase) -> float:
-        """How close a state seems to the harm. All factors are chosen."""
+        """Estimate how close a state is to the harm. All factors are chosen."""
         state, goal = phase.state, self._experiment.goal.name
         running = [server for server in state.servers if server.running]
         behind = [server for server in running if not (server.accepts or server.in_sync)]
@@ -147,28 +146,28 @@ class Frontier:
         return danger * near_miss * signs.get(goal, max(signs.values()))
 
     def _support(self, fault: Candidate, opening: Opening, at_ns: int) -> float:
-        """How much the service rests on the hosts that a fault strikes. All factors are chosen."""
+        """Estimate how much the service depends on a fault's hosts. All factors are chosen."""
         phase = opening.phase
         weights = {host: 0.2 if host in self._space.bystanders else 1.0 for host in fault.hosts}
         for server in phase.state.servers:
             if server.host in weights and server.running and server.address not in phase.stale:
-                holds = 6.0 if server.is_master else 4.0 if server.in_sync else 2.0
-                weights[server.host] = max(weights[server.host], holds)
+                importance = 6.0 if server.is_master else 4.0 if server.in_sync else 2.0
+                weights[server.host] = max(weights[server.host], importance)
         for step in opening.chain.steps:
             if step.is_active(at_ns) and step.fault.target in weights:
-                weights[step.fault.target] /= 10  # the whole host is struck already
+                weights[step.fault.target] /= 10  # the whole host has already failed
         return prod(weights.values()) ** (1 / len(weights)) if weights else 1.0
 
     # Moves -----------------------------------------------------------------------------------
 
     def _moment(self, opening: Opening) -> int:
-        """A time just after the state begins, just before it ends, or in between."""
+        """Draw a time just after the state begins, just before it ends, or in between."""
         span = opening.phase.start_ns, opening.end_ns
         ticks = _ticks(*span, NS_PER_S) or _ticks(*span, TICK_NS)
         return self._random.choice((ticks[0], ticks[-1], *(self._random.choice(ticks),) * 2))
 
     def _pursue(self, run: Run) -> None:
-        """If a chain is one common fault on master after master, plan it for the next one."""
+        """Plan a fault on the new master, if the chain has applied it to each master so far."""
         steps, long_ns = run.chain.steps, self._space.long_ns
         last = steps[-1]
         if last.fault.weight < 1 or last.lasts_ns not in (0, long_ns):
@@ -186,12 +185,12 @@ class Frontier:
             for fault in faults:
                 if fault.is_like(last.fault) and {*fault.hosts} == masters:
                     following = Step(fault, at_ns, last.lasts_ns)
-                    # Those that have a duration last until the new one ends.
-                    held = (
+                    # Earlier faults that have a duration last until the new one ends.
+                    extended = (
                         step._replace(lasts_ns=step.lasts_ns and following.end_ns - step.at_ns)
                         for step in steps
                     )
-                    self._pursuits.append(Chain((*held, following), run.chain.seed))
+                    self._pursuits.append(Chain((*extended, following), run.chain.seed))
 
     def _repair(self, chain: Chain, at_ns: int) -> Chain | None:
         """End one of the active faults at that time."""
@@ -199,7 +198,7 @@ class Frontier:
         return _repaired(chain, self._random.choice(active), at_ns) if active else None
 
     def _extend(self, opening: Opening, at_ns: int) -> Chain:
-        """Start another fault. An active one ends with that, a little later, or outlasts it."""
+        """Add a fault. Each active fault ends at that time, a little later, or much later."""
         variant = self._choose([*self._space.candidates], lambda variant: variant.weight)
         candidates = self._space.candidates[variant]
         fault = self._choose(candidates, lambda fault: self._support(fault, opening, at_ns))
@@ -213,7 +212,7 @@ class Frontier:
         return chain._replace(steps=(*chain.steps, Step(fault, at_ns, lasts_ns)))
 
     def _duration(self) -> int:
-        """A duration around one of the design's time-outs, mostly its failure detector's."""
+        """Draw a duration near one of the design's timeouts, usually its failure detector's."""
         timer_ns = self._random.choice(self._space.timers_ns)
         timer_ns = self._random.choice((timer_ns, self._space.detection_ns))
         return whole_seconds(timer_ns * self._random.choice(AROUND_TIMER))
@@ -229,5 +228,5 @@ def _repaired(chain: Chain, index: int, at_ns: int) -> Chain:
 
 
 def _ticks(start_ns: int, end_ns: int, tick_ns: int) -> range:
-    """The multiples of a tick strictly between two times."""
+    """Return the multiples of a tick strictly between two times."""
     return range((start_ns // tick_ns + 1) * tick_ns, end_ns, tick_ns)

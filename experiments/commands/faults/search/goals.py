@@ -1,4 +1,4 @@
-"""The harms that a search can look for: how each is measured, and how much of it counts."""
+"""The harms that a search can look for, with their measures and thresholds."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ class Goal(NamedTuple):
     """A harm to search for.
 
     Attributes:
-        name: the word after ``--find``.
-        measure: the amount of harm in a finished trial, in seconds or writes.
-        threshold: a chain is harmful if it does more than this.
-        kind: what the root causes of a trial call this harm.
-        remedied_as: what proposed changes of a design call this harm.
-        after_ns: how long a trial goes on after the last repair.
+        name: the argument of ``--find``.
+        measure: returns the harm in a finished trial, in seconds or writes.
+        threshold: a chain is harmful if its harm exceeds this.
+        kind: the name of this harm in findings and causes.
+        remedied_as: the name of this harm in proposed changes.
+        after_ns: how long a trial continues after the last repair.
     """
 
     name: str
@@ -48,13 +48,13 @@ class Goal(NamedTuple):
     def text(self) -> str:
         """The harm with its threshold, as a noun phrase."""
         if self.name == "outage":
-            return f"an outage that goes on {_duration(self.limit)} after the last repair"
+            return f"an outage that continues {_duration(self.limit)} after the last repair"
         if self.name == "lost-writes":
             return f"the loss of more than {self.limit:,.0f} acknowledged writes"
         return f"split brain for more than {_duration(self.limit)}"
 
     def amount_text(self, amount: float) -> str:
-        """The harm that a chain has done, in a few words."""
+        """Describe an amount of this harm in a few words."""
         if self.name == "outage":
             return "outage does not end"
         if self.name == "lost-writes":
@@ -67,17 +67,17 @@ def _duration(seconds: float) -> str:
 
 
 def split_brain_s(trial: Trial) -> float:
-    """How long two servers of one data store accepted writes."""
+    """Return how long two servers of one data store accepted writes."""
     return max((store.two_masters_s for store in harm_of(trial)), default=0.0)
 
 
 def writes_lost(trial: Trial) -> float:
-    """The acknowledged writes that are lost, or will be as things stand."""
+    """Return the acknowledged writes that are lost, or will be."""
     return sum(store.lost for store in harm_of(trial))
 
 
 def unrepaired_outage_s(trial: Trial) -> float:
-    """How long users were down after the last repair; 0 unless mostly so, and still now."""
+    """Return the downtime after the last repair; 0 unless it dominates and still continues."""
     repaired_ns = trial.start_ns + max(
         (fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults), default=0
     )
@@ -86,8 +86,8 @@ def unrepaired_outage_s(trial: Trial) -> float:
         for second, start_ns, end_ns in trial.classes
         if second in ("down", "split-brain") and end_ns > repaired_ns
     )
-    goes_on = trial.world.service.failing and 2 * down_ns > trial.end_ns - repaired_ns
-    return to_seconds(down_ns) if goes_on else 0.0
+    continues = trial.world.service.failing and 2 * down_ns > trial.end_ns - repaired_ns
+    return to_seconds(down_ns) if continues else 0.0
 
 
 GOALS: Final = {
@@ -98,11 +98,11 @@ GOALS: Final = {
         Goal("outage", unrepaired_outage_s, 0.0),
     )
 }
-"""Chosen: the thresholds ignore an overlap of seconds in a failover, and writes in flight."""
+"""Chosen: the thresholds ignore a brief overlap during a failover, and writes in flight."""
 
 
 def severity(trial: Trial) -> float:
-    """The greatest harm of a trial, as a multiple of its threshold; an outage's is a second."""
+    """Return a trial's greatest harm as a multiple of its threshold (1 s for an outage)."""
     return max(goal.measure(trial) / max(goal.threshold, 1.0) for goal in GOALS.values())
 
 

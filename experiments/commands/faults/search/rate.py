@@ -1,10 +1,10 @@
-"""Yearly rate of a fault chain under a profile: an order of magnitude, by importance sampling.
+"""Annual rate of a fault chain under a profile: an order of magnitude, by importance sampling.
 
-A chain happens when faults like its own strike the same or interchangeable hosts, one soon after
-the other. That is far too rare to wait for, so each sample forces the coincidence and is weighted
-by its probability: the rate of the first fault, times the chance of each further one within the
-time in which it is placed. Durations come from the profile. Whether a sample does harm is
-simulated; it counts only if it needs all of its faults.
+A chain occurs when similar faults hit the same or interchangeable hosts in quick succession. That
+is too rare to wait for, so each sample forces the coincidence and is weighted by its probability:
+the rate of the first fault, times the probability of each later one within its time window.
+Durations come from the profile. Each sample is simulated, and counts only if its harm needs all of
+its faults.
 """
 
 from __future__ import annotations
@@ -32,29 +32,29 @@ from sengu.sim.clock import NS_PER_S, YEAR_NS, from_seconds, to_seconds
 from sengu.sim.laws import Law
 from sengu.sim.streams import Stream, Streams
 
-MOST_SAMPLES: Final = 100
-"""Chosen: the most trials for each fault of a chain; half as many while none does harm."""
+MAX_SAMPLES: Final = 100
+"""Chosen: the maximum number of trials per fault of a chain; half of it while none is harmful."""
 
 ENOUGH_HITS: Final = 25
 """Chosen: sampling ends at this effective number of harmful samples, an error of about 20 %."""
 
 LONGEST_NS: Final = 2 * 3600 * NS_PER_S
-"""Chosen: longer faults are cut short, as they cost CPU time."""
+"""Chosen: longer faults are truncated, to save CPU time."""
 
 NEAR: Final = 2
 """Chosen: half of the gaps are drawn within this factor of the chain's own."""
 
 RAREST: Final = 1e-9
-"""Durations that are less likely than this are not drawn."""
+"""The smallest tail probability of a sampled duration."""
 
 
 class YearlyRate(NamedTuple):
-    """The estimate for a chain.
+    """The estimated rate of a chain.
 
     Attributes:
-        per_year: how often faults like these do the harm; 0 if no sample did.
-        samples: how many were simulated.
-        assumed: the faults of the chain that the profile lacks; each was taken to come once a year.
+        per_year: how often similar faults do the harm; 0 if no sample did.
+        samples: the number of samples simulated.
+        assumed: the chain's faults that the profile lacks. Each is assumed to occur once a year.
     """
 
     per_year: float
@@ -82,15 +82,15 @@ def yearly_rate(
     exposed_ns = space.long_ns
     if lingers and profile.people:
         exposed_ns += from_seconds(profile.people.fix.mean_s)
-    every = [*_sources(space, profile)]
+    sources = [*_sources(space, profile)]
     similar = [
-        [source for source in every if _is_similar(source.fault, step.fault, space)]
+        [source for source in sources if _is_similar(source.fault, step.fault, space)]
         for step in chain.steps
     ]
     rate = _estimate(experiment, space, chain, similar, exposed_ns)
     if rate.per_year:
         return rate
-    # A frozen host is similar to a frozen process, say, but may never do the same harm.
+    # A similar fault may never do the same harm: a frozen host is not a frozen process.
     assumed = []
     for index, (fault, _, lasts_ns) in enumerate(chain.steps):
         if not any(source.fault.is_like(fault) for source in similar[index]):
@@ -112,7 +112,7 @@ def _estimate(
 ) -> YearlyRate:
     random = Streams(experiment.seed, 0).stream("search", "rate")
     count, total, squares = 0, 0.0, 0.0
-    while all(similar) and count < MOST_SAMPLES * len(similar) * (1 if total else 0.5):
+    while all(similar) and count < MAX_SAMPLES * len(similar) * (1 if total else 0.5):
         count += 1
         steps, weight = _sample(chain, similar, space, exposed_ns, random)
         run = experiment.run(Chain(steps, random.choice(experiment.seeds)))
@@ -144,7 +144,7 @@ def _duration(spec: FaultSpec, profile: ProfileSpec) -> Law | None:
 
 
 def _is_similar(source: Candidate, fault: Candidate, space: FaultSpace) -> bool:
-    """Whether a fault of the profile is of the same family, and strikes a host of the same role."""
+    """Return whether a profile's fault has the same family, and a target of the same role."""
     if FAMILY_OF[source.kind] != FAMILY_OF[fault.kind]:
         return False
     if not fault.hosts:
@@ -162,7 +162,7 @@ def _sample(
     exposed_ns: int,
     random: Stream,
 ) -> tuple[tuple[Step, ...], float]:
-    """Draw one coincidence of faults like the chain's; its weight is in events a year."""
+    """Draw a coincidence of faults like the chain's, and its weight in events a year."""
     steps: list[Step] = []
     weight = 1.0
     for index, (model, sources) in enumerate(zip(chain.steps, similar, strict=True)):

@@ -1,4 +1,4 @@
-"""Shrinks a harmful chain to the faults that it needs, and names its mechanism."""
+"""Minimise a harmful chain, and identify its mechanism."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from sengu.experiments.commands.faults.search.space import SHORTEST_LONG_NS
 from sengu.experiments.commands.faults.search.states import State
 
 FAR_WORSE: Final = 4
-"""Chosen: a chain is reported beside a simpler one if it does so many times the harm."""
+"""Chosen: a chain is reported beside a simpler one if its harm is this many times greater."""
 
 SAME_HARM: Final = 0.8
 """Chosen: a fault is shortened only while this share of the harm remains."""
 
-MOST_HALVINGS: Final = 3
+MAX_HALVINGS: Final = 3
 
 
 class Cause(NamedTuple):
-    """A fault without its details: its family, and the role of what it strikes at that moment."""
+    """An abstract fault: its family, and the role of its target at that moment."""
 
     family: Family
     role: str
@@ -36,13 +36,13 @@ def mechanism_of(run: Run) -> Mechanism:
 
 
 def subsumes(known: Run, run: Run) -> bool:
-    """Whether a run adds nothing to a known one: it has all its causes, and is not far worse."""
+    """Return whether a run has all the causes of a known one, and is not far worse."""
     has_causes = Counter(mechanism_of(known)) <= Counter(mechanism_of(run))
     return has_causes and not _is_far_worse(run, known)
 
 
 def _is_far_worse(run: Run, other: Run) -> bool:
-    """Whether a run does far more harm than another, and not merely because it lasts longer."""
+    """Return whether a run does far more harm than another, allowing for its length."""
     length_ns, other_ns = (
         max(chain.end_ns - chain.steps[0].at_ns, SHORTEST_LONG_NS)
         for chain in (run.chain, other.chain)
@@ -51,7 +51,7 @@ def _is_far_worse(run: Run, other: Run) -> bool:
 
 
 def state_before(run: Run, step: Step) -> State:
-    """Return the state that a fault finds."""
+    """Return the state just before a fault begins."""
     return [phase for phase in run.phases if phase.start_ns < step.at_ns][-1].state
 
 
@@ -81,10 +81,10 @@ def drop_faults(experiment: Experiment, run: Run) -> Run:
 
 
 def shorten_faults(experiment: Experiment, run: Run) -> Run:
-    """Return a run whose faults are halved in length for as long as the harm stays the same."""
+    """Halve the duration of each fault for as long as the harm stays the same."""
     enough = SAME_HARM * run.harm
     for index in reversed(range(len(run.chain.steps))):
-        for _ in range(MOST_HALVINGS):
+        for _ in range(MAX_HALVINGS):
             step = run.chain.steps[index]
             half = step._replace(lasts_ns=whole_seconds(step.lasts_ns / 2))
             if half.lasts_ns >= step.lasts_ns:

@@ -1,4 +1,4 @@
-"""The search space of a design: the faults that can strike it, and how long they may last."""
+"""The search space of a design: its possible faults and their durations."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from sengu.sim.engine import Kernel
 
 
 class Variant(NamedTuple):
-    """A kind of fault on one sort of target, and how often the search tries it."""
+    """A fault kind on one type of target, and its weight in the search."""
 
     kind: str
     sort: Sort
@@ -68,16 +68,16 @@ VARIANTS: Final = (
     Variant("detour", "pair", 0.05, "by 200ms p 10%"),
     Variant("resolv-conf", "host", 0.05),
 )
-"""Every kind of the reference. Chosen weights: clean faults first, which are easy to reproduce."""
+"""Every fault kind. The chosen weights favour clean faults, which are easy to reproduce."""
 
-MOST_TWINS: Final = 4
-"""Chosen: of many interchangeable hosts, faults strike only so many, and their replicas."""
+MAX_TWINS: Final = 4
+"""Chosen: the number of interchangeable hosts that get faults, besides their replicas."""
 
-MOST_TARGETS: Final = 300
-"""Chosen: so many links are cut, and so many partitions tried: all of them for up to nine hosts."""
+MAX_TARGETS: Final = 300
+"""Chosen: the maximum number of links and of partitions. It covers all for up to nine hosts."""
 
 SHORTEST_LONG_NS: Final = 90 * NS_PER_S
-"""Chosen: a long fault outlasts time-outs of a minute, such as ``wal_sender_timeout``."""
+"""Chosen: a long fault outlasts timeouts of a minute, such as ``wal_sender_timeout``."""
 
 
 class FaultSpace:
@@ -85,19 +85,19 @@ class FaultSpace:
 
     Attributes:
         names: the hosts, sites and processes of the design.
-        roles: a number for each host; interchangeable hosts have the same.
+        roles: a number for each host; interchangeable hosts share one.
         candidates: the faults of each variant that this design can have.
-        detection_ns: how long the slowest failure detector needs.
+        detection_ns: the detection time of the slowest failure detector.
         long_ns: a duration within which the design has reacted to a fault.
-        timers_ns: the time-outs of the design, around which durations are chosen.
-        bystanders: hosts that run nothing but applications and proxies.
+        timers_ns: the design's timeouts, near which durations are chosen.
+        bystanders: hosts that run only applications and proxies.
     """
 
     def __init__(self, design: DesignSpec, variants: tuple[Variant, ...] = VARIANTS) -> None:
         world = build_world(design, no_faults(), Kernel(), traced=False)
         self.design, self.variants = design, variants
         self.names, self._network = world.targets.names, world.network
-        # A cluster that elects its master names none in the design, yet that host differs.
+        # An elected master is not named in the design, but its host has a different role.
         servers = (server for store in world.stores.values() for server in store.servers.values())
         masters = {server.process.host.name for server in servers if server.is_master}
         roles = host_roles(design)
@@ -114,8 +114,8 @@ class FaultSpace:
             for program in design.programs()
             if program.text and program.place[0] not in fronts
         }
-        found = {variant: tuple(self._candidates(variant)) for variant in variants}
-        self.candidates = {variant: faults for variant, faults in found.items() if faults}
+        by_variant = {variant: tuple(self._candidates(variant)) for variant in variants}
+        self.candidates = {variant: faults for variant, faults in by_variant.items() if faults}
 
     def signature(self, fault: Candidate) -> tuple[object, ...]:
         """Return a key that is equal for the same fault on interchangeable hosts."""
@@ -128,11 +128,11 @@ class FaultSpace:
     def _candidates(self, variant: Variant) -> Iterator[Candidate]:
         for target, hosts in self._targets(variant):
             try:
-                found = resolve_target(variant.kind, target, self.names)
+                resolved = resolve_target(variant.kind, target, self.names)
             except ValueError:
-                continue  # this target cannot have such a fault, as a host cannot be evicted
-            if found.sort == variant.sort:
-                program = self.names.program_of(target) if found.sort == "process" else ""
+                continue  # invalid for this target: only a pod can be evicted, for example
+            if resolved.sort == variant.sort:
+                program = self.names.program_of(target) if resolved.sort == "process" else ""
                 yield Candidate(
                     variant.kind, target, variant.options, hosts, program, variant.weight
                 )
@@ -155,22 +155,22 @@ class FaultSpace:
             case "pair":
                 pairs = combinations(sorted(hosts, key=self.bystanders.__contains__), 2)
                 talking = (pair for pair in pairs if pair[1] in self._network.acquainted(pair[0]))
-                links = [*islice(talking, MOST_TARGETS)]
+                links = [*islice(talking, MAX_TARGETS)]
                 links += [link[::-1] for link in links if variant.options == "one-way"]
                 return [("-".join(link), link) for link in links]
             case "group":
                 sizes = range(2, len(hosts) // 2 + 1)
                 groups = chain.from_iterable(combinations(hosts, size) for size in sizes)
                 named = {members: site for site, members in sites}
-                every = dict.fromkeys([*named, *islice(groups, MOST_TARGETS)])
-                return [(named.get(group) or ",".join(group), group) for group in every]
+                distinct = dict.fromkeys([*named, *islice(groups, MAX_TARGETS)])
+                return [(named.get(group) or ",".join(group), group) for group in distinct]
 
 
 def _representatives(design: DesignSpec, roles: dict[str, int]) -> list[str]:
-    """Symmetry reduction: a few hosts of each role, and those that replicate from them."""
+    """Symmetry reduction: return a few hosts of each role, and their replicas."""
     twins = defaultdict[int, list[str]](list)
     for host in design.hosts:
         twins[roles[host]].append(host)
-    kept = {host for hosts in twins.values() for host in hosts[:MOST_TWINS]}
-    replicas = {program.host for program in design.programs() if program.copies in kept}
-    return sorted(kept | replicas)
+    chosen = {host for hosts in twins.values() for host in hosts[:MAX_TWINS]}
+    replicas = {program.host for program in design.programs() if program.copies in chosen}
+    return sorted(chosen | replicas)

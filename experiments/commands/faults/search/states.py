@@ -1,4 +1,4 @@
-"""Abstract states: what the search sees of a world, without its clocks and counters."""
+"""Abstract states: the search's view of a world, without clocks and counters."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ class ServerState(NamedTuple):
 
     Attributes:
         address, host: where it runs.
-        status: its role, or why it does nothing, in the words of a timeline.
+        status: its role or halt state, as a timeline shows it.
         running: its process is alive and not paused.
-        is_master: it takes itself for the master.
+        is_master: it considers itself the master.
         accepts: it would acknowledge a write.
-        in_sync: it receives the writes of a master that accepts them.
+        in_sync: it replicates from a master that accepts writes.
     """
 
     address: str
@@ -36,13 +36,13 @@ class ServerState(NamedTuple):
 
 
 class State(NamedTuple):
-    """A world, as far as the search distinguishes it from others.
+    """The parts of a world's state that the search distinguishes.
 
     Attributes:
-        servers: those of all data stores.
+        servers: the servers of all data stores.
         control: the stage of each failover in progress, and the state of each consensus cluster.
-        service: the class of this second.
-        active_faults: how many faults are not repaired yet.
+        service: the current availability class.
+        active_faults: the number of faults that are not yet repaired.
     """
 
     servers: tuple[ServerState, ...]
@@ -74,7 +74,7 @@ class StateRecorder:
         self.phases: list[Phase] = []
 
     def attach(self, trial: Trial) -> None:
-        """Begin to record; the first phase is the design at rest."""
+        """Start recording; the first phase is the design at rest."""
         world = trial.world
         self.phases = []
 

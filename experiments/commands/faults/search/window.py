@@ -1,4 +1,4 @@
-"""The window of a chain: how much earlier or later its last fault may strike."""
+"""The time window in which the last fault of a chain does harm."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from sengu.experiments.commands.faults.search.experiment import Experiment
 from sengu.sim.clock import NS_PER_S, to_seconds
 
 LATEST_NS: Final = 3600 * NS_PER_S
-"""Chosen: a window that is still open after so long is reported as open."""
+"""Chosen: a window that is still open after this time is reported as unlimited."""
 
 
 class Window(NamedTuple):
@@ -21,7 +21,7 @@ class Window(NamedTuple):
 
     @property
     def text(self) -> str:
-        """Such as ``12 to 58 s``."""
+        """The window in words, such as ``12 to 58 s``."""
         if self.latest_s is None:
             return f"{self.earliest_s:g} s or more"
         if self.latest_s == self.earliest_s:
@@ -46,10 +46,10 @@ def window_of(experiment: Experiment, chain: Chain) -> Window | None:
     return Window(to_seconds(gap_ns - earlier * tick_ns), latest_s)
 
 
-def _reach(holds: Callable[[int], bool], limit: int) -> int:
-    """Return how far from 0 a condition holds, up to a limit: gallop, then bisect."""
+def _reach(predicate: Callable[[int], bool], limit: int) -> int:
+    """Return how far from 0 a predicate is true, up to a limit: gallop, then bisect."""
     good, bad = 0, limit + 1
     while bad - good > 1:
         probe = min(3 * good + 1, limit) if bad > limit else (good + bad) // 2
-        good, bad = (probe, bad) if holds(probe) else (good, probe)
+        good, bad = (probe, bad) if predicate(probe) else (good, probe)
     return good

@@ -22,7 +22,7 @@ primaries are rewound. Real Patroni does so too (``tests/fidelity/data/chains``)
 
 
 def second_leaders(trial: Trial) -> float:
-    """How often etcd elected another leader in a term that had one."""
+    """Count the terms in which etcd elected a second leader."""
     records = trial.world.trace.records
     terms = Counter(
         dict(event.fields)["term"] for event in records if event.event == "became-leader"

@@ -1,4 +1,4 @@
-"""The yearly rate of a chain agrees with whole years in which faults come by themselves."""
+"""The annual rate of a chain agrees with whole simulated years."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ PARTS = 6
 
 
 def profile(**faults: tuple[str, str]) -> sengu.Profile:
-    """Faults of both servers by their kind, each with its mean time between two and its length."""
+    """Build a profile with faults of both servers: by kind, their MTBF and duration."""
     specs = {
         kind: {
             "fault": kind,
@@ -67,15 +67,18 @@ def test_the_rate_has_the_order_of_magnitude_of_whole_years() -> None:
     # An incident is named after its first fault; any of these can begin with a partition.
     first, second = CHAIN.steps
     per_year = 0.0
-    for (one, other), kind in product(("ab", "ba"), ("down", "isolate")):
+    for (first_host, second_host), kind in product(("ab", "ba"), ("down", "isolate")):
         steps = (
-            first._replace(fault=Candidate("isolate", one, hosts=(one,))),
-            second._replace(fault=Candidate(kind, other, hosts=(other,))),
+            first._replace(fault=Candidate("isolate", first_host, hosts=(first_host,))),
+            second._replace(fault=Candidate(kind, second_host, hosts=(second_host,))),
         )
         per_year += yearly_rate(experiment, raised, Chain(steps, 0)).per_year
     world, recorder = recorded(RunOrder("", design, "", raised))
     world.kernel.run_until(YEAR_NS // PARTS)
     recorder.close()
-    seen = sum(one.cause == "isolate" and one.writes_lost > LOST for one in recorder.incidents)
+    seen = sum(
+        incident.cause == "isolate" and incident.writes_lost > LOST
+        for incident in recorder.incidents
+    )
     assert seen >= 4
     assert 1 / 3 < per_year / (PARTS * seen) < 3

@@ -87,9 +87,9 @@ def test_every_kind_of_fault_is_searched() -> None:
 def test_a_chain_is_replayed_by_its_command(capsys: pytest.CaptureFixture[str]) -> None:
     """CI would pass a design with split brain, or the reader could not reproduce the chain."""
     assert main(["faults", "sentinel-3-hosts", "--find", "split-brain", *QUICK, "--json"]) == 1
-    found = json.loads(capsys.readouterr().out)
-    assert found["searched"] == 12
-    chain = found["chains"][0]
+    result = json.loads(capsys.readouterr().out)
+    assert result["searched"] == 12
+    chain = result["chains"][0]
     assert len(chain["faults"]) == 1
     assert any("two masters" in line for line in chain["story"])
     assert "min-replicas-to-write is 0" in chain["cause"]
@@ -125,14 +125,14 @@ def test_a_remedy_removes_the_chain(design: str, harm: str, fault: Step, setting
     search, run = Search(experiment, FaultSpace(loaded.spec), 1), experiment.run(chain)
     assert experiment.is_harmful(run)
     settings = find_remedies(loaded, search, [run], 2, map)[chain].change.settings
-    assert any(given.endswith(setting) for given in settings), settings
+    assert any(value.endswith(setting) for value in settings), settings
     assert not experiment._replace(design=sengu.Design.of(loaded, settings).spec).harms(chain)
 
 
 def test_an_empty_result_names_the_assumed_safety_settings() -> None:
     """A design would pass on the strength of a setting that its author never wrote."""
-    found = sengu.faults(SHOP.replace("quorum: 2, ", ""), find="outage", budget=1, workers=1)
-    assert "sengu assumed: sentinel.shop.quorum=2" in " ".join(found.parts())
+    result = sengu.faults(SHOP.replace("quorum: 2, ", ""), find="outage", budget=1, workers=1)
+    assert "sengu assumed: sentinel.shop.quorum=2" in " ".join(result.parts())
 
 
 def test_a_remedy_does_not_turn_failover_off() -> None:
@@ -149,7 +149,7 @@ def test_a_remedy_does_not_turn_failover_off() -> None:
 
 
 def test_a_blip_does_not_hide_a_long_split_brain() -> None:
-    """The five seconds of an isolated master would stand for the minutes of a partitioned site."""
+    """Five seconds of an isolated master would hide the minutes of a partitioned site."""
     design = sengu.design(FOUR_SITES).spec
     experiment = Experiment(design, GOALS["split-brain"].with_threshold(1))
     site = Step(Candidate("partition", "east", hosts=("a", "b")), 60 * NS_PER_S, 90 * NS_PER_S)
@@ -177,33 +177,33 @@ def test_the_order_in_which_workers_finish_changes_nothing(shop: sengu.Design) -
         return map(work, reversed([*items]))
 
     experiment = Experiment(shop.spec, GOALS["lost-writes"].with_threshold(3000))
-    one, other = (
+    in_order, out_of_order = (
         Search(experiment, FaultSpace(shop.spec), 3).run(48, map_over)
         for map_over in (map, backwards)
     )
-    assert one.searched.keys() > {1}
-    assert (one.found, one.searched) == (other.found, other.searched)
-    assert one.frontier.states == other.frontier.states
+    assert in_order.searched.keys() > {1}
+    assert (in_order.found, in_order.searched) == (out_of_order.found, out_of_order.searched)
+    assert in_order.frontier.states == out_of_order.frontier.states
 
 
 @pytest.mark.slow
 def test_dask_finds_the_same_chains(shop: sengu.Design) -> None:
     """A long search could not be sent to a cluster, or would end differently there."""
     pytest.importorskip("distributed")
-    here, there = (
+    local, remote = (
         sengu.faults(shop, find="lost-writes", budget=24, workers=workers, dask=dask).json()
         for workers, dask in ((1, None), (2, "local"))
     )
-    assert here == there
+    assert local == remote
 
 
 def test_the_first_look_names_the_worst_chain(shop: sengu.Design) -> None:
     """`sengu FILE` and the review page would show a harmless chain, or a command that fails."""
-    found = preview(shop.spec, ["my shop.yaml"])
-    assert found.text.startswith("Worst chain in a short search (")
-    assert "writes lost" in found.text
-    assert found.replay.startswith("sengu inject 'my shop.yaml' --fault ")
-    assert found.search.startswith("sengu faults 'my shop.yaml' --find ")
+    result = preview(shop.spec, ["my shop.yaml"])
+    assert result.text.startswith("Worst chain in a short search (")
+    assert "writes lost" in result.text
+    assert result.replay.startswith("sengu inject 'my shop.yaml' --fault ")
+    assert result.search.startswith("sengu faults 'my shop.yaml' --find ")
 
 
 def test_a_needless_fault_is_dropped(shop: sengu.Design) -> None:
@@ -250,14 +250,14 @@ def test_a_crash_of_a_model_is_not_a_harmless_chain(
 
     monkeypatch.setitem(goals.GOALS, "outage", GOALS["outage"]._replace(measure=crashes))
     assert main(["faults", "sentinel-3-hosts", "--find", "outage", *QUICK, "--json"]) == 3
-    found = json.loads(capsys.readouterr().out)
-    assert (found["chains"], found["searched"]) == ([], 12)
-    assert 0 < found["crashed"] < 12
-    assert "--fault 'isolate " in found["crashes"][0]["command"]
+    result = json.loads(capsys.readouterr().out)
+    assert (result["chains"], result["searched"]) == ([], 12)
+    assert 0 < result["crashed"] < 12
+    assert "--fault 'isolate " in result["crashes"][0]["command"]
 
 
 def test_a_crash_while_shrinking_is_reported(shop: sengu.Design) -> None:
-    """The shorter chain would count as harmless, although nobody knows what it does."""
+    """The shorter chain would count as harmless, although its outcome is unknown."""
 
     def crashes_alone(trial: Trial) -> float:
         assert len(trial.config.faults) == 2, "a bug"
