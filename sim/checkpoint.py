@@ -69,7 +69,7 @@ class Checkpoint:
                 known[id(one)] = one
                 found += note(self, one)
 
-    def go_back(self) -> None:
+    def restore(self) -> None:
         """Give all objects what they held."""
         # Whoever tries thousands of faults spends a quarter of the time here. So as much as can be
         # is looped over in C.

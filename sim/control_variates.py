@@ -21,7 +21,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from sengu.sim.laws import Exponential, Fixed, Law, Replay
+from sengu.sim.distributions import Distribution, Exponential, Fixed, Replay
 
 
 class Arrivals:
@@ -65,16 +65,16 @@ class Controls:
     def __init__(self) -> None:
         self._sums_s: dict[str, float] = {}
         self._arrivals: list[Arrivals] = []
-        self._heard: list[Callable[[str, Law, int], object]] = []
+        self._heard: list[Callable[[str, Distribution, int], object]] = []
 
-    def listen(self, heard: Callable[[str, Law, int], object]) -> None:
+    def listen(self, heard: Callable[[str, Distribution, int], object]) -> None:
         """Have ``heard(name, law, drawn_ns)`` called for each random duration when it is drawn.
 
         Not for those that are ``foretold``, on which the run depends already.
         """
         self._heard.append(heard)
 
-    def drawn(self, name: str, law: Law, drawn_ns: int, *, foretold: bool = False) -> None:
+    def drawn(self, name: str, law: Distribution, drawn_ns: int, *, foretold: bool = False) -> None:
         """Count a duration that was drawn from ``law``; one that is not random is left out.
 
         ``foretold``: something in the model depends on it from its beginning on.
@@ -84,7 +84,7 @@ class Controls:
             for heard in () if foretold else self._heard:
                 heard(name, law, drawn_ns)
 
-    def arrivals(self, name: str, every: Law) -> Arrivals | None:
+    def arrivals(self, name: str, every: Distribution) -> Arrivals | None:
         """The count of a new source of faults; None if its distribution has a memory."""
         if not isinstance(every, Exponential):
             return None

@@ -69,7 +69,7 @@ def rank_of(path: str) -> int:
     return 1 + int.from_bytes(blake2b(path.encode(), digest_size=7).digest())
 
 
-def still_to_come(until: SimTime, now: SimTime) -> SimTime:
+def validate_until(until: SimTime, now: SimTime) -> SimTime:
     """Return the end of a run as a number; raises ValueError if it is not later than ``now``."""
     at = until if isinstance(until, int) else float(until)
     if at <= now:
@@ -130,7 +130,7 @@ class Kernel(simpy.Environment):
         self.instant = -1
         self.rank_served = 0
         self.unsettled: dict[Sleeper, None] = {}
-        self.unfresh_cells: list[_Cell[Any]] = []
+        self.stale_cells: list[_Cell[Any]] = []
         self.cells: list[_Cell[Any]] = []
         self.sleepers: dict[Sleeper, None] = {}
         self.redraws: list[Callable[[], object]] = []
@@ -192,7 +192,7 @@ class Kernel(simpy.Environment):
             # The event that ended the run left ``step`` before it could settle.
             self.settle()
             return value
-        self.run_until(_whole_ns(still_to_come(until, self.now)))
+        self.run_until(_whole_ns(validate_until(until, self.now)))
         return None
 
     def peek(self) -> float:
@@ -234,7 +234,7 @@ class Kernel(simpy.Environment):
         In rounds: first all readings, then all reactions, by rank. A reaction in between would be
         seen by some readers of its round and not by others, depending on who is cached.
         """
-        unfresh = self.unfresh_cells
+        unfresh = self.stale_cells
         while self.unsettled or unfresh:
             while unfresh:
                 cell = unfresh.pop()

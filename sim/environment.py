@@ -15,7 +15,7 @@ from simpy.core import SimTime
 from simpy.events import NORMAL, EventPriority
 
 from sengu.sim.clock import NS_PER_S, from_seconds, to_seconds
-from sengu.sim.engine import Kernel, still_to_come
+from sengu.sim.engine import Kernel, validate_until
 
 
 class Environment(simpy.Environment):
@@ -60,7 +60,7 @@ class Environment(simpy.Environment):
         """
         if until is None or isinstance(until, simpy.Event):
             return self.kernel.run(until)
-        at_s = still_to_come(until, self.now)
+        at_s = validate_until(until, self.now)
         self.kernel.run_until(from_seconds(at_s))
         # Ten times 0.1 s is before 1 s, by less than a nanosecond.
         while super().peek() < at_s:

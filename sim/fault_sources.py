@@ -4,7 +4,7 @@
 next. Field data often give the time from start to start; subtract the time to repair.
 
 A run begins with systems in service, not with new ones. So the first fault comes after the rest of
-a life that has already begun (``Law.first_residual_ns``), as in a renewal process that has been
+a life that has already begun (``first_residual_ns``), as in a renewal process that has been
 going on for ever. That matters: a new unit with Weibull(0.7) lives fails 1.4 times in its first
 mean life, one in service 1.0 times. No fault is in progress at time 0, though.
 
@@ -23,9 +23,9 @@ from functools import partial
 from typing import Final
 
 from sengu.sim.control_variates import Arrivals
+from sengu.sim.distributions import Distribution, Fixed, Replay
 from sengu.sim.engine import Kernel, ScheduledCall
 from sengu.sim.faults import Effect, Fault, FaultBoard
-from sengu.sim.laws import Fixed, Law, Replay
 from sengu.sim.repair import Crew
 from sengu.sim.streams import Stream
 
@@ -48,11 +48,11 @@ class _Course:
         "cause",
         "crew",
         "effect",
-        "felt_ns",
         "kernel",
         "kind",
         "lasts",
         "target",
+        "threshold_ns",
     )
 
     _rank: Final[int]
@@ -60,10 +60,10 @@ class _Course:
     cause: Final[str]
     crew: Final[Crew | None]
     effect: Final[Effect]
-    felt_ns: Final[int]
+    threshold_ns: Final[int]
     kernel: Final[Kernel]
     kind: Final[str]
-    lasts: Final[Law | None]
+    lasts: Final[Distribution | None]
     target: Final[str]
 
     def __init__(
@@ -74,12 +74,12 @@ class _Course:
         cause: str,
         kind: str,
         member: tuple[str, Effect],
-        lasts: Law | None,
+        lasts: Distribution | None,
         crew: Crew | None,
-        felt_ns: int = 0,
+        threshold_ns: int = 0,
     ) -> None:
         self.kernel = kernel
-        self.felt_ns = felt_ns
+        self.threshold_ns = threshold_ns
         self.board = board
         self.cause = cause
         self.kind = kind
@@ -95,7 +95,7 @@ class _Course:
         """
         lasts_ns = self._duration_ns()
         page = None if self.crew is None else partial(self._page, self.crew, over)
-        effect = self.effect.felt(lasts_ns, self.felt_ns)
+        effect = self.effect.felt(lasts_ns, self.threshold_ns)
         fault = self.board.begin(self.cause, self.kind, self.target, effect, lasts_ns, page)
         if self.crew is not None:
             return
@@ -113,7 +113,7 @@ class _Course:
         over()
 
     @property
-    def length(self) -> tuple[Law, Stream] | None:
+    def length(self) -> tuple[Distribution, Stream] | None:
         """The law of how long a fault lasts, or its repair, and the stream of draws; else None."""
         if self.crew is not None:
             return self.crew.length_of(self._job)
@@ -134,7 +134,7 @@ class _Course:
             return 0
         law, stream = length
         lasts_ns = law.sample_ns(stream)
-        foretold = self.effect.foretell is not None or self.felt_ns > 0
+        foretold = self.effect.on_duration is not None or self.threshold_ns > 0
         self.kernel.controls.drawn(f"lasts/{self.cause}", law, lasts_ns, foretold=foretold)
         return lasts_ns
 
@@ -151,7 +151,7 @@ class FaultSource:
     at once after beginning (a kill: what follows is the supervisor's business). A crew is paged
     when the fault begins, or, if it is dormant, when it is noticed.
 
-    A fault that is over before ``felt_ns`` is counted, and does nothing.
+    A fault that is over before ``threshold_ns`` is counted, and does nothing.
 
     One that is ``driven`` draws no up times: it strikes when it is told to (:meth:`strike`).
 
@@ -176,7 +176,7 @@ class FaultSource:
     _arrivals: Final[Arrivals | None]
     _courses: Final[tuple[_Course, ...]]
     _rank: Final[int]
-    every: Final[Law]
+    every: Final[Distribution]
     kernel: Final[Kernel]
     path: Final[str]
 
@@ -188,12 +188,12 @@ class FaultSource:
         cause: str,
         kind: str,
         members: Sequence[tuple[str, Effect]],
-        every: Law,
-        lasts: Law | None,
+        every: Distribution,
+        lasts: Distribution | None,
         crew: Crew | None = None,
         *,
         driven: bool = False,
-        felt_ns: int = 0,
+        threshold_ns: int = 0,
     ) -> None:
         targets = [target for target, _ in members]
         if not targets or len(set(targets)) != len(targets):
@@ -207,7 +207,7 @@ class FaultSource:
         self.every = every
         self.driven = driven
         self._courses = tuple(
-            _Course(kernel, board, path, cause, kind, member, lasts, crew, felt_ns)
+            _Course(kernel, board, path, cause, kind, member, lasts, crew, threshold_ns)
             # By name, so that the order of a file's list decides nothing (the crew's queue, the
             # trace).
             for member in sorted(members, key=lambda member: member[0])
@@ -232,7 +232,7 @@ class FaultSource:
         return self._courses[0].cause
 
     @property
-    def length(self) -> tuple[Law, Stream] | None:
+    def length(self) -> tuple[Distribution, Stream] | None:
         """The law of how long a fault of its first member lasts, or its repair, and its stream.
 
         None for a fault that is over at once, such as a kill.
@@ -240,7 +240,7 @@ class FaultSource:
         return self._courses[0].length
 
     @property
-    def drawn_length(self) -> tuple[Law, Stream] | None:
+    def drawn_length(self) -> tuple[Distribution, Stream] | None:
         """The same if it differs from fault to fault."""
         length = self.length
         return None if length is None or isinstance(length[0], Fixed | Replay) else length
@@ -250,7 +250,7 @@ class FaultSource:
         """Whether a member is struck now; none is struck again before all have recovered."""
         return self._down > 0
 
-    def strike(self) -> None:
+    def trigger(self) -> None:
         """Strike all members now; does nothing while one of them is struck."""
         if self.standing:
             return
@@ -258,7 +258,7 @@ class FaultSource:
         for course in self._courses:
             course.begin(self._recovered)
 
-    def strike_on_demand_only(self) -> None:
+    def disable_random_arrivals(self) -> None:
         """Draw no up times from now on; what stands goes on to its end."""
         if not self.driven and not self.standing:
             self._occurrence.cancel()
@@ -289,7 +289,7 @@ class FaultSource:
     def _strike(self) -> None:
         if self._arrivals is not None:
             self._arrivals.strike(self.kernel.now)
-        self.strike()
+        self.trigger()
 
     def _recovered(self) -> None:
         self._down -= 1
@@ -298,7 +298,7 @@ class FaultSource:
 
 
 class OccasionalSource:
-    """Strikes one target with probability ``p_strikes`` at each :meth:`occasion`.
+    """Strikes one target with probability ``p_trigger`` at each :meth:`occasion`.
 
     An occasion during a fault adds none, but is counted: the draws are keyed by the number of the
     occasion, so that the length of a fault changes nothing at later ones. Faults end as those of
@@ -308,7 +308,7 @@ class OccasionalSource:
     outside 0 to 1.
     """
 
-    __slots__ = ("_course", "_occasions", "_rank", "_standing", "kernel", "p_strikes", "path")
+    __slots__ = ("_course", "_occasions", "_rank", "_standing", "kernel", "p_trigger", "path")
 
     def __init__(
         self,
@@ -318,17 +318,17 @@ class OccasionalSource:
         cause: str,
         kind: str,
         member: tuple[str, Effect],
-        p_strikes: float,
-        lasts: Law | None,
+        p_trigger: float,
+        lasts: Distribution | None,
         crew: Crew | None = None,
     ) -> None:
         if (lasts is None) == (crew is None):
             raise ValueError(f"{path}: either lasts a drawn time or is repaired by a crew")
-        if not 0 <= p_strikes <= 1:
-            raise ValueError(f"{path}: a probability is between 0 and 1, not {p_strikes:g}")
+        if not 0 <= p_trigger <= 1:
+            raise ValueError(f"{path}: a probability is between 0 and 1, not {p_trigger:g}")
         self.kernel = kernel
         self.path = path
-        self.p_strikes = p_strikes
+        self.p_trigger = p_trigger
         self._course = _Course(kernel, board, path, cause, kind, member, lasts, crew)
         self._rank = kernel.claim_rank(path)
         self._occasions = 0
@@ -342,7 +342,7 @@ class OccasionalSource:
         """
         self._occasions += 1
         draw = self.kernel.stream(self.path, "occasion").uniform_at(self._occasions)
-        if draw < self.p_strikes:
+        if draw < self.p_trigger:
             self.kernel.call_at(self.kernel.now, self._rank, self._strike)
 
     def _strike(self) -> None:

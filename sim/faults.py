@@ -45,7 +45,7 @@ class Effect:
     """The effect of a fault: ``begin`` applies it, ``end`` undoes it.
 
     An effect may strike again after its end, but not twice at once: it belongs to one source.
-    ``foretell`` is for the few effects that depend on how long the fault will last (a stalled
+    ``on_duration`` is for the few effects that depend on how long the fault will last (a stalled
     disk); it is called just before ``begin`` with that time in ns, or None if nobody knows yet (a
     crew will end it, or nobody). With ``await_notice`` the fault is dormant: this is called just
     after ``begin`` with what is to be called, once, when somebody notices (now, if already so).
@@ -53,12 +53,14 @@ class Effect:
 
     begin: Callable[[], object]
     end: Callable[[], object]
-    foretell: Callable[[int | None], object] | None = None
+    on_duration: Callable[[int | None], object] | None = None
     await_notice: Callable[[Callable[[], object]], object] | None = None
 
-    def felt(self, lasts_ns: int | None, felt_ns: int) -> Effect:
-        """Return what a fault of this length does: nothing if it is over before ``felt_ns``."""
-        return self if lasts_ns is None or lasts_ns >= felt_ns else Effect(do_nothing, do_nothing)
+    def felt(self, lasts_ns: int | None, threshold_ns: int) -> Effect:
+        """Return this effect, or a no-op if the fault is shorter than ``threshold_ns``."""
+        return (
+            self if lasts_ns is None or lasts_ns >= threshold_ns else Effect(do_nothing, do_nothing)
+        )
 
 
 Listener = Callable[[Fault, bool], object]
@@ -129,8 +131,8 @@ class FaultBoard(Entity):
             self._show(fault)
         else:
             self.dormant |= {fault.number}
-        if effect.foretell is not None:
-            effect.foretell(lasts_ns)
+        if effect.on_duration is not None:
+            effect.on_duration(lasts_ns)
         effect.begin()
         if effect.await_notice is not None:
             effect.await_notice(lambda: self._notice(fault, noticed))

@@ -11,9 +11,9 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Final
 
 from sengu.sim.clock import from_seconds
+from sengu.sim.distributions import Distribution
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Law
-from sengu.sim.packet_loss import LossyConnection, PacketLoss, learnt_wait_s, p_silence
+from sengu.sim.packet_loss import LossyConnection, PacketLoss, adapted_rto_s, p_silence
 from sengu.sim.state import Entity, computed, hidden, state
 from sengu.sim.tcp import SYNS_LINEAR_NS
 from sengu.sim.timer import Timer
@@ -47,7 +47,7 @@ class Route(Entity):
     """Both directions between two hosts, and whether TCP connections work again after a cut.
 
     They do not at once: a sender waits for its next try. ``tcp`` turns true again after a delay
-    drawn from ``return_law``, and never later than the cut was long, because TCP's back-off grows
+    from ``reconnect_delay``, never later than the cut was long, because TCP's back-off grows
     with the silence. For programs whose own tries are modelled, ``syns_ns`` has the SYNs of one
     connection attempt (``sim/tcp.py``).
 
@@ -59,7 +59,7 @@ class Route(Entity):
 
     forward: Final[Path]
     back: Final[Path]
-    return_law: Final[Law]
+    reconnect_delay: Final[Distribution]
     syns_ns: Final[tuple[int, ...]]
     loss: Final[PacketLoss]
     connection: Final[LossyConnection]
@@ -74,13 +74,13 @@ class Route(Entity):
         path: str,
         forward: Path,
         back: Path,
-        return_law: Law,
+        reconnect_delay: Distribution,
         syns_ns: tuple[int, ...],
     ) -> None:
         super().__init__(kernel, path)
         self.forward = forward
         self.back = back
-        self.return_law = return_law
+        self.reconnect_delay = reconnect_delay
         self.syns_ns = syns_ns
         self.loss = PacketLoss(kernel, f"{path}/loss")
         self.connection = LossyConnection(kernel, f"{path}/talk", self.loss)
@@ -105,7 +105,7 @@ class Route(Entity):
     def p_late(self, longer_than_s: float) -> float:
         """Return the probability that lost packets make an answer late by more than that."""
         p_loss = self.loss.p
-        return p_silence(p_loss, learnt_wait_s(p_loss), longer_than_s) if p_loss else 0.0
+        return p_silence(p_loss, adapted_rto_s(p_loss), longer_than_s) if p_loss else 0.0
 
     def _opened(self, is_open: bool) -> None:
         self.returning.clear()
@@ -114,7 +114,7 @@ class Route(Entity):
             self.found = False
             return
         self.opened_ns = self.kernel.now
-        drawn_ns = self.return_law.sample_ns(self.kernel.stream(self.path, "tcp-return"))
+        drawn_ns = self.reconnect_delay.sample_ns(self.kernel.stream(self.path, "tcp-return"))
         wait_ns = min(drawn_ns, self.kernel.now - self.cut_at_ns)
         self.returning.set(self.kernel.now + wait_ns, self._returned)
 
@@ -137,13 +137,13 @@ class Network:
         kernel: Kernel,
         site_of: dict[str, str],
         delay_ns: Callable[[str, str], int],
-        return_law: Callable[[str, str], Law],
+        reconnect_delay: Callable[[str, str], Distribution],
         syns_ns: tuple[int, ...] = SYNS_LINEAR_NS,
     ) -> None:
         self.kernel = kernel
         self.site_of = dict(sorted(site_of.items()))
         self.delay_ns = delay_ns
-        self.return_law = return_law
+        self.reconnect_delay = reconnect_delay
         self.syns_ns = syns_ns
         self.paths: dict[tuple[str, str], Path] = {}
         self.routes: dict[tuple[str, str], Route] = {}
@@ -170,29 +170,29 @@ class Network:
                 f"route/{source}={target}",
                 self.path(source, target),
                 self.path(target, source),
-                self.return_law(self.site_of[source], self.site_of[target]),
+                self.reconnect_delay(self.site_of[source], self.site_of[target]),
                 self.syns_ns,
             )
             self.routes[source, target] = self.routes[target, source] = found
         return found
 
-    def prune_unused_paths(self, known_to_all: Collection[str] = ()) -> None:
+    def prune_unused_paths(self, shared_hosts: Collection[str] = ()) -> None:
         """Forget about the paths between hosts that have nothing to do with each other.
 
         Called once all programs are connected. Hosts are acquainted if a route between them has
-        been asked for, or if both are acquainted with a third. Whoever is ``known_to_all`` makes
+        been asked for, or if both are acquainted with a third. Whoever is ``shared_hosts`` makes
         no others acquainted. Any two acquainted hosts may come to talk, so faults touch the paths
         between them. They do not touch those between strangers.
         """
         asked: dict[str, set[str]] = {host: set() for host in self.site_of}
         for one, other in self.routes:
             asked[one].add(other)
-        for group in _groups(asked, known_to_all):
+        for group in _groups(asked, shared_hosts):
             talking = any(asked[host] for host in group)
-            circle = tuple(sorted({*group, *known_to_all})) if talking else ()
+            circle = tuple(sorted({*group, *shared_hosts})) if talking else ()
             self._acquainted.update(dict.fromkeys(group, circle))
 
-    def acquainted(self, host: str) -> tuple[str, ...]:
+    def peers_of(self, host: str) -> tuple[str, ...]:
         """Return whom a host may come to talk to, by name; all, before the strangers are parted."""
         return self._acquainted[host]
 
@@ -204,7 +204,7 @@ class Network:
         there = self.path(source, target)
         return bool(there.refusing) and not there.dropping
 
-    def struck(self, source: str, target: str) -> Path:
+    def fault_path(self, source: str, target: str) -> Path:
         """Return the way from ``source`` to ``target`` for a fault to strike.
 
         Their route is there from then on, as it remembers when it was cut.
@@ -214,12 +214,12 @@ class Network:
 
     def around(self, host: str, *, inward: bool = True, outward: bool = True) -> Iterable[Path]:
         """Yield the paths to (``inward``) and from a host for a fault to strike, not loopback."""
-        for other in self.acquainted(host):
+        for other in self.peers_of(host):
             if other != host:
                 if inward:
-                    yield self.struck(other, host)
+                    yield self.fault_path(other, host)
                 if outward:
-                    yield self.struck(host, other)
+                    yield self.fault_path(host, other)
 
     def send(self, source: str, target: str, rank: int, deliver: Callable[[], object]) -> None:
         """Deliver a message after the one-way delay, unless the path is not open now.

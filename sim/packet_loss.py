@@ -26,10 +26,10 @@ from typing import Final
 from sengu.sim.clock import from_seconds, to_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, hidden, state
-from sengu.sim.tcp import FIRST_WAIT_NS, GIVES_UP_NS
+from sengu.sim.tcp import FIRST_WAIT_NS, TCP_TIMEOUT_NS
 from sengu.sim.timer import Timer
 
-GIVEN_UP_S: Final = to_seconds(GIVES_UP_NS)
+TCP_TIMEOUT_S: Final = to_seconds(TCP_TIMEOUT_NS)
 FIRST_WAIT_S: Final = to_seconds(FIRST_WAIT_NS)
 EXCHANGES_PER_S: Final = 1.0
 """Of a program that sends when the last answer is there, and about once a second."""
@@ -43,7 +43,7 @@ _P_MEASURED: Final = (0.0, 0.1, 0.15, 0.2, 0.3, 0.4, 0.5)
 _WAIT_MEASURED_S: Final = (FIRST_WAIT_S, 0.25, 0.53, 0.50, 0.94, 3.0, 5.5)
 
 
-def interpolated(p_loss: float, measured: Sequence[float], waits_s: Sequence[float]) -> float:
+def interpolate_wait_s(p_loss: float, measured: Sequence[float], waits_s: Sequence[float]) -> float:
     """Return the wait, s, between those measured at rising probabilities, the first of which is 0.
 
     Above them it is that of the last.
@@ -57,9 +57,9 @@ def interpolated(p_loss: float, measured: Sequence[float], waits_s: Sequence[flo
 
 
 @lru_cache(maxsize=1024)
-def learnt_wait_s(p_loss: float) -> float:
+def adapted_rto_s(p_loss: float) -> float:
     """Return w, s, of a connection that has lost packets for some minutes."""
-    return interpolated(p_loss, _P_MEASURED, _WAIT_MEASURED_S)
+    return interpolate_wait_s(p_loss, _P_MEASURED, _WAIT_MEASURED_S)
 
 
 def p_silence(p_loss: float, wait_s: float, longer_than_s: float) -> float:
@@ -75,7 +75,7 @@ def silence_s(p_doubles: float, wait_s: float, longer_than_s: float, u: float) -
     """
     # Logarithms: with hardly a packet that passes, the length itself is beyond any float.
     log_longer = math.log(u) / math.log2(p_doubles)
-    log_limit = math.log((wait_s + GIVEN_UP_S) / (wait_s + longer_than_s))
+    log_limit = math.log((wait_s + TCP_TIMEOUT_S) / (wait_s + longer_than_s))
     return (wait_s + longer_than_s) * math.exp(min(log_longer, log_limit)) - wait_s
 
 
@@ -158,11 +158,11 @@ class LossyConnection(Entity):
     def begins_per_s(self) -> float:
         """Return how often a second a stall begins while the connection is answered."""
         p_loss = self.loss.p
-        return self.exchanges_per_s * p_silence(p_loss, learnt_wait_s(p_loss), self.shortest_s)
+        return self.exchanges_per_s * p_silence(p_loss, adapted_rto_s(p_loss), self.shortest_s)
 
     def length_s(self) -> float:
         """Return how long the stall that begins now lasts, s."""
-        wait_s = learnt_wait_s(self.loss.p)
+        wait_s = adapted_rto_s(self.loss.p)
         return silence_s(self.loss.p, wait_s, self.shortest_s, self.uniform())
 
     def _loss_changed(self) -> None:

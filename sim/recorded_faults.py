@@ -43,9 +43,9 @@ class RecordedSource:
     """Strikes when, what and for as long as ``recorded`` says, in the place of a drawn source.
 
     ``path`` and ``crew`` are those of that source, so that what happens at one moment happens in
-    the same order. Call :meth:`strike_on_time`, or :meth:`occasion` at each occasion.
+    the same order. Call :meth:`schedule_all`, or :meth:`occasion` at each occasion.
 
-    As there, one that was over before ``felt_ns`` does nothing.
+    As there, one that was over before ``threshold_ns`` does nothing.
 
     Raises ValueError for a fault of a target that is none of the ``members``.
     """
@@ -60,10 +60,10 @@ class RecordedSource:
         members: Sequence[tuple[str, Effect]],
         recorded: Sequence[RecordedFault],
         crew: Crew | None = None,
-        felt_ns: int = 0,
+        threshold_ns: int = 0,
     ) -> None:
         self.kernel = kernel
-        self._felt_ns = felt_ns
+        self._felt_ns = threshold_ns
         self.board = board
         self.path = path
         self._crew = crew
@@ -75,7 +75,7 @@ class RecordedSource:
             self._due.setdefault(one.start_ns, []).append(one)
         self._rank = kernel.claim_rank(path)
 
-    def strike_on_time(self) -> None:
+    def schedule_all(self) -> None:
         """Have every fault begin when it began."""
         for start_ns in self._due:
             self.kernel.call_at(start_ns, self._rank, self._strike)

@@ -6,8 +6,8 @@ from collections.abc import Callable, Mapping
 from types import MappingProxyType
 from typing import Final, NamedTuple
 
+from sengu.sim.distributions import Distribution, Fixed
 from sengu.sim.engine import Kernel, ScheduledCall
-from sengu.sim.laws import Fixed, Law
 from sengu.sim.state import Entity, hidden
 from sengu.sim.streams import Stream
 from sengu.sim.trace import Trace
@@ -40,9 +40,9 @@ class Crew(Entity):
     """
 
     people: Final[int]
-    acknowledge: Final[Law]
-    fix: Final[Law]
-    fix_of: Final[Mapping[str, Law]]
+    acknowledge: Final[Distribution]
+    fix: Final[Distribution]
+    fix_of: Final[Mapping[str, Distribution]]
     trace: Final[Trace]
     busy: int = hidden(0)
     waiting: int = hidden(0)
@@ -57,10 +57,10 @@ class Crew(Entity):
         kernel: Kernel,
         path: str,
         people: int,
-        acknowledge: Law,
-        fix: Law,
+        acknowledge: Distribution,
+        fix: Distribution,
         trace: Trace,
-        fix_of: Mapping[str, Law] = MappingProxyType({}),
+        fix_of: Mapping[str, Distribution] = MappingProxyType({}),
     ) -> None:
         """Assemble the crew; raises ValueError for a crew of nobody."""
         super().__init__(kernel, path)
@@ -114,7 +114,7 @@ class Crew(Entity):
         end = self._after(takes, "fix", job, lambda: self._fixed(job))
         self.at_work = MappingProxyType({**self.at_work, job.name: (job, end)})
 
-    def length_of(self, job_name: str) -> tuple[Law, Stream]:
+    def length_of(self, job_name: str) -> tuple[Distribution, Stream]:
         """The distribution of how long such a job takes to fix, and the stream of its next draw."""
         law = self.fix_of.get(kind_of(job_name), self.fix)
         return law, self.kernel.stream(f"{self.path}/{job_name}", "fix")
@@ -151,7 +151,7 @@ class Crew(Entity):
             self.busy -= 1
 
     def _after(
-        self, law: Law, purpose: str, job: _Job, call: Callable[[], object]
+        self, law: Distribution, purpose: str, job: _Job, call: Callable[[], object]
     ) -> ScheduledCall:
         name = f"{self.path}/{job.name}"
         wait_ns = law.sample_ns(self.kernel.stream(name, purpose))

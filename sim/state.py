@@ -195,7 +195,7 @@ class _Cell(Generic[T]):
         self.readers: dict[Reader, None] = {}
         self.sources: list[_Cell[Any]] = []
         self.standing = _STALE
-        self.unfresh = entity.kernel.unfresh_cells
+        self.unfresh = entity.kernel.stale_cells
         self.value: T | None = None
         if entity.kernel.engine == "audit":
             entity.kernel.cells.append(self)

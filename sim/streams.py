@@ -127,7 +127,7 @@ class Stream:
         """Serve ``uniform`` next, and then go on with the sequence."""
         self._block.append(uniform)
 
-    def take_back(self, uniform: float) -> None:
+    def discard(self, uniform: float) -> None:
         """Forget a number that was put, if it has not been served."""
         if self._block and self._block[-1] == uniform:
             self._block.pop()

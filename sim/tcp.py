@@ -43,7 +43,7 @@ def retransmissions_ns(
     return tuple(tries[:-1]), tries[-1]
 
 
-GIVES_UP_NS: Final = retransmissions_ns()[1]
+TCP_TIMEOUT_NS: Final = retransmissions_ns()[1]
 
 # SYNs of one attempt, ns after the first, with tcp_syn_retries = 6. The delay doubles from the
 # first one on (RFC 6298). Linux >= 6.5 sends tcp_syn_linear_timeouts = 4 more before that, a second
@@ -67,7 +67,7 @@ def syn_tries_ns(retries: int, like_ns: tuple[int, ...]) -> tuple[int, ...]:
     return (*early, *late)
 
 
-def syn_gives_up_ns(retries: int, like_ns: tuple[int, ...]) -> int:
+def syn_timeout_ns(retries: int, like_ns: tuple[int, ...]) -> int:
     """Return when a connect to a silent host fails, ns: 127 s for 6 retries, 131 s since 6.5."""
     linear = len(like_ns) - len(SYNS_DOUBLING_NS)
     return from_seconds(linear + 2.0 ** (retries + 1) - 1.0)

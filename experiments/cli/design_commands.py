@@ -164,11 +164,13 @@ def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec) -> Iterator[
 
 def _format_people(people: PeopleSpec) -> Iterator[str]:
     from sengu.experiments.commands.review.assumptions import operator_tasks
-    from sengu.sim.laws import law_to_text
+    from sengu.sim.distributions import distribution_to_text
 
     yield ""
     yield f"people: a crew of {people.crew}"
-    yield from (f"  {task}: {law_to_text(law)}" for task, law in operator_tasks(people).items())
+    yield from (
+        f"  {task}: {distribution_to_text(law)}" for task, law in operator_tasks(people).items()
+    )
     yield f"  source: {people.source}"
 
 

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
-    from sengu.sim.laws import Law
+    from sengu.sim.distributions import Distribution
 
 STRATA: Final = 64
 """Chosen: the quantiles at which a distribution of durations is evaluated."""
@@ -91,7 +91,7 @@ class FaultRates:
             work = people.manual_failover if is_masterless else people.restart
         return people.acknowledge.mean_s + work.mean_s
 
-    def _duration(self, spec: FaultSpec) -> Law | None:
+    def _duration(self, spec: FaultSpec) -> Distribution | None:
         if spec.repaired_by and self._people:
             return spec.fix or self._people.fix
         return spec.lasts
@@ -110,7 +110,7 @@ class FaultRates:
                 yield f"{kind} {hosts[0] if len(hosts) == 1 else target}", share
 
 
-def _quantiles(duration: Law | None) -> list[float]:
+def _quantiles(duration: Distribution | None) -> list[float]:
     """Durations that stand for a distribution, s; without one, the table's own."""
     if duration is None:
         return [to_seconds(REPAIRED_NS)]

@@ -35,8 +35,8 @@ from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S, YEAR_NS, from_seconds
+from sengu.sim.distributions import Distribution
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Law
 from sengu.sim.streams import Stream, Streams
 
 PARTS: Final = 8
@@ -90,8 +90,8 @@ class IncidentSource(NamedTuple):
     target: str
     a_year: float
     is_silence: bool
-    length: Law | None
-    every: Law | None = None
+    length: Distribution | None
+    every: Distribution | None = None
     weighs: bool = False
 
     @property
@@ -317,10 +317,10 @@ def _lived(order: RunOrder, until_ns: int, *, silences: bool) -> DrivenWorld:
         sources, causes = made.world.sources, order.profile.faults
         for source in sources:
             if not silences and causes[source.cause].fault in SILENCES:
-                source.strike_on_demand_only()
+                source.disable_random_arrivals()
         made.kernel.run_until(until_ns)
         for source in sources:
-            source.strike_on_demand_only()
+            source.disable_random_arrivals()
         _rest(made.world)
     return made
 

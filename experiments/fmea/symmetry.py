@@ -123,7 +123,7 @@ class DesignParts:
         # A weakness that exists at rest is part of the consequences of every fault.
         is_separable = design.operator is None and world.service.second == "good"
         self._peers = {
-            host: frozenset(world.network.acquainted(host)) & design.hosts.keys()
+            host: frozenset(world.network.peers_of(host)) & design.hosts.keys()
             for host in (design.hosts if is_separable else ())
             if host not in design.sites
         }

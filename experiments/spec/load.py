@@ -40,7 +40,7 @@ from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.spec.base import FieldError, StrictModel
 from sengu.models.base.spec.quantities import file_key, format_value, nearest
 from sengu.models.base.spec.shapes import Shape, as_meant, known_keys, step, with_unit
-from sengu.sim.laws import Contradiction
+from sengu.sim.distributions import ConflictingKeysError
 
 M = TypeVar("M", bound=StrictModel)
 
@@ -221,7 +221,7 @@ def _describe_detail(detail: Any, root: Place) -> tuple[Mark, str]:
         return locate(locate(root, path), cause.path).mark, str(cause)
     place = locate(root, path)
     message = add_subject(place, describe_error(detail, place))
-    if isinstance(cause, Contradiction):
+    if isinstance(cause, ConflictingKeysError):
         return place.mark, f"{message}{_format_lines(place, cause.keys)}"
     return place.mark, message
 

@@ -29,7 +29,7 @@ from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.host_ranges import names_of
 from sengu.models.base.spec.quantities import did_you_mean, format_value
 from sengu.models.base.spec.shapes import Shape, is_table, known_key, known_keys, models_of, step
-from sengu.sim.laws import Law, beside, with_law_key
+from sengu.sim.distributions import Distribution, compatible_keys, with_law_key
 
 _SET: Final = "--set "
 """The prefix of the source of an overridden value."""
@@ -110,7 +110,7 @@ def _replace_in_mapping(
 ) -> MappingNode:
     written, rest = _match_key(node.entries, parts)
     key = known_key(written, place.shape)
-    if Law in place.shape:
+    if Distribution in place.shape:
         node = MappingNode(with_law_key(node.entries), node.mark)
         place, (key,) = replace(place, node=node), with_law_key({key: value})
     child = place.child(key)
@@ -135,13 +135,13 @@ def _replace_in_mapping(
 
 def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Mapping[str, Entry]:
     """Remove the entries of a block that conflict with the new value of ``key``."""
-    if Law in shape and key != "law":
+    if Distribution in shape and key != "law":
         law = entries.get("law")
         name = "exponential" if law is None else plain(law.node)
         overridden_keys = {
             parameter for parameter, entry in entries.items() if entry.mark.source.startswith(_SET)
         }
-        remaining = beside(key, entries, overridden_keys, name)
+        remaining = compatible_keys(key, entries, overridden_keys, name)
         named = {"law": Entry(entries[key].mark, ScalarNode(name, entries[key].mark))}
         return {
             **named,

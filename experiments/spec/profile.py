@@ -11,9 +11,9 @@ from sengu.models.assembly.faults.kinds import FAULT_KINDS, check_options
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.base import (
+    DistributionField,
     Duration,
     FieldError,
-    LawField,
     Name,
     PositiveDuration,
     Probability,
@@ -22,7 +22,7 @@ from sengu.models.base.spec.base import (
 )
 from sengu.models.base.spec.quantities import LETTERS, file_key
 from sengu.sim.clock import NS_PER_S, format_duration
-from sengu.sim.laws import Contradiction, law_to_text
+from sengu.sim.distributions import ConflictingKeysError, distribution_to_text
 
 _SELECTORS: Final = (
     *("hosts", "busy-hosts", "sites", "site-paths", "stores"),
@@ -113,7 +113,7 @@ class FaultSpec(StrictModel):
     """
     together: YesNo = False
     """Fail all targets at the same time, as a common-cause failure."""
-    every: LawField | None = None
+    every: DistributionField | None = None
     """Time from the end of one fault to the start of the next, for each target; the mean must be at
     least 1 s. `every: 90d` is exactly 90 days. With the alias `mtbf`, a plain duration is a mean:
     `mtbf: 90d` is exponential, and `--set` changes the mean of the existing distribution. In any
@@ -121,7 +121,7 @@ class FaultSpec(StrictModel):
     """
     at_boot: Probability | None = None
     """Probability that the fault occurs when the target's host boots."""
-    lasts: LawField | None = None
+    lasts: DistributionField | None = None
     """Duration of the fault. For a `reboot`, it defaults to the host's boot time. With the alias
     `mttr`, a plain duration is a mean, as with `mtbf`.
     """
@@ -132,7 +132,7 @@ class FaultSpec(StrictModel):
     """
     repaired_by: Literal["crew"] | None = None
     """Page the profile's `people`; the fault ends when they have repaired it."""
-    fix: LawField | None = None
+    fix: DistributionField | None = None
     """The crew's repair time for this fault. Default: `fix` of `people`"""
     noticed: Literal["at-once", "when-used"] | None = None
     """When the crew is paged for a `latent` fault: at its start, or when the replica fails to serve
@@ -175,14 +175,14 @@ class FaultSpec(StrictModel):
         """A description of how often it occurs on one target."""
         if self.every is None:
             return f"at a boot with probability {self.at_boot:g}"
-        return f"every {law_to_text(self.every)} of uptime"
+        return f"every {distribution_to_text(self.every)} of uptime"
 
     @property
     def ends(self) -> str:
         """A description of its duration; empty if it is instantaneous."""
         if self.repaired_by == "crew":
             return "until the crew has repaired it"
-        return f"lasts {law_to_text(self.lasts)}" if self.lasts is not None else ""
+        return f"lasts {distribution_to_text(self.lasts)}" if self.lasts is not None else ""
 
     @property
     def options(self) -> FaultOptions:
@@ -274,7 +274,7 @@ class PlannedSpec(StrictModel):
     master, and a wait until the system is healthy. With `no`, the master's host goes first, and
     each host follows as soon as the previous one responds.
     """
-    lasts: LawField | None = None
+    lasts: DistributionField | None = None
     """How long each host or program is unavailable. Default: the host's boot time; 5 s for a
     program
     """
@@ -310,14 +310,14 @@ class PeopleSpec(StrictModel):
     kind: ClassVar[str] = "people"
     crew: int = Field(ge=1)
     """The number of people in each crew."""
-    acknowledge: LawField
+    acknowledge: DistributionField
     """Time from the page until an operator starts work."""
-    fix: LawField
+    fix: DistributionField
     """Time to repair a machine, or any fault with `repaired-by: crew` and no `fix` of its own."""
-    restart: LawField
+    restart: DistributionField
     """Time to fix a program, such as resetting a stuck connection pool or repairing a planned swap.
     """
-    manual_failover: LawField
+    manual_failover: DistributionField
     """Time to choose the master and act on it: promote a replica manually, or demote one of two
     masters.
     """
@@ -367,8 +367,8 @@ class ProfileSpec(StrictModel):
         return self
 
 
-def _mutually_exclusive(fault: str, *keys: str) -> Contradiction:
-    return Contradiction(keys, f"'{fault}' needs either {' or '.join(keys)}, not both")
+def _mutually_exclusive(fault: str, *keys: str) -> ConflictingKeysError:
+    return ConflictingKeysError(keys, f"'{fault}' needs either {' or '.join(keys)}, not both")
 
 
 def _use_profile_keys(text: str) -> str:

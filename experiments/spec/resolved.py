@@ -18,20 +18,20 @@ from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.host_ranges import MANY, folded, in_short
 from sengu.models.base.spec.quantities import file_key
 from sengu.sim.clock import format_duration, from_seconds
-from sengu.sim.laws import (
+from sengu.sim.distributions import (
     Counted,
+    Distribution,
     Empirical,
     Exponential,
     Fixed,
     Gamma,
-    Law,
     Lognormal,
     Mixture,
     Ranged,
     Replay,
     Uniform,
     Weibull,
-    law_to_text,
+    distribution_to_text,
 )
 
 Path = tuple[str, ...]
@@ -107,7 +107,7 @@ def _fold_names(value: Any) -> Any:
     return result
 
 
-def law_mapping(law: Law) -> Any:
+def law_mapping(law: Distribution) -> Any:
     """Convert a distribution to file syntax: a mapping, or a string for a fixed duration."""
     match law:
         case Fixed():
@@ -148,7 +148,7 @@ def law_mapping(law: Law) -> Any:
                 "values": [_format_seconds(value) for value in law.values_s],
             }
         case Replay():
-            return {"law": "trace", "file": law_to_text(law)}
+            return {"law": "trace", "file": distribution_to_text(law)}
         case _:
             raise TypeError(f"unknown distribution {law!r}")
 

@@ -28,7 +28,7 @@ from sengu.models.base.files.syntax_errors import (
     syntax_error,
 )
 from sengu.models.base.spec.quantities import format_value
-from sengu.sim.encoding import decoded
+from sengu.sim.encoding import decode_text
 
 MAX_DEPTH = 20
 MAX_VALUES = 50_000
@@ -45,7 +45,7 @@ def decode(data: bytes, name: str) -> str:
     The encoding is UTF-8, unless a byte order mark indicates UTF-16.
     """
     try:
-        return decoded(data)
+        return decode_text(data)
     except UnicodeDecodeError as error:
         before = data[: error.start].decode("utf-8", errors="replace")
         line, column = before.count("\n") + 1, len(before) - (before.rfind("\n") + 1) + 1

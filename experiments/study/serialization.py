@@ -15,7 +15,7 @@ from typing import Any, Final, TypeVar
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import file_key
 from sengu.sim import laws
-from sengu.sim.laws import Law
+from sengu.sim.distributions import Distribution
 
 LAW: Final = "=law"
 """The key that marks a distribution; no name in a spec may contain its sign."""
@@ -55,7 +55,7 @@ def _written(value: Any, dumped: Any) -> Any:
     return dumped
 
 
-def _law_document(law: Law) -> dict[str, Any]:
+def _law_document(law: Distribution) -> dict[str, Any]:
     name = type(law).__name__
     if _LAWS.get(name) is not type(law):
         return {LAW: name, "text": repr(law)}
@@ -78,12 +78,12 @@ def _read(document: Any) -> Any:
     return _law(values) if LAW in values else values
 
 
-def _law(values: dict[str, Any]) -> Law:
+def _law(values: dict[str, Any]) -> Distribution:
     name = values.pop(LAW)
     if name not in _LAWS:
         raise ValueError(f"the law {str(name)[:_SHOWN]} cannot be read back")
     try:
-        law: Law = _LAWS[name](**values)
+        law: Distribution = _LAWS[name](**values)
     except TypeError:
         raise ValueError(f"{name} has other parameters than {', '.join(values)}") from None
     for parameter, value in values.items():

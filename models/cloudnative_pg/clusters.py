@@ -28,7 +28,7 @@ from sengu.models.kubernetes.control_plane import answers
 from sengu.models.postgresql.server import PostgresqlServer
 from sengu.models.postgresql.store import PostgresqlStore
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Uniform
+from sengu.sim.distributions import Uniform
 from sengu.sim.state import computed, state
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch

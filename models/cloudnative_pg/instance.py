@@ -17,7 +17,7 @@ from sengu.models.cloudnative_pg.spec import (
 )
 from sengu.models.postgresql.server import PostgresqlServer
 from sengu.sim.clock import NS_PER_S
-from sengu.sim.laws import Uniform
+from sengu.sim.distributions import Uniform
 from sengu.sim.state import Entity, computed, hidden, state
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch

@@ -12,7 +12,7 @@ from typing import Final, Literal
 
 from sengu.models.postgresql.server import PostgresqlServer
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Law, Uniform
+from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.state import Entity, computed, hidden, state
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
@@ -79,7 +79,11 @@ class Pod(Entity):
         if seen == "silent":
             # The last renewal was seen at the next look, and the end of the grace period is, too.
             return self.grace_ns - draws.between(0, _RENEWAL_NS) + draws.between(0, _MONITOR_NS)
-        delays: dict[Seen, Law] = {"serves": _PROBED, "ended": _ENDED, "does not answer": _FAILED}
+        delays: dict[Seen, Distribution] = {
+            "serves": _PROBED,
+            "ended": _ENDED,
+            "does not answer": _FAILED,
+        }
         return delays[seen].sample_ns(draws)
 
     def _become(self, ready: bool) -> None:

@@ -25,9 +25,9 @@ from sengu.models.consul.catalogue import Catalogue, Snapshot
 from sengu.models.consul.spec import ConsulSpec, Era
 from sengu.sim.alarm import Alarm
 from sengu.sim.clock import from_seconds
+from sengu.sim.distributions import Uniform
 from sengu.sim.engine import Kernel
 from sengu.sim.grid import Paired
-from sengu.sim.laws import Uniform
 from sengu.sim.network import Network
 from sengu.sim.packet_loss import LossyConnection, PacketLoss, p_silence, silence_s
 from sengu.sim.state import Entity, computed, hidden, state

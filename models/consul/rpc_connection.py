@@ -22,7 +22,7 @@ from sengu.models.consul.spec import Era
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, state
-from sengu.sim.tcp import GIVES_UP_NS
+from sengu.sim.tcp import TCP_TIMEOUT_NS
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
@@ -35,7 +35,7 @@ LinkState = tuple["Server | None", Link | Literal["idle"]]
 
 KEEPALIVE_NS: Final = 30 * NS_PER_S
 # How long a connection lasts after a ping that is not answered.
-PING_TIMEOUT_NS: Final[dict[Era, int]] = {"2015": GIVES_UP_NS, "new": 10 * NS_PER_S}
+PING_TIMEOUT_NS: Final[dict[Era, int]] = {"2015": TCP_TIMEOUT_NS, "new": 10 * NS_PER_S}
 
 
 def link_to(server: Server, network: Network, here: str) -> Link:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import ClassVar, Final, Literal
 
 from sengu.models.base.spec.base import (
-    LawField,
+    DistributionField,
     PositiveDuration,
     StrictModel,
     SupervisorDelay,
 )
-from sengu.sim.laws import Uniform
+from sengu.sim.distributions import Uniform
 
 Version = Literal["0.10", "0.39"]
 Order = Literal["by-name", "as-listed", "shuffled"]
@@ -49,7 +49,7 @@ class ConsulTemplateSpec(StrictModel):
     consul-template sorts by node name (`by-name`). What-if, for a template that sorts itself:
     `as-listed` follows the application's `instances`; `shuffled` gives each host its own random
     order, drawn once for each run."""
-    fetch_delay: LawField = Uniform(0.005, 0.05)
+    fetch_delay: DistributionField = Uniform(0.005, 0.05)
     """Time from a change in Consul to the file on disk, drawn once for each change. The default is
     an estimate."""
     restart: SupervisorDelay = None

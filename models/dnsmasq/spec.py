@@ -6,7 +6,7 @@ from typing import ClassVar, Final, Literal
 
 from sengu.models.base.spec.base import StrictModel, SupervisorDelay
 from sengu.sim.clock import NS_PER_S
-from sengu.sim.laws import Fixed, Law, Uniform
+from sengu.sim.distributions import Distribution, Fixed, Uniform
 
 Init = Literal["bare", "sysv-debian", "rhel", "systemd"]
 
@@ -16,7 +16,7 @@ _PROCESS_S: Final = 0.0115
 # Debian's init script of dnsmasq (2.66 and 2.90) sleeps between stop and start.
 _DEBIAN_SLEEP_S: Final = 2.0
 
-GAPS: Final[dict[Init, Law]] = {
+GAPS: Final[dict[Init, Distribution]] = {
     "bare": Fixed(_PROCESS_S),
     "sysv-debian": Fixed(_DEBIAN_SLEEP_S + _PROCESS_S),
     # RHEL's init script does not sleep.

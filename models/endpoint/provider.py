@@ -16,7 +16,7 @@ from sengu.models.base.stores.failover import ManagerOf
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters, Store
-from sengu.sim.laws import Law
+from sengu.sim.distributions import Distribution
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, computed, hidden, state
 from sengu.sim.watch import Watch
@@ -56,7 +56,7 @@ class ManagedFailover(Entity):
     """
 
     runbook: Final[Runbook]
-    takes: Final[Law]
+    takes: Final[Distribution]
     network: Final[Network]
     hosts: Final[tuple[str, ...]]
     hand: Final[Operator]
@@ -64,7 +64,7 @@ class ManagedFailover(Entity):
     closed: tuple[str, ...] = hidden(())
 
     def __init__(
-        self, ground: Infrastructure, runbook: Runbook, takes: Law, *, readable: bool
+        self, ground: Infrastructure, runbook: Runbook, takes: Distribution, *, readable: bool
     ) -> None:
         """``takes``: the time from the loss of the master until a replica takes writes.
 

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final, Literal
 
 from pydantic import model_validator
 
-from sengu.models.base.spec.base import Duration, FieldError, LawField, StrictModel, YesNo
+from sengu.models.base.spec.base import DistributionField, Duration, FieldError, StrictModel, YesNo
 from sengu.models.base.spec.blocks import Place, listed
 from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.system import PlacedProgram
 from sengu.models.endpoint.system import ENDPOINT
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import law_to_text
+from sengu.sim.distributions import distribution_to_text
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -63,7 +63,7 @@ class EndpointSpec(StrictModel):
     provider: Provider | None = None
     """Whose typical failover time, and way to lead clients, hold where no value is given:
     a managed database, or `kubernetes`, where something else promotes a replica"""
-    failover: LawField | None = None
+    failover: DistributionField | None = None
     """How long it takes from the loss of the master until a replica takes writes. Default: that
     which `provider` states, or nobody promotes by itself"""
     leads_by: Way = "name"
@@ -105,7 +105,7 @@ class EndpointSpec(StrictModel):
         if self.failover is None:
             return ""
         whose = f"as {self.provider} states it" if self.provider else "as the design states it"
-        took = law_to_text(self.failover)
+        took = distribution_to_text(self.failover)
         return f"a failover of {name} takes {took}, {whose}; that time is not simulated"
 
     def check_beside(self, design: DesignSpec, place: Place) -> None:

@@ -19,10 +19,10 @@ from sengu.models.etcd.member import Member
 from sengu.models.etcd.requests import Connection
 from sengu.models.etcd.spec import EtcdSpec
 from sengu.sim.clock import NS_PER_S, from_seconds, to_seconds
+from sengu.sim.distributions import Distribution
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Law
 from sengu.sim.network import Network
-from sengu.sim.packet_loss import LossyConnection, interpolated, p_silence, silence_s
+from sengu.sim.packet_loss import LossyConnection, interpolate_wait_s, p_silence, silence_s
 from sengu.sim.state import Entity, computed
 from sengu.sim.trace import Trace
 
@@ -49,7 +49,7 @@ class Heartbeats(LossyConnection):
     @property
     def _wait_s(self) -> float:
         """Until TCP sends a lost heartbeat again."""
-        return interpolated(self.loss.p, _P_MEASURED, _WAIT_MEASURED_S)
+        return interpolate_wait_s(self.loss.p, _P_MEASURED, _WAIT_MEASURED_S)
 
     def begins_per_s(self) -> float:
         """Return how often a second a silence begins while heartbeats arrive."""
@@ -178,7 +178,7 @@ def build_etcd(
 
 
 def started_cluster(
-    ground: Infrastructure, spec: EtcdSpec, program: str, restart: Law | None, *more: Any
+    ground: Infrastructure, spec: EtcdSpec, program: str, restart: Distribution | None, *more: Any
 ) -> EtcdCluster:
     """Start members that run in this program; ``more`` are further arguments of the cluster."""
     hosts = sorted(spec.members)

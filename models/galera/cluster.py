@@ -19,15 +19,15 @@ from typing import Final
 from sengu.models.base.hosts.process import Process
 from sengu.models.galera.member import Arbitrator, Member, View
 from sengu.models.galera.spec import GaleraSpec
+from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Law, Uniform
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.tcp import resumes_at
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
-_CONNECTS: Final[Law] = Uniform(0.1, 1.0)
+_CONNECTS: Final[Distribution] = Uniform(0.1, 1.0)
 """Measured: from the end of a silence until there is a new connection."""
 
 

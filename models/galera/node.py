@@ -12,16 +12,16 @@ from sengu.models.base.stores.agreed_data import AgreedData
 from sengu.models.base.stores.branches import Branches
 from sengu.models.galera.member import Member, View
 from sengu.models.galera.spec import GaleraSpec
-from sengu.sim.laws import Law, Uniform
+from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.network import Network
 from sengu.sim.state import hidden, state
 
 if TYPE_CHECKING:
     from sengu.models.galera.store import GaleraStore
 
-_IST_TIME: Final[Law] = Uniform(0.03, 0.3)
+_IST_TIME: Final[Distribution] = Uniform(0.03, 0.3)
 """Measured: how long a node that runs takes to receive the writes that it has missed (IST)."""
-_EXIT_DELAY: Final[Law] = Uniform(1.0, 1.2)
+_EXIT_DELAY: Final[Distribution] = Uniform(1.0, 1.2)
 """Measured: from SIGTERM to the end of the process."""
 
 

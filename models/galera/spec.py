@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Annotated, ClassVar
 from pydantic import Field, model_validator
 
 from sengu.models.base.spec.base import (
+    DistributionField,
     FieldError,
-    LawField,
     Name,
     PositiveDuration,
     StrictModel,
@@ -24,7 +24,7 @@ from sengu.models.base.spec.blocks import Place, require_once, require_server
 from sengu.models.base.system import PlacedProgram
 from sengu.models.galera.system import GALERA, GARBD
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Uniform
+from sengu.sim.distributions import Uniform
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -92,9 +92,9 @@ class GaleraSpec(StrictModel):
     """The hosts whose `wsrep_cluster_address` names no other node (`gcomm://`). Such a node does
     not start again after a crash: it would begin a new cluster."""
     restart: SupervisorDelay = None
-    start_time: LawField = Uniform(0.9, 1.5)
+    start_time: DistributionField = Uniform(0.9, 1.5)
     """Time from a start until a node has found the others."""
-    ist_time: LawField = Uniform(1.0, 1.9)
+    ist_time: DistributionField = Uniform(1.0, 1.9)
     """Time until a node that was started has what it has missed. It grows with that."""
 
     @property

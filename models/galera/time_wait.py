@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Law, Uniform
+from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.timer import Timer
 
@@ -22,9 +22,9 @@ CONNECT_LOOP_NS: Final = from_seconds(0.5)
 """The period of the loop in ``PC::connect`` (``pc.cpp``). A new process is heard one period after
 it has connected, and sends its state, for which all nodes wait, one period after the view."""
 _REFUSED_NS: Final = from_seconds(2.5)
-_RECONNECT_DELAY: Final[Law] = Uniform(0.25, 1.75)
+_RECONNECT_DELAY: Final[Distribution] = Uniform(0.25, 1.75)
 """It retries after 1 s, and both sides check every 0.5 s (``handle_failed``, ``reconnect``)."""
-_REGATHER_TIME: Final[Law] = Uniform(1.0, 4.5)
+_REGATHER_TIME: Final[Distribution] = Uniform(1.0, 4.5)
 """Fitted: from the end of a failed gather to the merge."""
 
 

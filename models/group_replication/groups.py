@@ -13,11 +13,11 @@ from sengu.models.group_replication.detector import EXPEL_PERIOD_NS, SUSPECTED_A
 from sengu.models.group_replication.group import Group
 from sengu.models.group_replication.member import GroupMember
 from sengu.models.group_replication.store import GroupStore
-from sengu.sim.laws import Law, Uniform
+from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.state import hidden
 from sengu.sim.timer import Timer
 
-_SWITCHES: Final[Law] = Uniform(0.05, 0.6)
+_SWITCHES: Final[Distribution] = Uniform(0.05, 0.6)
 """Measured: from ``group_replication_set_as_primary()`` until the new primary takes writes."""
 
 

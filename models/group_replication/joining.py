@@ -17,8 +17,8 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.group_replication.member import GroupMember
 from sengu.sim.clock import NS_PER_S, from_seconds
+from sengu.sim.distributions import Distribution
 from sengu.sim.grid import Regular
-from sengu.sim.laws import Law
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
@@ -178,7 +178,7 @@ class Joining(Entity):
             self.member.go_online()
             self.group.fill_primary(self.member)
 
-    def _after(self, delay: Law, call: Callable[[], object]) -> None:
+    def _after(self, delay: Distribution, call: Callable[[], object]) -> None:
         drawn_ns = delay.sample_ns(self.kernel.stream(self.path, "takes"))
         wait_ns = round(drawn_ns * self.member.process.host.slow_factor)
         self.step.set(self.kernel.now + wait_ns, call)

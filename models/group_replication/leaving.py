@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.group_replication.detector import TERMINATE_DELAY_NS
 from sengu.models.group_replication.member import GroupMember
 from sengu.sim.clock import NS_PER_S
-from sengu.sim.laws import Uniform
+from sengu.sim.distributions import Uniform
 from sengu.sim.state import Entity, hidden
 from sengu.sim.timer import Timer
 

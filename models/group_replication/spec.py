@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING, Annotated, ClassVar, Literal
 from pydantic import Field
 
 from sengu.models.base.spec.base import (
+    DistributionField,
     Duration,
-    LawField,
     Name,
     StrictModel,
     SupervisorDelay,
@@ -26,7 +26,7 @@ from sengu.models.base.spec.blocks import Place, require_once, require_server
 from sengu.models.base.system import PlacedProgram
 from sengu.models.group_replication.system import GROUP_REPLICATION
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Uniform
+from sengu.sim.distributions import Uniform
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -96,16 +96,16 @@ class GroupReplicationSpec(StrictModel):
     """What a server does outside of the group: with `no` it takes writes, also after a start that
     has found no group."""
     restart: SupervisorDelay = None
-    start_time: LawField = Uniform(1.6, 2.8)
+    start_time: DistributionField = Uniform(1.6, 2.8)
     """Time from a start until it accepts connections, after an orderly shutdown."""
-    crash_recovery: LawField = Uniform(1.9, 3.7)
+    crash_recovery: DistributionField = Uniform(1.9, 3.7)
     """The same after a crash. It grows with the redo log."""
-    join_time: LawField | None = None
+    join_time: DistributionField | None = None
     """Time until the group has admitted a server that asks to join. Default: up to 20 s, by the
     reconnect backoff of the other members"""
-    recovery_time: LawField = Uniform(1.0, 4.0)
+    recovery_time: DistributionField = Uniform(1.0, 4.0)
     """Time until a server that was taken in has what it has missed. It grows with that."""
-    applier_lag: LawField = Uniform(0.001, 0.02)
+    applier_lag: DistributionField = Uniform(0.001, 0.02)
     """How far the tables of a secondary are behind: a new primary takes no write before it has
     caught up. `transactions_behind` and its like tell yours; a long transaction makes it long."""
 

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, ClassVar, Final, Literal
 from pydantic import Field, model_validator
 
 from sengu.models.base.spec.base import (
+    DistributionField,
     FieldError,
-    LawField,
     Name,
     PositiveDuration,
     StrictModel,
@@ -26,7 +26,7 @@ from sengu.models.consul.spec import HooksSpec
 from sengu.models.mysql.system import MYSQL
 from sengu.models.mysql.versions import Version, default_net_timeout_s
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Law, Lognormal, Mixture, Uniform
+from sengu.sim.distributions import Distribution, Lognormal, Mixture, Uniform
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -40,17 +40,17 @@ _RETRY_COUNT: Final[dict[str, int]] = {"8.4": 10}
 
 # A guess: a few milliseconds in a LAN, sometimes a pause, rarely a long transaction. Replace it by
 # measured data.
-THREAD_LAG: Final[Law] = Mixture(
+THREAD_LAG: Final[Distribution] = Mixture(
     (0.97, 0.025, 0.005),
     (Lognormal(median_s=0.005, log_sd=1.0), Uniform(0.1, 2.0), Uniform(10.0, 600.0)),
 )
 
 # A guess for an SSD of 2015 and 1 to 2 GB of redo log. Published times for 8 GB are 7 to 15 min.
-CRASH_RECOVERY: Final[Law] = Lognormal.from_median_p95(40.0, 360.0)
+CRASH_RECOVERY: Final[Distribution] = Lognormal.from_median_p95(40.0, 360.0)
 
 # Assumed: Linux writes a file back 30 s after it was first changed (vm.dirty_expire_centisecs,
 # 3000), so that at a random moment the unwritten end is up to that old.
-UNSYNCED_BINLOG: Final[Law] = Uniform(0.0, 30.0)
+UNSYNCED_BINLOG: Final[Distribution] = Uniform(0.0, 30.0)
 
 _IN_OLD_WORDS: Final = (
     *("master", "slaves", "skip-slave-start", "slave-net-timeout", "master-connect-retry"),
@@ -132,13 +132,13 @@ class MySqlSpec(StrictModel):
     """When InnoDB syncs its log, which decides what a crash takes from the tables."""
     max_connections: int = Field(default=151, ge=1)
     """How many clients may wait for an acknowledgement at a time."""
-    io_thread_lag: LawField = THREAD_LAG
+    io_thread_lag: DistributionField = THREAD_LAG
     """Time from a commit to the slave's relay log. The default is a guess."""
-    sql_thread_lag: LawField = THREAD_LAG
+    sql_thread_lag: DistributionField = THREAD_LAG
     """Time from the relay log to the slave's tables. The default is a guess."""
-    crash_recovery: LawField = CRASH_RECOVERY
+    crash_recovery: DistributionField = CRASH_RECOVERY
     """For how long a server refuses connections after a crash. The default is a guess."""
-    unsynced_binlog: LawField = UNSYNCED_BINLOG
+    unsynced_binlog: DistributionField = UNSYNCED_BINLOG
     """With `sync-binlog: 0`: how much of the end of the binary log a power loss takes. The default
     follows from Linux, which writes a change to disk after 30 s."""
     master: Name = Field(examples=["a"])

@@ -17,7 +17,7 @@ from sengu.models.mysql.gtid import EMPTY, GtidSet, Stream, TransactionCount
 from sengu.models.mysql.spec import MySqlSpec
 from sengu.models.mysql.sql_thread import SqlThread
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Law
+from sengu.sim.distributions import Distribution
 from sengu.sim.network import Network
 from sengu.sim.state import hidden, state
 
@@ -105,7 +105,7 @@ class Transactions(Server):
             return False
         return self.receiving or self.received_until_ns == self.kernel.now
 
-    def _lag_ns(self, law: Law, purpose: str) -> int:
+    def _lag_ns(self, law: Distribution, purpose: str) -> int:
         """Return the lag at this moment: the same, however often it is asked for."""
         draw = self.kernel.stream(self.path, purpose).uniform_at(self.kernel.now)
         return from_seconds(law.value_at(draw))

@@ -24,7 +24,7 @@ from sengu.sim.clock import NS_PER_S
 from sengu.sim.engine import Kernel
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, state
-from sengu.sim.tcp import retransmissions_ns, syn_gives_up_ns, syn_tries_ns
+from sengu.sim.tcp import retransmissions_ns, syn_timeout_ns, syn_tries_ns
 
 # A neighbour that does not answer: three ARP requests a second apart, then EHOSTUNREACH
 # (net.ipv4.neigh.*.mcast_solicit = 3, retrans_time_ms = 1000).
@@ -226,7 +226,7 @@ class Connections:
         ``net/core/neighbour.c``).
         """
         retries, syns_ns = self.spec.tcp_syn_retries, self._syns_ns(link.server)
-        tries_ns, fails_ns = syn_tries_ns(retries, syns_ns), syn_gives_up_ns(retries, syns_ns)
+        tries_ns, fails_ns = syn_tries_ns(retries, syns_ns), syn_timeout_ns(retries, syns_ns)
         if self._is_neighbour(link.server):
             unknown_ns = tries_ns
             if link.doubted_ns is not None:

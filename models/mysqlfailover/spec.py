@@ -14,9 +14,9 @@ from typing import TYPE_CHECKING, Annotated, ClassVar, Literal, Self
 from pydantic import AfterValidator, Field, model_validator
 
 from sengu.models.base.spec.base import (
+    DistributionField,
     Duration,
     FieldError,
-    LawField,
     Name,
     PositiveDuration,
     StrictModel,
@@ -26,7 +26,7 @@ from sengu.models.base.spec.blocks import Place, listed, require_server
 from sengu.models.base.system import PlacedProgram
 from sengu.models.mysqlfailover.system import MYSQLFAILOVER
 from sengu.sim.clock import NS_PER_S, from_seconds
-from sengu.sim.laws import Fixed
+from sengu.sim.distributions import Fixed
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -130,7 +130,7 @@ class MysqlFailoverSpec(StrictModel):
     """What-if: the wait after each of these tries that fails. Every version hard-codes 3 s."""
     ping_answered: YesNo = True
     """Whether the hosts answer a ping; a firewall may drop it."""
-    alias_check: LawField = Fixed(0.0)
+    alias_check: DistributionField = Fixed(0.0)
     """How long one of the two rounds of DNS look-ups in a failover takes: nothing with clean DNS,
     50 to 70 s where reverse look-ups fail."""
     query_times: QueryTimes = QueryTimes()
@@ -187,7 +187,7 @@ class MonitorSpec(MysqlFailoverSpec):
     exec_after: Literal["register-master-db.sh"] | None = None
     """Script that it runs after a promotion: gives the name to the new master. Needs
     `published`."""
-    restart: LawField | None = None
+    restart: DistributionField | None = None
     """How long a supervisor takes to start it again. Without it, it stays dead, and nothing watches
     the master. It comes back in mode `fail` unless `force` is on."""
 

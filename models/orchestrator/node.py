@@ -13,12 +13,12 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Thread, Wait, Work
 from sengu.models.base.network.connection import End
 from sengu.models.mysql.server import MySqlServer
-from sengu.models.orchestrator.probe import DEAD, GIVES_UP_NS, Analysis, Probe, analysis_of
+from sengu.models.orchestrator.probe import DEAD, TCP_TIMEOUT_NS, Analysis, Probe, analysis_of
 from sengu.models.orchestrator.spec import OrchestratorSpec
 from sengu.sim.alarm import Alarm
 from sengu.sim.clock import NS_PER_S, from_seconds
+from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.grid import Regular
-from sengu.sim.laws import Law, Uniform
 from sengu.sim.state import Entity, computed, state
 from sengu.sim.ticker import Ticker
 
@@ -33,12 +33,12 @@ _CATCHES_UP_NS: Final = from_seconds(20)
 """``ReasonableMaintenanceReplicationLagSeconds``: no takeover by a replica further behind."""
 _ORDERS: Final = 5
 """Chosen: how often an operator orders a takeover that is refused."""
-_SILENT_REPLICA: Final[Law] = Uniform(3.0, 17.0)
+_SILENT_REPLICA: Final[Distribution] = Uniform(3.0, 17.0)
 """Measured: what the attempts to stop a silent replica add to a failover. Each takes 2 s on a new
 connection, and 10 s on one that was open."""
 _STOPS_NS: Final = from_seconds(2)
 """Measured: so long STOP REPLICA takes while the replica tries to connect to a silent source."""
-_STATEMENTS: Final[Law] = Uniform(0.6, 1.5)
+_STATEMENTS: Final[Distribution] = Uniform(0.6, 1.5)
 """Measured: all statements of a failover together."""
 
 
@@ -187,7 +187,7 @@ class Orchestrator(Entity):
         self.doing = doing
         self.thread.run(work())
 
-    def _sleep(self, law: Law) -> Wait:
+    def _sleep(self, law: Distribution) -> Wait:
         return Wait(self.kernel.now + law.sample_ns(self.kernel.stream(self.path, "takes")))
 
     def _recovery(self, dead: MySqlServer, ordered: bool) -> Work[None]:
@@ -272,7 +272,7 @@ class Orchestrator(Entity):
         """One attempt to make the old source read-only; it is not repeated."""
         probe = self.probes[old]
         if probe.found == "hung":
-            yield Wait(self.kernel.now + GIVES_UP_NS, lambda: probe.found != "hung")
+            yield Wait(self.kernel.now + TCP_TIMEOUT_NS, lambda: probe.found != "hung")
         if probe.answers:
             old.set_read_only(True)
 

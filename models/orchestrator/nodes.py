@@ -24,16 +24,16 @@ from sengu.models.orchestrator.probe import DEAD
 from sengu.models.orchestrator.spec import OrchestratorSpec
 from sengu.sim.alarm import Alarm
 from sengu.sim.clock import NS_PER_S
-from sengu.sim.laws import Law, Uniform
+from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.network import Network
 from sengu.sim.state import computed, state
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
-_BY_RAFT: Final[Law] = Uniform(1.0, 3.0)
+_BY_RAFT: Final[Distribution] = Uniform(1.0, 3.0)
 """``DefaultConfig`` of hashicorp/raft: a follower looks every 1 to 2 s whether the leader has been
 silent for 1 s."""
-_BY_DATABASE: Final[Law] = Uniform(5.0, 7.0)
+_BY_DATABASE: Final[Distribution] = Uniform(5.0, 7.0)
 """``AttemptElection`` in ``election_dao.go``: ``ActiveNodeExpireSeconds``, in whole seconds."""
 
 _HELD_BACK: Final = {

@@ -20,7 +20,7 @@ from sengu.sim.timer import Timer
 
 _LATE_NS: Final = NS_PER_S
 """``lastAttemptedCheckTimer``: after so long a source without an answer counts as failed."""
-GIVES_UP_NS: Final = 10 * NS_PER_S
+TCP_TIMEOUT_NS: Final = 10 * NS_PER_S
 """``MySQLDiscoveryReadTimeoutSeconds``: a replica only then (``count_valid_replicas``)."""
 
 Analysis = Literal[
@@ -107,7 +107,7 @@ class Probe(Entity):
         if self.found in ("silent", "hung") and self.seen.valid:
             if not self.waits:
                 self.waits = True
-                patience_ns = _LATE_NS if self.seen.source is None else GIVES_UP_NS
+                patience_ns = _LATE_NS if self.seen.source is None else TCP_TIMEOUT_NS
                 self.late.set(self.kernel.now + patience_ns, self._note)
         else:
             self._note()

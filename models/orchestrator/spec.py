@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, ClassVar, Literal, Self
 from pydantic import Field, model_validator
 
 from sengu.models.base.spec.base import (
+    DistributionField,
     Duration,
     FieldError,
-    LawField,
     Name,
     PositiveDuration,
     StrictModel,
@@ -24,7 +24,7 @@ from sengu.models.base.spec.blocks import Place, listed, require_alone, require_
 from sengu.models.base.system import PlacedProgram
 from sengu.models.orchestrator.system import ORCHESTRATOR
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Fixed
+from sengu.sim.distributions import Fixed
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -87,7 +87,7 @@ class OrchestratorSpec(StrictModel):
     """Make the chosen one a source that takes writes. Otherwise operators have to."""
     recover_non_writeable_master: YesNo = False
     """Switch `read_only` off at a source that has replicas, as after its restart."""
-    pre_failover_processes: LawField = Fixed(0.0)
+    pre_failover_processes: DistributionField = Fixed(0.0)
     """How long the scripts take that it runs before a failover."""
     restart: SupervisorDelay = None
 

@@ -13,9 +13,9 @@ from pydantic import BeforeValidator, Field, WithJsonSchema, model_validator
 
 from sengu.models.base.spec.base import (
     RELEASE_SCHEMA,
+    DistributionField,
     Duration,
     FieldError,
-    LawField,
     Name,
     PositiveDuration,
     StrictModel,
@@ -30,7 +30,7 @@ from sengu.models.patroni.system import PATRONI
 from sengu.models.patroni.timers import DEFAULTS_S, Timers, timers_in_force
 from sengu.models.patroni.versions import HAS_QUORUM_COMMIT, RELEASES
 from sengu.sim.clock import NS_PER_S, format_duration, from_seconds
-from sengu.sim.laws import law_from_mapping
+from sengu.sim.distributions import distribution_from_mapping
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -161,7 +161,7 @@ class PatroniSpec(StrictModel):
     """What happens to an old primary."""
     watchdog: WatchdogSpec = WatchdogSpec()
     """Stops a primary whose Patroni is gone."""
-    start: LawField = law_from_mapping(_START_4_1)
+    start: DistributionField = distribution_from_mapping(_START_4_1)
     """Time from the start of the process to its first look at everything. An assumption; on the
     busy machine of `tests/fidelity/data/patroni-real` it was 3 s, and 9 s for 4.1."""
     other_names: ClassVar[Mapping[str, str]] = dict.fromkeys(

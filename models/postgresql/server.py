@@ -17,7 +17,7 @@ from sengu.models.postgresql.spec import PostgresqlSpec
 from sengu.models.postgresql.wal_receiver import WalReceiver
 from sengu.models.postgresql.wal_sender import WalSender
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Law, Uniform
+from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.network import Network
 from sengu.sim.state import computed, hidden, state
 from sengu.sim.timer import Timer
@@ -27,7 +27,7 @@ Phase = Literal["down", "starting", "open", "stopping"]
 StopMode = Literal["fast", "immediate"]
 
 # Measured with PostgreSQL 15.18 (tests/fidelity/data/own/postgresql_times.csv).
-_IMMEDIATE_SHUTDOWN: Final[Law] = Uniform(0.06, 0.17)
+_IMMEDIATE_SHUTDOWN: Final[Distribution] = Uniform(0.06, 0.17)
 
 # With ``synchronous_commit = off``: up to three times ``wal_writer_delay``, 200 ms (PostgreSQL
 # documentation, section 30.4).
@@ -464,6 +464,6 @@ class PostgresqlServer(ReplicatedData):
         self.record("role", role=role, timeline=self.timeline)
         super().announce_role()
 
-    def _later(self, law: Law, call: Callable[[], object]) -> None:
+    def _later(self, law: Distribution, call: Callable[[], object]) -> None:
         """Do the next change of its phase after a time; it replaces one that is under way."""
         self.change.set(self.kernel.now + self.takes_ns(law), call)

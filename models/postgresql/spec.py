@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, ClassVar, Final, Literal
 from pydantic import Field
 
 from sengu.models.base.spec.base import (
-    LawField,
+    DistributionField,
     Name,
     PositiveDuration,
     StrictModel,
@@ -23,7 +23,7 @@ from sengu.models.base.spec.blocks import Place, require_once
 from sengu.models.base.system import PlacedProgram
 from sengu.models.postgresql.system import POSTGRESQL
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Lognormal, Uniform
+from sengu.sim.distributions import Lognormal, Uniform
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -63,21 +63,21 @@ class PostgresqlSpec(StrictModel):
     """Time between two attempts of a standby to connect."""
     wal_per_write: int = Field(default=105, gt=0)
     """Bytes that one write of a client adds to the log. The default is a row of one number."""
-    write_lag: LawField = WRITE_LAG
+    write_lag: DistributionField = WRITE_LAG
     """How long after a commit a standby has it, besides the way through the network. `write_lag` in
     `pg_stat_replication` tells yours. The default is that of servers with little else to do."""
-    start_time: LawField = Uniform(0.2, 0.5)
+    start_time: DistributionField = Uniform(0.2, 0.5)
     """Time from a start until it accepts connections, after an orderly shutdown."""
-    crash_recovery: LawField = Uniform(1.9, 4.3)
+    crash_recovery: DistributionField = Uniform(1.9, 4.3)
     """The same after a crash, a rewind or a copy. It grows with the log since the last
     checkpoint."""
-    shutdown_time: LawField = Uniform(0.13, 0.35)
+    shutdown_time: DistributionField = Uniform(0.13, 0.35)
     """How long a fast shutdown takes. It grows with the data that are not on disk yet."""
-    promotion_time: LawField = Uniform(0.17, 0.4)
+    promotion_time: DistributionField = Uniform(0.17, 0.4)
     """Time from the request to promote a standby until it accepts writes."""
-    rewind_time: LawField = Uniform(3.3, 6.5)
+    rewind_time: DistributionField = Uniform(3.3, 6.5)
     """How long pg_rewind takes."""
-    copy_time: LawField = Uniform(2.1, 4.5)
+    copy_time: DistributionField = Uniform(2.1, 4.5)
     """How long a base backup takes. It grows with the data."""
     primary: Name = Field(examples=["a"])
     """The host of the first primary."""

@@ -46,9 +46,9 @@ from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.engine import Kernel, do_nothing
 from sengu.sim.grid import Grid, Ticks
 from sengu.sim.network import Route
-from sengu.sim.packet_loss import FIRST_WAIT_S, GIVEN_UP_S, LossyConnection, silence_s
+from sengu.sim.packet_loss import FIRST_WAIT_S, TCP_TIMEOUT_S, LossyConnection, silence_s
 from sengu.sim.state import Entity, computed, hidden, state
-from sengu.sim.tcp import GIVES_UP_NS, connects_at, resumes_at
+from sengu.sim.tcp import TCP_TIMEOUT_NS, connects_at, resumes_at
 from sengu.sim.ticker import Ticker
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
@@ -244,7 +244,7 @@ class Link(Entity):
     def _ping(self) -> None:
         if self.info_first():
             self.info_since_ns = self.kernel.now
-            self.giving_up.set(self.kernel.now + GIVES_UP_NS, self._give_up)
+            self.giving_up.set(self.kernel.now + TCP_TIMEOUT_NS, self._give_up)
         else:
             self._pend()
 
@@ -478,11 +478,11 @@ class LateAnswers(LossyConnection):
         age_s = to_seconds(self.kernel.now - self.opened_ns)
         opened_s = max(self.shortest_s, _CLOSED_AFTER_S - age_s) + _REOPENING_S
         # With nearly all packets lost this could go on for ever; TCP itself gives up after 15 min.
-        while opened_s < min(answered_s, GIVEN_UP_S):
+        while opened_s < min(answered_s, TCP_TIMEOUT_S):
             answered_s = opened_s + self._first_answer_s()
             self.opened_ns = self.kernel.now + round(opened_s * NS_PER_S)
             opened_s += _REOPENED_EVERY_S
-        return min(answered_s, GIVEN_UP_S)
+        return min(answered_s, TCP_TIMEOUT_S)
 
     def _first_answer_s(self) -> float:
         """Return how long a new connection takes to bring its first answer, s (inf: for ever)."""

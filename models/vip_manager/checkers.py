@@ -32,7 +32,7 @@ from sengu.sim.alarm import Alarm
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.streams import Stream
-from sengu.sim.tcp import GIVES_UP_NS, resumes_at
+from sengu.sim.tcp import TCP_TIMEOUT_NS, resumes_at
 from sengu.sim.watch import Watch
 
 if TYPE_CHECKING:
@@ -155,7 +155,7 @@ class EtcdWait(Entity):
         elif all(one.answers and one.process.host.running for one in held):
             self.over.disarm()  # The kernel of a frozen member acknowledges: TCP never gives up.
         else:
-            self.over.arm(max(now, self.asked_ns + GIVES_UP_NS))
+            self.over.arm(max(now, self.asked_ns + TCP_TIMEOUT_NS))
 
     def _end(self, over: bool) -> None:
         if over:

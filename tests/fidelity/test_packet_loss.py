@@ -13,7 +13,7 @@ from sengu.experiments.simulation.trials.event_log import EventLog
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.sim.clock import NS_PER_S
-from sengu.sim.packet_loss import learnt_wait_s, p_silence
+from sengu.sim.packet_loss import adapted_rto_s, p_silence
 from tests.support.etcd_worlds import EtcdWorld
 from tests.validation.real_programs.redis_measurements import OWN, read_measured
 
@@ -30,7 +30,7 @@ def test_answers_are_late_as_often_as_measured() -> None:
         if longer_s < 1 or late < 30 or (row["traffic"] == "one-at-a-time" and p_loss >= 0.3):
             continue
         judged += 1
-        ratio = p_silence(p_loss, learnt_wait_s(p_loss), longer_s) / (late / requests)
+        ratio = p_silence(p_loss, adapted_rto_s(p_loss), longer_s) / (late / requests)
         assert 0.5 < ratio < 2.0, (row, ratio)
     assert judged > 30
 

@@ -27,7 +27,7 @@ from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.catalogue import load_design
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Fixed, Law, Uniform
+from sengu.sim.distributions import Distribution, Fixed, Uniform
 from tests.support.parameters import one_in
 
 DATA: Final = Path(__file__).parent / "data/planned-real"
@@ -66,7 +66,7 @@ class Done(NamedTuple):
 
     kind: str
     program: str
-    lasts: Law
+    lasts: Distribution
     manner: RolloutPolicy
 
     def work(self, cluster: str) -> Work:

@@ -8,7 +8,7 @@ import pytest
 
 from sengu.experiments.spec.catalogue import load_design
 from sengu.experiments.spec.shipped import shipped
-from sengu.sim.laws import Exponential
+from sengu.sim.distributions import Exponential
 from sengu.sim.streams import Streams
 from tests.support.parameters import slow_unless
 from tests.support.shipped_specs import profile_of

@@ -5,10 +5,10 @@ from collections.abc import Callable
 import pytest
 
 from sengu.sim.clock import NS_PER_S
+from sengu.sim.distributions import Exponential, Fixed
 from sengu.sim.engine import Kernel
 from sengu.sim.fault_sources import FaultSource, OccasionalSource, source_path
 from sengu.sim.faults import Effect, FaultBoard, ScriptedFault
-from sengu.sim.laws import Exponential, Fixed
 from sengu.sim.recorded_faults import RecordedFault, RecordedSource
 from sengu.sim.trace import Trace
 
@@ -33,10 +33,14 @@ class Bench:
             self.kernel, self.board, PATH, "wear", "down", members, every, Fixed(8.0)
         )
 
-    def recorded_source(self, *spans: tuple[int, int | None], felt_ns: int = 0) -> RecordedSource:
+    def recorded_source(
+        self, *spans: tuple[int, int | None], threshold_ns: int = 0
+    ) -> RecordedSource:
         faults = [RecordedFault(n, "wear", "down", "a", *span) for n, span in enumerate(spans)]
         members = [("a", self.effect)]
-        return RecordedSource(self.kernel, self.board, PATH, members, faults, felt_ns=felt_ns)
+        return RecordedSource(
+            self.kernel, self.board, PATH, members, faults, threshold_ns=threshold_ns
+        )
 
 
 @pytest.fixture
@@ -89,21 +93,21 @@ def test_recorded_faults_repeat_a_random_run(bench: Bench) -> None:
     times = [at_ns for _, at_ns in bench.log]
     assert len(times) > 10
     again = Bench()
-    again.recorded_source(*zip(times[::2], [*times[1::2], None], strict=False)).strike_on_time()
+    again.recorded_source(*zip(times[::2], [*times[1::2], None], strict=False)).schedule_all()
     again.kernel.run_until(2000 * NS_PER_S)
     assert again.log == bench.log
 
 
 def test_recorded_faults_may_be_instant_or_endless(bench: Bench) -> None:
     """A recorded kill would never end, or a fault that outlasted the record would."""
-    bench.recorded_source((5, 5), (9, None)).strike_on_time()
+    bench.recorded_source((5, 5), (9, None)).schedule_all()
     bench.kernel.run_until(100)
     assert bench.log == [("begin", 5), ("end", 5), ("begin", 9)]
 
 
 def test_a_recorded_fault_that_is_too_short_to_feel_does_nothing(bench: Bench) -> None:
     """A replay would have an outage that the study did not have."""
-    bench.recorded_source((5, 7), (10, 20), felt_ns=5).strike_on_time()
+    bench.recorded_source((5, 7), (10, 20), threshold_ns=5).schedule_all()
     bench.kernel.run_until(100)
     assert bench.log == [("begin", 10), ("end", 20)]
 
@@ -120,18 +124,18 @@ def test_a_recorded_fault_that_came_with_a_boot_needs_that_boot(bench: Bench) ->
 
 def test_a_driven_source_draws_no_further_faults(bench: Bench) -> None:
     """Incident mode would see random faults beside those that it weights."""
-    bench.random_source(Exponential(100.0)).strike_on_demand_only()
+    bench.random_source(Exponential(100.0)).disable_random_arrivals()
     bench.kernel.run_until(2000 * NS_PER_S)
     assert bench.log == []
 
 
 @pytest.mark.parametrize(
-    ("p_strikes", "lasts", "error"), [(1.5, Fixed(1.0), "between 0 and 1"), (0.5, None, "either")]
+    ("p_trigger", "lasts", "error"), [(1.5, Fixed(1.0), "between 0 and 1"), (0.5, None, "either")]
 )
 def test_an_impossible_fault_on_boot_is_refused(
-    bench: Bench, p_strikes: float, lasts: Fixed | None, error: str
+    bench: Bench, p_trigger: float, lasts: Fixed | None, error: str
 ) -> None:
     """A fault would strike at every boot, or never end, without a word."""
     member = ("a", bench.effect)
     with pytest.raises(ValueError, match=error):
-        OccasionalSource(bench.kernel, bench.board, PATH, "wear", "drift", member, p_strikes, lasts)
+        OccasionalSource(bench.kernel, bench.board, PATH, "wear", "drift", member, p_trigger, lasts)

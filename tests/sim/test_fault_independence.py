@@ -10,10 +10,10 @@ from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.faults.targets import Targets
 from sengu.models.base.hosts.host import Host
 from sengu.sim.clock import NS_PER_S
+from sengu.sim.distributions import Exponential, Fixed, Weibull
 from sengu.sim.engine import Kernel
 from sengu.sim.fault_sources import FaultSource, source_path
 from sengu.sim.faults import Effect, FaultBoard
-from sengu.sim.laws import Exponential, Fixed, Weibull
 from sengu.sim.network import Network
 from sengu.sim.repair import Crew
 from sengu.sim.trace import Trace

@@ -6,10 +6,10 @@ from itertools import pairwise
 import pytest
 
 from sengu.sim.clock import NS_PER_S, from_seconds, to_seconds
+from sengu.sim.distributions import Distribution, Exponential, Fixed, Lognormal, Weibull
 from sengu.sim.engine import Kernel
 from sengu.sim.fault_sources import FaultSource, source_path
 from sengu.sim.faults import Effect, Fault, FaultBoard
-from sengu.sim.laws import Exponential, Fixed, Law, Lognormal, Weibull
 from sengu.sim.repair import Crew
 from sengu.sim.trace import Trace
 
@@ -51,7 +51,12 @@ def _board(seed: int) -> tuple[Kernel, FaultBoard, DownTime]:
 
 
 def _source(
-    kernel: Kernel, board: FaultBoard, target: str, every: Law, lasts: Law | None, crew: Crew | None
+    kernel: Kernel,
+    board: FaultBoard,
+    target: str,
+    every: Distribution,
+    lasts: Distribution | None,
+    crew: Crew | None,
 ) -> FaultSource:
     path = source_path("wear", target)
     members = [(target, _nothing())]
@@ -68,7 +73,7 @@ def _source(
     ],
     ids=["exponential", "weibull-0.7", "lognormal", "fixed"],
 )
-def test_availability_depends_on_the_means_alone(every: Law, sd_s: float) -> None:
+def test_availability_depends_on_the_means_alone(every: Distribution, sd_s: float) -> None:
     """If this fails, up times or durations are not drawn from the laws that the profile states."""
     kernel, board, down = _board(seed=7)
     units, horizon_s = 20, 60_000.0
@@ -203,12 +208,12 @@ def test_a_driven_source_strikes_when_told_and_not_while_it_stands() -> None:
     )
     kernel.run_until(from_seconds(100 * MTTF_S))
     assert followed.begun == 0 and not source.standing
-    source.strike()
-    source.strike()
+    source.trigger()
+    source.trigger()
     assert followed.begun == 2 and source.standing
     kernel.run_until(kernel.now + from_seconds(100 * MTTF_S))
     assert followed.active == 0 and followed.begun == 2 and not source.standing
-    source.strike()
+    source.trigger()
     assert followed.begun == 4
 
 

@@ -61,7 +61,7 @@ def test_everything_holds_again_what_it_held() -> None:
     holder.seen.add(2)
     holder.count()
     holder.later = 1  # type: ignore[attr-defined]
-    start.go_back()
+    start.restore()
     assert (server.alive, server.starts, holder.count()) == (True, 0, 2)
     assert (list(holder.names), list(holder.queue), holder.seen) == (["b", "a"], [1, 2], {1})
     assert not hasattr(holder, "later")
@@ -124,5 +124,5 @@ def test_an_object_with_an_unset_slot_is_restored() -> None:
     instance.early = 1
     checkpoint = Checkpoint(instance)
     instance.early = 2
-    checkpoint.go_back()
+    checkpoint.restore()
     assert instance.early == 1

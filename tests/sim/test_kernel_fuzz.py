@@ -81,7 +81,7 @@ def _rank_of_current_event(self: Kernel) -> None:
 def _this_cell_only(self: _Cell[Any]) -> None:
     if not self.standing:
         self.standing = _DOUBTFUL
-        self.entity.kernel.unfresh_cells.append(self)
+        self.entity.kernel.stale_cells.append(self)
 
 
 def _no_doubt(self: _Cell[Any]) -> None:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from sengu.sim.clock import NS_PER_S
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Fixed
 from sengu.sim.network import Network
 from tests.benchmarks.size import measured
 
@@ -21,8 +21,8 @@ def network() -> Network:
 def test_faults_strike_paths_that_nobody_has_used_yet() -> None:
     """A connection after a failover would not know of the faults that came before."""
     made = network()
-    made.prune_unused_paths(known_to_all=["users"])
-    assert made.acquainted("a") == ("a", "b", "c", "users")
+    made.prune_unused_paths(shared_hosts=["users"])
+    assert made.peers_of("a") == ("a", "b", "c", "users")
     assert ("a", "c") not in made.routes
 
     def struck(count: int) -> None:
@@ -42,7 +42,7 @@ def test_faults_strike_paths_that_nobody_has_used_yet() -> None:
 def test_strangers_have_no_paths() -> None:
     """What has nothing to do with a fault would cost as much as what has."""
     made = network()
-    made.prune_unused_paths(known_to_all=["users"])
+    made.prune_unused_paths(shared_hosts=["users"])
     assert {path.path for path in made.around("d")} == {"path/d>users", "path/users>d"}
     assert not list(made.around("e"))
 

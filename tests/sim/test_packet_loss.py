@@ -12,10 +12,10 @@ from hypothesis import strategies as st
 from sengu.sim.clock import NS_PER_S, from_seconds, to_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.packet_loss import (
-    GIVEN_UP_S,
+    TCP_TIMEOUT_S,
     LossyConnection,
     PacketLoss,
-    learnt_wait_s,
+    adapted_rto_s,
     p_silence,
     silence_s,
 )
@@ -30,7 +30,7 @@ def test_lengths_are_drawn_from_the_law_that_says_how_often_they_begin(
     """If this fails, silences of one length are as frequent as those of another."""
     length_s = silence_s(p_loss, wait_s, longer_than_s, u)
     assert longer_than_s <= length_s * (1 + 1e-9) + 1e-9
-    if length_s < GIVEN_UP_S * 0.999:
+    if length_s < TCP_TIMEOUT_S * 0.999:
         share = p_silence(p_loss, wait_s, length_s) / p_silence(p_loss, wait_s, longer_than_s)
         assert share == pytest.approx(u, rel=1e-6)
 
@@ -66,7 +66,7 @@ def test_a_connection_is_silent_as_often_and_as_long_as_the_law_says() -> None:
         elif was_stalled and not connection.stalled:
             stalled_ns += kernel.now - since_ns
         was_stalled = connection.stalled
-    expected = 2.0 * p_silence(0.2, learnt_wait_s(0.2), 1.0) * (50_000 - to_seconds(stalled_ns))
+    expected = 2.0 * p_silence(0.2, adapted_rto_s(0.2), 1.0) * (50_000 - to_seconds(stalled_ns))
     assert abs(begun - expected) < 4 * expected**0.5
     loss.remove(0.2)
     assert not connection.stalled

@@ -248,10 +248,10 @@ def test_a_number_that_is_put_is_served_next_and_shifts_nothing() -> None:
     for number in range(40):
         stream.put(0.25)
         if number % 2:
-            stream.take_back(0.25)
+            stream.discard(0.25)
         else:
             assert stream.uniform() == 0.25
         served.append(stream.uniform())
     assert served == usual
-    stream.take_back(0.25)
+    stream.discard(0.25)
     assert stream.uniform() != 0.25

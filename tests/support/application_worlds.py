@@ -12,8 +12,8 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
 from sengu.models.base.spec.quantities import file_key
 from sengu.sim.clock import from_seconds, to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
-from sengu.sim.laws import Fixed
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, state
 from sengu.sim.trace import Trace

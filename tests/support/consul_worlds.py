@@ -11,8 +11,8 @@ from sengu.models.consul.checks import Check
 from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.consul.spec import CheckSpec, ConsulSpec, DnsConfigSpec, Era
 from sengu.sim.clock import from_seconds, to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
-from sengu.sim.laws import Fixed
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, state
 from sengu.sim.trace import Record, Trace

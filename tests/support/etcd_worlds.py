@@ -13,8 +13,8 @@ from sengu.models.etcd.spec import EtcdSpec
 from sengu.models.patroni.dcs import Dcs
 from sengu.models.patroni.etcd3 import Etcd3
 from sengu.sim.clock import from_seconds, to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
-from sengu.sim.laws import Fixed
 from sengu.sim.network import Network
 from sengu.sim.trace import Record, Trace
 

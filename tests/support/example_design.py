@@ -7,9 +7,9 @@ from typing import Annotated, Literal
 from pydantic import Field, model_validator
 
 from sengu.models.base.spec.base import (
+    DistributionField,
     Duration,
     FieldError,
-    LawField,
     Name,
     PerSecond,
     PositiveDuration,
@@ -24,7 +24,7 @@ from sengu.sim.clock import NS_PER_S
 class Disk(StrictModel):
     kind = "disk"
     size_gb: int = Field(ge=1, le=1000)
-    failures: LawField | None = None
+    failures: DistributionField | None = None
 
 
 class Host(StrictModel):

@@ -10,8 +10,8 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.haproxy.proxy import CheckedServer, Haproxy, Listen
 from sengu.models.haproxy.spec import HaproxySpec
 from sengu.sim.clock import from_seconds, to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
-from sengu.sim.laws import Fixed
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, state
 from sengu.sim.trace import Trace

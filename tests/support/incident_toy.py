@@ -29,8 +29,8 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
 from sengu.experiments.study.estimators.importance_sampling.study import Parts
 from sengu.experiments.study.estimators.importance_sampling.yearly_mean import Estimate, yearly_mean
 from sengu.sim.clock import YEAR_NS, to_seconds
+from sengu.sim.distributions import Exponential
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Exponential
 
 YEAR_S: Final = to_seconds(YEAR_NS)
 RATES_PER_S: Final = np.array([30.0, 8.0, 0.5]) / YEAR_S

@@ -9,8 +9,8 @@ from sengu.models.mysql.server import MySqlServer, WriteMeter
 from sengu.models.mysql.spec import MySqlSpec
 from sengu.models.mysql.store import MySqlGroup
 from sengu.sim.clock import to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
-from sengu.sim.laws import Fixed
 from sengu.sim.network import Network
 from sengu.sim.tcp import SYNS_DOUBLING_NS
 from sengu.sim.trace import Record, Trace

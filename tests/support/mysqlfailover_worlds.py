@@ -11,8 +11,8 @@ from sengu.models.mysqlfailover.hooks import Hook, Hooks
 from sengu.models.mysqlfailover.spec import MysqlFailoverSpec
 from sengu.models.mysqlfailover.tool import MysqlFailover
 from sengu.sim.clock import from_seconds, to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
-from sengu.sim.laws import Fixed
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.tcp import SYNS_DOUBLING_NS

@@ -15,8 +15,8 @@ from sengu.models.consul.spec import CheckSpec, ConsulSpec, Era, HttpCheckSpec
 from sengu.models.names.names import Names, build_names
 from sengu.models.names.spec import NamesSpec
 from sengu.sim.clock import from_seconds, to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
-from sengu.sim.laws import Fixed
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, state
 from sengu.sim.trace import Record, Trace

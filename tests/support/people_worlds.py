@@ -10,8 +10,8 @@ from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.profile import PeopleSpec
 from sengu.sim.clock import from_seconds, to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
-from sengu.sim.laws import Fixed
 from tests.support.shipped_specs import design_of, profile_of
 
 ACKNOWLEDGE_S, RESTART_S, FAILOVER_S, FIX_S = 60.0, 120.0, 300.0, 600.0

@@ -10,8 +10,8 @@ from sengu.models.postgresql.server import PostgresqlServer
 from sengu.models.postgresql.spec import PostgresqlSpec
 from sengu.models.postgresql.store import PostgresqlGroup
 from sengu.sim.clock import to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
-from sengu.sim.laws import Fixed
 from sengu.sim.network import Network
 from sengu.sim.trace import Record, Trace
 from tests.support.server_worlds import Clients, ServerWorld

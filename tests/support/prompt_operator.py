@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from sengu.experiments.spec.profile import PeopleSpec
-from sengu.sim.laws import Fixed
+from sengu.sim.distributions import Fixed
 
 AT_ONCE = PeopleSpec(
     crew=1,

@@ -13,8 +13,8 @@ from sengu.models.redis.replication import Replication
 from sengu.models.redis.server import RedisServer
 from sengu.models.redis.spec import RedisSpec
 from sengu.sim.clock import from_seconds, to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
-from sengu.sim.laws import Fixed
 from sengu.sim.network import Network
 from sengu.sim.trace import Trace
 from sengu.sim.watch import Watch

@@ -22,7 +22,7 @@ from sengu.experiments.spec.profile import FaultSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import FAULT_KINDS
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Law
+from sengu.sim.distributions import Distribution
 
 LENGTHS_S: Final = (10.0, 30.0, 60.0, 300.0, 1800.0)
 """Chosen: how long faults are tried; time-outs are mostly between these. Longer ones do the same as
@@ -48,7 +48,7 @@ class FaultEffect:
     tried: Mapping[float, Sequence[Consequences]]
     by_place: Mapping[str, Sequence[Consequences]] = field(default_factory=dict)
 
-    def outages(self, lasts: Law | None, least_s: float) -> float:
+    def outages(self, lasts: Distribution | None, least_s: float) -> float:
         """Return the expected outages of at least ``least_s`` if each target is hit once."""
         shares = {
             length_s: sum(trial.down_s >= least_s for trial in some) / len(some)

@@ -21,8 +21,8 @@ from sengu.experiments.commands.learn.outage import Outage
 from sengu.experiments.results.statistics.rates import poisson_rate
 from sengu.experiments.spec.profile import FaultSpec
 from sengu.sim.clock import YEAR_S
-from sengu.sim.laws import Counted, Empirical, Exponential, Law, Lognormal, Ranged
-from sengu.sim.laws.counted import NONE_SEEN
+from sengu.sim.distributions import Counted, Distribution, Empirical, Exponential, Lognormal, Ranged
+from sengu.sim.distributions.counted import ZERO_EVENTS_COUNT
 
 _FEW: Final = 5
 """Chosen: the fewest durations to which a distribution is fitted; fewer are used as they are."""
@@ -66,14 +66,18 @@ def apportion_unclassified(
     expects in the same time.
     """
     never = sum(number for cause, number in expected.items() if not known.get(cause))
-    part = NONE_SEEN / (NONE_SEEN + never)
+    part = ZERO_EVENTS_COUNT / (ZERO_EVENTS_COUNT + never)
     likely = sum(known.get(cause, 0) or number * part for cause, number in expected.items())
     times = 1 + unsaid / likely if likely else 1.0
     return RateFactors(times, part * times)
 
 
 def estimate_observed(
-    fault: FaultSpec, outages: int, exposure: Exposure, lasts: Law | None, times: float = 1.0
+    fault: FaultSpec,
+    outages: int,
+    exposure: Exposure,
+    lasts: Distribution | None,
+    times: float = 1.0,
 ) -> FaultSpec:
     """Return the fault with its observed rate, multiplied by ``times``, and its duration."""
     counted = Counted.in_years(
@@ -103,7 +107,7 @@ def estimate_unobserved(
     return fault.model_copy(update={"every": every, "source": told})
 
 
-def _scale_rate(every: Law, times: float, most_per_year: float) -> Law:
+def _scale_rate(every: Distribution, times: float, most_per_year: float) -> Distribution:
     """Multiply the rate of a distribution, and the uncertainty of its mean."""
     mean_s = every.mean_s / times
     match every:
@@ -158,7 +162,7 @@ def _round_significant(number: float, digits: int = 2) -> float:
     return int(found) if found == int(found) else found
 
 
-def fit_durations(lengths_s: Sequence[float]) -> Law | None:
+def fit_durations(lengths_s: Sequence[float]) -> Distribution | None:
     """Fit a distribution to two or more durations: empirical for few, else lognormal."""
     if len(lengths_s) < 2:
         return None
@@ -171,7 +175,7 @@ def fit_durations(lengths_s: Sequence[float]) -> Law | None:
 
 def estimate_duration(
     fault: FaultSpec, outages: Sequence[Outage], effect: FaultEffect | None
-) -> Law | None:
+) -> Distribution | None:
     """Fit the duration of a fault to the recorded outages, if they measure it.
 
     Where the design fails over, an outage ends long before its fault does.

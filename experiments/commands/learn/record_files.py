@@ -21,7 +21,7 @@ from sengu.experiments.commands.learn.outage import Records
 from sengu.experiments.commands.learn.outage_tables import ParseOptions, read_csv, read_rows
 from sengu.models.base.files.contents import read_bytes
 from sengu.models.base.files.errors import SpecError
-from sengu.sim.encoding import decoded
+from sengu.sim.encoding import decode_text
 
 MOST_BYTES: Final = 100_000_000
 """Chosen: `up` of 40 hosts every 5 min for a year."""
@@ -39,7 +39,7 @@ def read_records(path: Path, how: ParseOptions) -> Records:
     if data.startswith(b"PK"):
         raise SpecError(file, 0, 0, "is a spreadsheet; save the sheet with the outages as CSV")
     try:
-        text = decoded(data)
+        text = decode_text(data)
     except UnicodeDecodeError:
         # What Excel in western Europe calls CSV.
         text = data.decode("cp1252", errors="replace")

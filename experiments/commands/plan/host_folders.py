@@ -13,7 +13,7 @@ from sengu.experiments.spec.configs.folders import files_of
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.hosts import names_site
-from sengu.sim.encoding import decoded
+from sengu.sim.encoding import decode_text
 
 _MAX_BYTES: Final = 100_000
 """Bytes: the answer of a command is shorter."""
@@ -82,7 +82,7 @@ def read_reported_masters(folder: Path) -> Iterator[tuple[str, tuple[str, ...], 
 
 def _read_text(file: Path) -> str:
     try:
-        return decoded(file.read_bytes()) if file.stat().st_size < _MAX_BYTES else ""
+        return decode_text(file.read_bytes()) if file.stat().st_size < _MAX_BYTES else ""
     except (OSError, UnicodeDecodeError):
         return ""
 

@@ -31,9 +31,9 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.system import System
 from sengu.models.keepalived.config import KEEPALIVED_FILES
-from sengu.sim.laws import Fixed, Law
+from sengu.sim.distributions import Distribution, Fixed
 
-_RESTART: Final[Law] = Fixed(1.0)
+_RESTART: Final[Distribution] = Fixed(1.0)
 """Assumed: how long a program is away whose new files are unpacked while it runs."""
 _NAMED: Final = 20
 

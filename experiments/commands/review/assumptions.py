@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
-    from sengu.sim.laws import Law
+    from sengu.sim.distributions import Distribution
 
 _ASSUMED: Final = re.compile(r"\bassum", re.IGNORECASE)
 _CITED: Final = re.compile(
@@ -136,7 +136,7 @@ def profile_entries(profile: ProfileSpec, review: Review | None = None) -> Itera
         yield Assumption("operators", text, people.source)
 
 
-def operator_tasks(people: PeopleSpec) -> dict[str, Law]:
+def operator_tasks(people: PeopleSpec) -> dict[str, Distribution]:
     """Return the operators' tasks, each with the distribution of its duration."""
     return {
         "acknowledge a page": people.acknowledge,
@@ -159,6 +159,6 @@ def _describe_fault(fault: FaultSpec) -> str:
     return f"{target} {effect} {rate}{', all at once' * fault.together}{ends}"
 
 
-def _typical(law: Law) -> str:
+def _typical(law: Distribution) -> str:
     """Format the median of a distribution that has one as a parameter, or else its mean."""
     return format_seconds(getattr(law, "median_s", law.mean_s))

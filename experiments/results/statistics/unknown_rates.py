@@ -36,7 +36,7 @@ from numpy.typing import NDArray
 
 from sengu.experiments.results.statistics.interval import UNKNOWN_RATES, Interval
 from sengu.sim.clock import YEAR_S
-from sengu.sim.laws import Counted, Law, Ranged
+from sengu.sim.distributions import Counted, Distribution, Ranged
 from sengu.sim.streams import Streams
 
 Floats = NDArray[np.float64]
@@ -69,7 +69,7 @@ class Unknown:
     ``rates``: by cause, the distributions that say how surely their mean is known.
     """
 
-    rates: dict[str, Law]
+    rates: dict[str, Distribution]
     unmet: tuple[Unmet, ...] = ()
 
     def times(self, cause: str) -> Floats | float:
@@ -78,12 +78,12 @@ class Unknown:
         return 1.0 if law is None else _times_at(law, _shares(f"rate of {cause}"))
 
 
-def says_how_sure(law: Law | None) -> bool:
+def says_how_sure(law: Distribution | None) -> bool:
     """Whether a distribution says how surely its mean is known."""
     return isinstance(law, (Counted, Ranged))
 
 
-def rate_bounds(law: Law, confidence: float = 0.95) -> tuple[float, float]:
+def rate_bounds(law: Distribution, confidence: float = 0.95) -> tuple[float, float]:
     """How often a year it may strike, at least and at most."""
     tail = (1 - confidence) / 2
     low, high = _times_at(law, np.array([tail, 1 - tail])) * YEAR_S / law.mean_s
@@ -145,7 +145,7 @@ def _between(found: Interval, lows: Floats, highs: Floats) -> Interval:
     )
 
 
-def _times_at(law: Law, shares: Floats) -> Floats:
+def _times_at(law: Distribution, shares: Floats) -> Floats:
     """Quantiles of the true rate over the one that the distribution has."""
     from scipy.special import gammaincinv
 

@@ -57,7 +57,7 @@ class DrivenWorld(NamedTuple):
         source = self.world.sources[number]
         if length is not None and (drawn := source.drawn_length):
             drawn[1].put(length)
-        source.strike()
+        source.trigger()
         self.kernel.settle()
 
 
@@ -96,7 +96,7 @@ class Beginning(Generic[T]):
         """Put it back, or make it anew; what was had before is no longer valid."""
         made = self._made
         if self._start is not None:
-            self._start.go_back()
+            self._start.restore()
         else:
             self._made = None
         return self._make() if made is None else made

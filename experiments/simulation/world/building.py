@@ -37,10 +37,10 @@ from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.names.names import Names, build_names
 from sengu.models.script.code import function_of, missing
 from sengu.models.script.script import Script
+from sengu.sim.distributions import Distribution
 from sengu.sim.engine import Kernel
 from sengu.sim.fault_sources import FaultSource
 from sengu.sim.faults import FaultBoard
-from sengu.sim.laws import Law
 from sengu.sim.recorded_faults import RecordedFault
 from sengu.sim.repair import Crew
 from sengu.sim.trace import Trace
@@ -165,7 +165,7 @@ def _build_directory(ground: Infrastructure, context: BuildContext) -> Directory
 def _settle(world: World) -> World:
     """Propagate the initial state, and clear the trace records that this produces."""
     world.kernel.settle()
-    world.network.prune_unused_paths(known_to_all=[PUBLIC])
+    world.network.prune_unused_paths(shared_hosts=[PUBLIC])
     world.trace.records.clear()
     return world
 
@@ -243,7 +243,7 @@ def _build_crews(
     if people is None:
         return None, None
 
-    def crew(path: str, fix: Law, fix_of: Mapping[str, Law]) -> Crew:
+    def crew(path: str, fix: Distribution, fix_of: Mapping[str, Distribution]) -> Crew:
         return Crew(kernel, path, people.crew, people.acknowledge, fix, trace, fix_of)
 
     fix_of = {cause: fault.fix for cause, fault in profile.faults.items() if fault.fix is not None}

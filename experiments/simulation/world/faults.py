@@ -14,9 +14,9 @@ from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.spec.blocks import shortest_time_out_ns
 from sengu.models.base.system import System
+from sengu.sim.distributions import Distribution
 from sengu.sim.fault_sources import FaultSource, OccasionalSource, source_path
 from sengu.sim.faults import Effect, FaultBoard
-from sengu.sim.laws import Law
 from sengu.sim.recorded_faults import RecordedFault, RecordedSource
 from sengu.sim.repair import Crew
 
@@ -64,7 +64,7 @@ def draw_faults(
                 _duration(spec, design, group.effects[0][0]),
                 group.crew,
                 driven=driven,
-                felt_ns=_min_effective_ns(spec, design),
+                threshold_ns=_min_effective_ns(spec, design),
             )
             sources.append(source)
         elif spec.at_boot is not None:
@@ -83,7 +83,7 @@ def draw_faults(
     return tuple(sources)
 
 
-def _duration(spec: FaultSpec, design: DesignSpec, target: str) -> Law | None:
+def _duration(spec: FaultSpec, design: DesignSpec, target: str) -> Distribution | None:
     """Return the distribution of a fault's duration. For a reboot it defaults to the boot time."""
     boots = FAULT_KINDS[spec.fault].duration == "a boot" and spec.repaired_by is None
     return design.hosts[target].boot if boots and spec.lasts is None else spec.lasts
@@ -127,7 +127,7 @@ def repeat_faults(
             _min_effective_ns(group.spec, design),
         )
         if group.spec.at_boot is None:
-            source.strike_on_time()
+            source.schedule_all()
         else:
             group.at_boot(targets, source.occasion)
     if matched != len(recorded):

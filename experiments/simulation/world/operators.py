@@ -20,7 +20,7 @@ from sengu.models.base.people.on_call import (
 from sengu.models.base.people.operator import UNSAID, Operator, RestoreSpec
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.vip_manager.addresses import misled
-from sengu.sim.laws import Fixed
+from sengu.sim.distributions import Fixed
 from sengu.sim.repair import Crew
 from sengu.sim.watch import Watch
 

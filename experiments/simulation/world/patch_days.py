@@ -15,20 +15,20 @@ from sengu.experiments.simulation.world.planned_rounds import (
     WorkKind,
 )
 from sengu.experiments.spec.profile import DAY_NS, PlannedSpec, ProfileSpec
-from sengu.sim.laws import Fixed, Law
+from sengu.sim.distributions import Distribution, Fixed
 from sengu.sim.recorded_faults import RecordedFault
 
 if TYPE_CHECKING:
     from sengu.experiments.simulation.world.world import World
     from sengu.models.assembly.design.design import DesignSpec
 
-UNPACK_TIME: Final[Law] = Fixed(5.0)
+UNPACK_TIME: Final[Distribution] = Fixed(5.0)
 """Assumed: the time between stopping a program and starting its new version, as in the measured
 rounds (tests/fidelity/data/planned-real).
 """
 
 
-def work_on(targets: tuple[str, ...], lasts: Law | None) -> Work:
+def work_on(targets: tuple[str, ...], lasts: Distribution | None) -> Work:
     """Return the work for these targets: a reboot for hosts, an upgrade for processes."""
     if any("@" in target for target in targets):
         return Work("down", targets, lasts or UNPACK_TIME)

@@ -29,9 +29,9 @@ from sengu.models.base.stores.fronts import Addresses
 from sengu.models.base.stores.store import Store
 from sengu.models.base.system import CALM
 from sengu.sim.clock import to_seconds
+from sengu.sim.distributions import Distribution
 from sengu.sim.environment import Environment
 from sengu.sim.faults import SCRIPT, Effect
-from sengu.sim.laws import Law
 
 if TYPE_CHECKING:
     from sengu.experiments.simulation.world.world import World
@@ -95,7 +95,7 @@ class Work(NamedTuple):
 
     kind: WorkKind
     targets: tuple[str, ...]
-    lasts: Law | None
+    lasts: Distribution | None
     leader: str = ""
 
 

@@ -15,7 +15,7 @@ from sengu.models.base.network.server import Server
 from sengu.models.base.people.operator import Operator, SwapSpec
 from sengu.models.base.stores.runbook import Runbook
 from sengu.sim.clock import NS_PER_S
-from sengu.sim.laws import Law
+from sengu.sim.distributions import Distribution
 from sengu.sim.repair import Crew
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.watch import Watch
@@ -37,7 +37,7 @@ class Swaps(Entity):
     ``crew``, nobody repairs a swap that went wrong.
     """
 
-    takes: Final[Law]
+    takes: Final[Distribution]
     p_goes_wrong: Final[float]
     runbook: Final[Runbook]
     pools: Final[tuple[Pool, ...]]
@@ -55,7 +55,7 @@ class Swaps(Entity):
     def __init__(
         self,
         path: str,
-        takes: Law,
+        takes: Distribution,
         p_goes_wrong: float,
         runbook: Runbook,
         pools: tuple[Pool, ...],
@@ -221,7 +221,7 @@ class Switchovers(Swaps):
     def __init__(
         self,
         path: str,
-        takes: Law,
+        takes: Distribution,
         runbook: Runbook,
         pools: tuple[Pool, ...],
         operator: Operator,

@@ -20,7 +20,7 @@ from sengu.experiments.study.storage import read_document
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.assumed import NETWORK
 from sengu.sim.clock import NS_PER_S, parse_duration
-from sengu.sim.laws import Fixed
+from sengu.sim.distributions import Fixed
 
 if TYPE_CHECKING:
     from sengu.experiments.spec.profile import FaultSpec, ProfileSpec

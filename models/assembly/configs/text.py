@@ -15,7 +15,7 @@ from sengu.models.base.files.contents import MAX_BYTES as MAX_YAML_BYTES
 from sengu.models.base.files.contents import read_bytes, too_big
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.formats.mappings import is_yaml
-from sengu.sim.encoding import decoded
+from sengu.sim.encoding import decode_text
 
 MAX_BYTES: Final = 10_000_000
 _UNPRINTABLE: Final = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ufffe\uffff]")
@@ -29,7 +29,7 @@ def read_text(path: Path) -> str:
     if data[:2].count(b"\0") == 1:  # UTF-16 that does not say so
         data = data.decode("utf-16-be" if data[0] == 0 else "utf-16-le", "replace").encode()
     try:
-        text = decoded(data)
+        text = decode_text(data)
     except UnicodeDecodeError:
         text = data.decode("cp1252", "replace")
     return _UNPRINTABLE.sub("\ufffd", text.replace("\r\n", "\n").replace("\r", "\n"))

@@ -12,8 +12,8 @@ from typing import Annotated, ClassVar, Literal
 from pydantic import Field, PlainSerializer, PlainValidator, WithJsonSchema
 
 from sengu.models.base.spec.base import (
+    DistributionField,
     Duration,
-    LawField,
     Name,
     StrictModel,
     YesNo,
@@ -55,7 +55,7 @@ class HostSpec(StrictModel):
     fsync: Duration = from_seconds(0.25e-3)
     """How long its disk takes for one fsync, 1 min at most. The default was measured on the disk of
     `tests/fidelity/data/redis-real`."""
-    boot: LawField
+    boot: DistributionField
     """Time from power on to the start of each of its processes, drawn for each process."""
     address: Address | None = None
     """Its IP address and subnet. It matters only to the order in which getaddrinfo sorts several

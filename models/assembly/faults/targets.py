@@ -258,13 +258,13 @@ class Targets:
         )
         if not one_way:
             pairs |= {(destination, source) for source, destination in pairs}
-        return tuple(self.network.struck(*pair) for pair in sorted(pairs))
+        return tuple(self.network.fault_path(*pair) for pair in sorted(pairs))
 
     def routes(self, target: Target) -> tuple[tuple[str, str], ...]:
         """Return the unordered pairs of hosts whose traffic the target covers, sorted."""
         if target.sort == "host":
             (host,) = target.names
-            pairs = {(host, other) for other in self.network.acquainted(host)}
+            pairs = {(host, other) for other in self.network.peers_of(host)}
         else:
             pairs = set(self._pairs_between(*target.names))
         ordered = {(min(pair), max(pair)) for pair in pairs if pair[0] != pair[1]}
@@ -273,7 +273,7 @@ class Targets:
     def _pairs_across(self, group: Target) -> Iterable[tuple[str, str]]:
         """Yield the pairs of hosts across a group's border. Users still reach both sides."""
         for member in group.names:
-            for other in self.network.acquainted(member):
+            for other in self.network.peers_of(member):
                 if other not in group.names and other != PUBLIC:
                     yield member, other
 
@@ -282,5 +282,5 @@ class Targets:
         names = self.names
         destinations = set(names.hosts_of(target))
         for origin in names.hosts_of(source):
-            for other in destinations.intersection(self.network.acquainted(origin)) - {origin}:
+            for other in destinations.intersection(self.network.peers_of(origin)) - {origin}:
                 yield origin, other

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
+from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Law, Uniform
 from sengu.sim.network import Network
 from sengu.sim.tcp import SYNS_DOUBLING_NS, SYNS_LINEAR_NS
 from sengu.sim.trace import Trace
@@ -55,7 +55,13 @@ class ProcessTable:
         self.by_name: dict[str, Process] = {}
 
     def make(
-        self, program: str, host: str, restart: Law | None, *, boots: bool = True, runs: str = ""
+        self,
+        program: str,
+        host: str,
+        restart: Distribution | None,
+        *,
+        boots: bool = True,
+        runs: str = "",
     ) -> Process:
         """Make the process ``program@host``; ``restart`` is the supervisor's delay, if any.
 
@@ -100,7 +106,7 @@ class Infrastructure:
         return cls(kernel, trace, design, hosts, network, table, started_by_manager)
 
     def server_process(
-        self, program: str, host: str, store: str, restart: Law | None, runs: str = ""
+        self, program: str, host: str, store: str, restart: Distribution | None, runs: str = ""
     ) -> Process:
         """Make the process of a server of that data store."""
         alone = store not in self.started_by_manager

@@ -16,8 +16,8 @@ from typing import Final, Protocol, runtime_checkable
 
 from sengu.models.base.hosts.host import Host
 from sengu.sim.clock import NS_PER_S
+from sengu.sim.distributions import Distribution
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Law
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.timer import Timer
 
@@ -83,8 +83,8 @@ class Process(Entity):
 
     host: Final[Host]
     runs: Final[str]
-    supervisor: Final[Law | None]
-    boot: Final[Law | None]
+    supervisor: Final[Distribution | None]
+    boot: Final[Distribution | None]
     alive: bool = state(False)
     hung: int = hidden(0)
     running: bool = state(False)
@@ -110,8 +110,8 @@ class Process(Entity):
         path: str,
         host: Host,
         *,
-        supervisor: Law | None,
-        boot: Law | None,
+        supervisor: Distribution | None,
+        boot: Distribution | None,
         runs: str = "",
     ) -> None:
         super().__init__(kernel, path)
@@ -248,11 +248,11 @@ class Process(Entity):
             self._die("stopped")
             self.start()
 
-    def start_after(self, law: Law) -> None:
+    def start_after(self, law: Distribution) -> None:
         """Start it after a delay drawn from ``law``."""
         self._call_after(law, self.start)
 
-    def _call_after(self, law: Law, start: Callable[[], object]) -> None:
+    def _call_after(self, law: Distribution, start: Callable[[], object]) -> None:
         self._forget_start()
         drawn_ns = law.sample_ns(self.kernel.stream(self.path, "start"))
         wait_ns = round(drawn_ns * self.host.slow_factor)

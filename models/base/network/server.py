@@ -7,7 +7,7 @@ from typing import ClassVar, Final
 
 from sengu.models.base.hosts.process import Process
 from sengu.sim.clock import FOREVER_NS
-from sengu.sim.laws import Law
+from sengu.sim.distributions import Distribution
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, hidden, state
 
@@ -102,7 +102,7 @@ class Server(Entity):
         for listener in self.role_listeners:
             listener()
 
-    def takes_ns(self, law: Law) -> int:
+    def takes_ns(self, law: Distribution) -> int:
         """Draw how long some work takes on its host as that is now."""
         drawn_ns = law.sample_ns(self.kernel.stream(self.path, "work"))
         return round(drawn_ns * self.process.host.slow_factor)

@@ -10,8 +10,8 @@ from sengu.models.base.people.operator import Operator, OperatorSpec
 from sengu.models.base.stores.fronts import WrittenAddress
 from sengu.models.base.stores.runbook import Runbook
 from sengu.sim.clock import to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.faults import FaultBoard
-from sengu.sim.laws import Fixed
 from sengu.sim.repair import Crew
 from sengu.sim.state import hidden, state
 from sengu.sim.trace import Trace

@@ -11,8 +11,8 @@ from typing import ClassVar, Final
 from pydantic import Field
 
 from sengu.models.base.spec.base import (
+    DistributionField,
     Duration,
-    LawField,
     Name,
     PositiveDuration,
     Probability,
@@ -20,8 +20,8 @@ from sengu.models.base.spec.base import (
     YesNo,
 )
 from sengu.sim.clock import NS_PER_S
+from sengu.sim.distributions import Distribution, Fixed
 from sengu.sim.engine import Kernel, ScheduledCall
-from sengu.sim.laws import Fixed, Law
 from sengu.sim.state import Entity, hidden
 from sengu.sim.trace import Trace
 from sengu.sim.watch import Watch
@@ -34,7 +34,7 @@ class MoveSpec(StrictModel):
     """
 
     kind: ClassVar[str] = "move-sentinels"
-    after: LawField = Fixed(0.0)
+    after: DistributionField = Fixed(0.0)
     """How long after the failover."""
     reset: YesNo
     """Whether SENTINEL RESET follows, which makes the others forget the Sentinel that has gone."""
@@ -48,7 +48,7 @@ class RestoreSpec(StrictModel):
     """
 
     kind: ClassVar[str] = "restore-redundancy"
-    after: LawField
+    after: DistributionField
     """How long after the failover somebody does it."""
 
 
@@ -63,7 +63,7 @@ class SwapSpec(StrictModel):
     """Time from one swap to the next, 1 min or more; the first comes after as long."""
     stores: tuple[Name, ...] = Field(min_length=1)
     """The stores that are swapped."""
-    takes: LawField
+    takes: DistributionField
     """How long writes are stopped while an operator follows the runbook."""
     p_goes_wrong: Probability = 0.0
     """Probability that a step is missed. Neither server takes writes then, until the people on call
@@ -133,7 +133,7 @@ class Operator(Entity):
 
         Watch(self.kernel, f"{self.path}/minds", lambda: bool(condition()), changed, initial=False)
 
-    def do_after(self, law: Law, act: Callable[[], object]) -> None:
+    def do_after(self, law: Distribution, act: Callable[[], object]) -> None:
         """Call ``act`` after a delay drawn from ``law``; a later call replaces this one.
 
         An ``act`` that finds nothing to do returns False, and is not counted.

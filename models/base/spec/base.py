@@ -2,7 +2,7 @@
 
 Specs are written by people, so the types here read what people write (`30s`, `12/y`, `50%`) and
 refuse what could be read in two ways: a bare number has no unit, and `yes` is no text. In Python
-code a spec is built from what the field holds: nanoseconds, events per year, a `Law`.
+code a spec is built from what the field holds: nanoseconds, events per year, a `Distribution`.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from sengu.models.base.spec.quantities import (
     read_yes_no,
 )
 from sengu.sim.clock import NS_PER_S, YEAR_NS, format_duration
-from sengu.sim.laws import Law
+from sengu.sim.distributions import Distribution
 
 _RATE_PATTERN: Final = r"^\s*[0-9.]+([eE][-+]?[0-9]+)?\s*/\s*[0-9.]*\s*(y|w|d|h|min|s|ms|us|ns)\s*$"
 _DURATION: Final = r"^\s*([0-9]+(\.[0-9]+)?\s*(y|w|d|h|min|s|ms|us|ns)\s*)+$"
@@ -154,10 +154,10 @@ YesNo = Annotated[bool, BeforeValidator(read_yes_no), _YES_NO_SCHEMA]
 Name = Annotated[str, BeforeValidator(read_name), _text_schema("name", NAME_PATTERN, "a01")]
 """A name: letters, digits and `_.-`, beginning with a letter or digit."""
 
-LawField = Annotated[
-    Law,
+DistributionField = Annotated[
+    Distribution,
     PlainValidator(read_law),
-    # Exact, where sengu.sim.laws.law_to_text rounds: a resolved spec is compared as text.
+    # Exact, where distribution_to_text rounds: a resolved spec is compared as text.
     PlainSerializer(repr, return_type=str, when_used="json"),
     WithJsonSchema(
         {
@@ -167,10 +167,10 @@ LawField = Annotated[
         }
     ),
 ]
-"""A `sengu.sim.laws.Law`; a mapping, or one fixed duration, in files."""
+"""A `sengu.sim.distributions.Distribution`; a mapping, or one fixed duration, in files."""
 
 SupervisorDelay = Annotated[
-    LawField | None,
+    DistributionField | None,
     Field(
         description="How long a supervisor takes to start the process again after a crash. Without "
         "a supervisor it stays dead until its host boots."

@@ -20,7 +20,7 @@ from sengu.sim.clock import parse_duration
 if TYPE_CHECKING:
     from pydantic import ValidationInfo
 
-    from sengu.sim.laws import Law
+    from sengu.sim.distributions import Distribution
 
 # Times and tables are 64-bit: 292 years in nanoseconds.
 _LONGEST_NS: Final = 2**63 - 1
@@ -146,17 +146,17 @@ def read_probability(value: object) -> float:
     return number
 
 
-def read_law(value: object, info: ValidationInfo) -> Law:
+def read_law(value: object, info: ValidationInfo) -> Distribution:
     """A law of a mapping or of one fixed duration; traces are in the context's `folder`."""
-    from sengu.sim.laws import law_from_mapping
+    from sengu.sim.distributions import distribution_from_mapping
 
     if hasattr(value, "sample_ns"):
-        return cast("Law", value)
+        return cast("Distribution", value)
     if isinstance(value, Mapping) or (isinstance(value, str) and len(value) <= 60):
         # A trace's file is named relative to the file that names it.
         folder = (info.context or {}).get("folder")
         _protect_traces(value, Path(folder or "."))
-        return law_from_mapping(value, folder)
+        return distribution_from_mapping(value, folder)
     hint = _unit_hint(value)
     raise ValueError(
         f"expected a distribution or a duration such as 30s, got {format_value(value)}{hint}"

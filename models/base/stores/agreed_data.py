@@ -8,7 +8,7 @@ from typing import ClassVar, Final, Literal
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.branches import Branches, Head
 from sengu.models.base.stores.replicated_data import ReplicatedData
-from sengu.sim.laws import Law
+from sengu.sim.distributions import Distribution
 from sengu.sim.network import Network
 from sengu.sim.state import hidden, state
 from sengu.sim.timer import Timer
@@ -63,6 +63,6 @@ class AgreedData(ReplicatedData):
         if self.branches.missing(held, left) >= 0.5:
             self.record("writes-lost", count=round(self.branches.discard(held, left)))
 
-    def later(self, law: Law, call: Callable[[], object]) -> None:
+    def later(self, law: Distribution, call: Callable[[], object]) -> None:
         """Do the next change after a time; it replaces one that is under way."""
         self.change.set(self.kernel.now + self.takes_ns(law), call)

@@ -96,7 +96,7 @@ class _Nodes:
         if repair_h is not None and source.length is not None:
             _, repairs = source.length
             repairs.put(-math.expm1(-repair_h / MTTR_H))
-        source.strike()
+        source.trigger()
         self.kernel.settle()
 
     def _run_until_all_are_up(self) -> None:

@@ -44,7 +44,8 @@ def test_check_of_a_file_loads_no_spec(tmp_path: Path) -> None:
     file.write_text("sentinel monitor shop 10.0.0.1 6379 2\nsentinel failover-timeout shop 9000\n")
     code = (
         "import sys; from sengu.experiments.cli import main; main(['check', sys.argv[1]]);"
-        "heavy = {'sengu.models.base.spec.base', 'sengu.sim.laws', 'rich', 'ruamel', 'simpy'};"
+        "heavy = {'sengu.models.base.spec.base', 'sengu.sim.distributions',"
+        " 'rich', 'ruamel', 'simpy'};"
         "sys.exit(', '.join(heavy & {*sys.modules}) or 0)"
     )
     words = [sys.executable, "-c", code, file]

@@ -9,7 +9,7 @@ import pytest
 
 from sengu.experiments.api.designs import parse_profile
 from sengu.experiments.cli import main
-from sengu.sim.laws import Counted
+from sengu.sim.distributions import Counted
 from tests.support.site_designs import THREE_ROOMS
 
 CUTS = """\

@@ -17,7 +17,7 @@ from sengu.experiments.spec.yaml_document import parse_document, read_text
 from sengu.models.base.files.contents import MAX_BYTES
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S
-from sengu.sim.laws import law_from_mapping
+from sengu.sim.distributions import distribution_from_mapping
 from tests.experiments.cli.wrong_documents import WRONG_DOCUMENTS
 from tests.experiments.cli.wrong_specs import WRONG_SPECS
 from tests.support.example_design import HEAD, Design
@@ -54,7 +54,7 @@ def test_error_of_a_broken_document(text: str, expected: str) -> None:
 def test_error_of_a_distribution(law: dict[str, object]) -> None:
     """The message from the distribution parser would not reach the user."""
     with pytest.raises(ValueError, match=r".") as reason:
-        law_from_mapping(law)
+        distribution_from_mapping(law)
     text = f"{HEAD}    disk:\n      size-gb: 1\n      failures: {json.dumps(law)}\n"
     with pytest.raises(SpecError) as caught:
         parse_spec(text, "d.yaml", Design)

@@ -22,7 +22,7 @@ from sengu.experiments.results.statistics.unknown_rates import (
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.summary_table import render_summary
 from sengu.experiments.study.rare_causes import with_ranges
-from sengu.sim.laws import Counted, Ranged
+from sengu.sim.distributions import Counted, Ranged
 
 YEAR_S = 365.25 * 86_400
 FEW = Counted.in_years(2, 8)

@@ -12,7 +12,7 @@ from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.control_variates import Controls
-from sengu.sim.laws import Exponential, Fixed, Lognormal, Replay, Weibull
+from sengu.sim.distributions import Exponential, Fixed, Lognormal, Replay, Weibull
 
 HOUR_NS = 3600 * NS_PER_S
 

@@ -19,7 +19,7 @@ from sengu.models.base.files import contents
 from sengu.models.base.files.formats import hcl, mappings
 from sengu.models.base.files.sourced import MOST_HOSTS
 from sengu.sim.clock import YEAR_NS
-from sengu.sim.laws import mapping
+from sengu.sim.distributions import mapping
 from tests.support.paths import ROOT
 
 PAGE = (ROOT / "docs/reference/limits.md").read_text()

@@ -8,7 +8,7 @@ from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.base.files.errors import SpecError
-from sengu.sim.laws import Exponential, Fixed, Lognormal, Mixture, Weibull
+from sengu.sim.distributions import Exponential, Fixed, Lognormal, Mixture, Weibull
 
 DAY_S = 86_400.0
 WEAR_OUT = "mtbf: {distribution: weibull, shape: 3, mean: 30d}, mttr: 1h"

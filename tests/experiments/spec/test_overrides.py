@@ -9,7 +9,7 @@ from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S
-from sengu.sim.laws import Counted, Exponential, Law, Lognormal, Ranged
+from sengu.sim.distributions import Counted, Distribution, Exponential, Lognormal, Ranged
 from tests.support.example_design import Design
 
 TEXT = """\
@@ -89,7 +89,7 @@ _DAY_S = 86_400.0
         (["zone-cut.lasts.mean=10min"], Lognormal.from_mean_spread(600, 1.6)),
     ],
 )
-def test_override_drops_superseded_keys(overrides: list[str], law: Law) -> None:
+def test_override_drops_superseded_keys(overrides: list[str], law: Distribution) -> None:
     """An overridden rate would be reported with the uncertainty of the count that it replaced."""
     _, profile = load_profile("evidence-2026", [f"faults.{override}" for override in overrides])
     cause, key, *_ = overrides[-1].partition("=")[0].split(".")

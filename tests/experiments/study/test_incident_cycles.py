@@ -29,7 +29,7 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
     Mixture,
 )
 from sengu.sim.clock import NS_PER_S, from_seconds
-from sengu.sim.laws import Lognormal
+from sengu.sim.distributions import Lognormal
 from tests.support.shipped_specs import design_of, profile_of
 
 

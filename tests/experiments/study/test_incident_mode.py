@@ -44,7 +44,7 @@ from sengu.experiments.study.estimators.importance_sampling.weighted_sample impo
 )
 from sengu.experiments.study.estimators.importance_sampling.yearly_mean import yearly_mean
 from sengu.experiments.study.worker_map import worker_map
-from sengu.sim.laws import Weibull
+from sengu.sim.distributions import Weibull
 from tests.support.incident_toy import (
     FIX_S,
     RATE_PER_S,

@@ -19,8 +19,8 @@ from sengu.experiments.study.estimators.splitting.study import (
 )
 from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.clock import YEAR_NS, to_seconds
+from sengu.sim.distributions import Distribution, Fixed, Replay, Weibull
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Fixed, Law, Replay, Weibull
 from tests.support.shipped_specs import design_of, profile_of
 from tests.validation.exact.model import mean_of
 from tests.validation.exact.parts import Outages, Unit, board_of, exponential_h, hours, wear
@@ -110,7 +110,7 @@ def test_a_life_drawn_again_is_one_that_has_lasted_so_long(waited_h: float) -> N
 
 
 @pytest.mark.parametrize("law", [Fixed(3600.0), Replay((3600.0, 7200.0))])
-def test_a_life_without_chance_has_one_future(law: Law) -> None:
+def test_a_life_without_chance_has_one_future(law: Distribution) -> None:
     """A trace would skip a value, or a fixed time begin again."""
     found = set()
     for number in (0, 1, 2):
@@ -154,7 +154,7 @@ def test_the_level_is_what_is_wrong_at_once_and_falls_when_it_is_over() -> None:
     begun = len(run._world.board.faults)
     sources = {source.path: source for source in run._world.sources}
     for path in ("fault/pause/a01", "fault/pause/b01"):
-        sources[path].strike()
+        sources[path].trigger()
         run.kernel.settle()
     assert run.level() == begun + 2
 

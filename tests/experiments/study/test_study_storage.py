@@ -33,7 +33,15 @@ from sengu.experiments.study.spec_json import as_bytes, document_of, study_from
 from sengu.experiments.study.storage import begin, locked, read_document, reopen
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.base import StrictModel
-from sengu.sim.laws import Empirical, Exponential, Law, Lognormal, Mixture, Replay, Weibull
+from sengu.sim.distributions import (
+    Distribution,
+    Empirical,
+    Exponential,
+    Lognormal,
+    Mixture,
+    Replay,
+    Weibull,
+)
 from tests.support.small_study import DAY_NS, interrupted, study, tables_of
 from tests.support.stored_tables import summarise, write_tables
 
@@ -271,7 +279,7 @@ def test_every_shipped_spec_reads_back_exactly(kind: str) -> None:
         Replay((3.25, 1 / 3, 2.0)),
     ],
 )
-def test_every_law_reads_back_exactly(law: Law) -> None:
+def test_every_law_reads_back_exactly(law: Distribution) -> None:
     """A resumed study would draw other repair times, or need a file that is gone."""
     _, profile = load_profile("clean-lab")
     cause, fault = next(iter(profile.faults.items()))

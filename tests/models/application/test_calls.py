@@ -9,8 +9,8 @@ from sengu.models.application.call import Addressed, Call
 from sengu.models.application.spec import ApplicationSpec, CallSpec
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Fixed
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, state
 from sengu.sim.trace import Trace

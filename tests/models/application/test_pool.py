@@ -345,7 +345,7 @@ def test_an_attempt_gets_through_when_the_way_is_open(
     """Measured: lost for 5 s, connected after 5.1; for 10 s, after 11.2, with 30 s of patience."""
     options = {"connect_timeout": from_seconds(30.0), "read_timeout": 1, "retry_interval": 1}
     world = PoolWorld(options=options)
-    path = world.network.struck("web", "db1")
+    path = world.network.fault_path("web", "db1")
 
     def lose(turn: int) -> None:
         if how == "path":

@@ -17,10 +17,10 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.sentinel.event_loop import EventLoop
 from sengu.models.sentinel.timers import TILT_TRIGGER_NS
 from sengu.sim.clock import NS_PER_MS, NS_PER_S, from_seconds, to_seconds
+from sengu.sim.distributions import Exponential, Fixed
 from sengu.sim.engine import Engine, Kernel
 from sengu.sim.fault_sources import FaultSource, OccasionalSource, source_path
 from sengu.sim.faults import Effect, Fault, FaultBoard, ScriptedFault
-from sengu.sim.laws import Exponential, Fixed
 from sengu.sim.network import Network
 from sengu.sim.repair import Crew
 from sengu.sim.trace import Trace
@@ -321,7 +321,7 @@ def test_engines_agree_on_latent_faults() -> None:
 
 
 def _boots(
-    p_strikes: float, *, lasts: Fixed | Exponential | None, hosts: tuple[str, ...] = ("db01",)
+    p_trigger: float, *, lasts: Fixed | Exponential | None, hosts: tuple[str, ...] = ("db01",)
 ) -> World:
     """Boot each host every 1000 s; resolv.conf is overwritten with this probability."""
     world = World(hosts=hosts)
@@ -333,7 +333,7 @@ def _boots(
             "dhcp",
             "resolv-conf",
             (host, effect_of("dhcp", "resolv-conf", host, world.targets)),
-            p_strikes,
+            p_trigger,
             lasts,
             None if lasts else world.crew,
         )

@@ -11,9 +11,9 @@ from sengu.models.assembly.faults.targets import PodOperations, Targets
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
 from sengu.sim.clock import NS_PER_MS, NS_PER_S, from_seconds, to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Engine, Kernel
 from sengu.sim.faults import Effect, Fault, FaultBoard, ScriptedFault
-from sengu.sim.laws import Fixed
 from sengu.sim.network import Network
 from sengu.sim.trace import Trace
 

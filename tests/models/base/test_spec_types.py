@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 from pydantic import ValidationError
 
 from sengu.models.base.spec.base import (
+    DistributionField,
     Duration,
-    LawField,
     Name,
     PerSecond,
     PositiveDuration,
@@ -24,7 +24,7 @@ from sengu.models.base.spec.base import (
 from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.spec.shapes import as_meant
 from sengu.sim.clock import NS_PER_S
-from sengu.sim.laws import Exponential, Fixed
+from sengu.sim.distributions import Exponential, Fixed
 
 
 class Values(StrictModel):
@@ -33,7 +33,7 @@ class Values(StrictModel):
     rate: Rate = 0.0
     per_second: PerSecond = 0.0
     probability: Probability = 0.0
-    law: LawField = Fixed(0.0)
+    law: DistributionField = Fixed(0.0)
     yes_no: YesNo = False
     name: Name = "a"
 

@@ -6,8 +6,8 @@ from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Thread, Wait, Work
 from sengu.sim.clock import NS_PER_S
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Kernel, rank_of
-from sengu.sim.laws import Fixed
 from sengu.sim.state import Entity, state
 from sengu.sim.trace import Trace
 from sengu.sim.watch import Watch

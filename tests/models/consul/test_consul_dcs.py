@@ -9,7 +9,7 @@ from sengu.models.base.stores.dcs import find
 from sengu.models.consul.sessions import SessionKeys
 from sengu.models.patroni.consul import ConsulDcs
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Fixed
+from sengu.sim.distributions import Fixed
 from tests.support.consul_worlds import ConsulWorld
 from tests.support.etcd_worlds import Caller
 

@@ -14,8 +14,8 @@ from sengu.models.consul_template.program import ConsulTemplate
 from sengu.models.consul_template.spec import ConsulTemplateSpec, Version, WaitSpec
 from sengu.models.consul_template.template import Entries, Line, render
 from sengu.sim.clock import from_seconds, to_seconds
+from sengu.sim.distributions import Distribution, Fixed
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Fixed, Law
 from sengu.sim.state import Entity, state
 from sengu.sim.trace import Trace
 
@@ -52,7 +52,7 @@ class TemplateWorld:
         wait: WaitSpec | None = None,
         fetch_s: float = 0.01,
         command_s: float = 0.1,
-        supervisor: Law | None = None,
+        supervisor: Distribution | None = None,
         settled: bool = True,
         seed: int = 1,
     ) -> None:

@@ -11,7 +11,7 @@ from sengu.experiments.simulation.trials.event_log import EventLog
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.profile import PeopleSpec
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Fixed
+from sengu.sim.distributions import Fixed
 
 AT_ONCE = PeopleSpec(
     crew=1,

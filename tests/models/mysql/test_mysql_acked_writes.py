@@ -7,7 +7,7 @@ from unittest.mock import Mock
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from sengu.sim.laws import Uniform
+from sengu.sim.distributions import Uniform
 from tests.support.mysql_worlds import MySqlWorld, a_spec, semi_sync
 from tests.support.server_worlds import COMMON, Story, common_acts, stories
 

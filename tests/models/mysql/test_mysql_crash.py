@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from sengu.models.mysql.spec import MySqlSpec
-from sengu.sim.laws import Fixed
+from sengu.sim.distributions import Fixed
 from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, MySqlWorld, a_spec
 
 

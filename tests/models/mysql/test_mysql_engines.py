@@ -6,8 +6,8 @@ import pytest
 
 from sengu.models.mysql.spec import MySqlSpec
 from sengu.sim.clock import from_seconds
+from sengu.sim.distributions import Mixture, Uniform
 from sengu.sim.engine import Engine
-from sengu.sim.laws import Mixture, Uniform
 from sengu.sim.streams import Stream, Streams
 from sengu.sim.trace import Record
 from tests.support.mysql_worlds import MySqlWorld, a_spec

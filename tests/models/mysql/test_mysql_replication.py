@@ -7,7 +7,7 @@ import pytest
 from sengu.models.mysql.spec import MySqlSpec
 from sengu.models.mysql.versions import Version
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Fixed
+from sengu.sim.distributions import Fixed
 from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, SQL_LAG_S, MySqlWorld, a_spec
 
 
@@ -189,7 +189,7 @@ def test_a_refusing_path_says_so_for_a_dead_host_too() -> None:
     """If this fails, a slave waits for SYNs where a router has told it at once to give up."""
     world = MySqlWorld()
     world.do(world.hosts["db01"].power_off, world["db02"].io_thread.stop)
-    path = world.network.struck("db02", "db01")
+    path = world.network.fault_path("db02", "db01")
     path.refusing += 1
     world.do(world["db02"].start_slave)
     assert world["db02"].io_thread.retries_for == "refused"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.sim.laws import Fixed
+from sengu.sim.distributions import Fixed
 from tests.support.mysql_worlds import RATE_PER_S, MySqlWorld, semi_sync
 
 POINTS = ("AFTER_COMMIT", "AFTER_SYNC")

@@ -8,8 +8,8 @@ import pytest
 
 from sengu.models.mysqlfailover.hooks import Hook
 from sengu.sim.clock import NS_PER_S, to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Fixed
 from tests.support.mysqlfailover_worlds import FailoverWorld, Script
 
 # db01 dies 2 s before the tool wakes; the verdict comes 26 s later.

@@ -9,8 +9,8 @@ from __future__ import annotations
 import pytest
 
 from sengu.models.mysqlfailover.hooks import Hook
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Fixed
 from sengu.sim.trace import Record
 from tests.support.mysqlfailover_worlds import FailoverWorld, Script
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sengu.sim.laws import Fixed
+from sengu.sim.distributions import Fixed
 from tests.support.patroni_trials import Seen
 from tests.support.postgresql_worlds import RATE_PER_S, PostgresqlWorld, a_spec
 

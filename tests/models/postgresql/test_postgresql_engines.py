@@ -7,8 +7,8 @@ from collections.abc import Callable
 import pytest
 
 from sengu.sim.clock import from_seconds
+from sengu.sim.distributions import Uniform
 from sengu.sim.engine import Engine
-from sengu.sim.laws import Uniform
 from sengu.sim.streams import Stream, Streams
 from sengu.sim.trace import Record
 from tests.support.postgresql_worlds import PostgresqlWorld, a_spec

@@ -13,7 +13,7 @@ from sengu.experiments.spec.profile import PeopleSpec
 from sengu.models.redis.server import RedisServer
 from sengu.models.redis_cluster.shards import ShardManager
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Fixed
+from sengu.sim.distributions import Fixed
 
 THREE = [["a", "b"], ["b", "c"], ["c", "a"]]
 SWAPS = {"every": "300d", "stores": ["cache-1"], "takes": "2s"}

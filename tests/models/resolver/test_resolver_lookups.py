@@ -6,7 +6,7 @@ import pytest
 
 from sengu.models.resolver.runtimes import Runtime
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws import Fixed
+from sengu.sim.distributions import Fixed
 from tests.support.names_worlds import NamesWorld
 
 APP = "foo-app.service.dc1.consul"

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.sim.laws import Law
+from sengu.sim.distributions import Distribution
 from sengu.sim.streams import Stream
 from tests.validation.chains.network import Network
 
@@ -30,7 +30,7 @@ class Program(NamedTuple):
     name: str
     host: str
     command: str
-    restart: Law | None
+    restart: Distribution | None
     user: str = "root"
 
     @property

@@ -20,9 +20,9 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.workers import map_in_order, process_pool
 from sengu.sim.clock import from_seconds
+from sengu.sim.distributions import Distribution
+from sengu.sim.distributions.base import SamplingMixin
 from sengu.sim.engine import Engine
-from sengu.sim.laws import Law
-from sengu.sim.laws.base import SamplingMixin
 from sengu.sim.streams import Stream
 from tests.support.shipped_specs import design_of, profile_of
 from tests.validation.report import Fact, Report
@@ -36,7 +36,7 @@ COST_COLUMN: Final = "kernel_events"
 class Hastened(SamplingMixin):
     """A law whose every draw is that of another law divided by ``factor``."""
 
-    law: Law
+    law: Distribution
     factor: float
 
     @property
@@ -55,8 +55,8 @@ class Hastened(SamplingMixin):
     def quantile(self, u: float) -> float:
         return self.law.quantile(u) / self.factor
 
-    def mean_left_s(self, age_s: float) -> float:
-        return self.law.mean_left_s(age_s * self.factor) / self.factor
+    def mean_residual_s(self, age_s: float) -> float:
+        return self.law.mean_residual_s(age_s * self.factor) / self.factor
 
     def residual_at(self, u: float, v: float) -> float:
         return self.law.residual_at(u, v) / self.factor

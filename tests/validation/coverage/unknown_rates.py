@@ -27,7 +27,7 @@ from sengu.experiments.results.statistics.unknown_rates import (
     with_unknown_rates,
 )
 from sengu.sim.clock import YEAR_NS, to_seconds
-from sengu.sim.laws import Counted, Law
+from sengu.sim.distributions import Counted, Distribution
 from sengu.sim.streams import Stream, Streams
 
 Floats = NDArray[np.float64]
@@ -94,7 +94,7 @@ def _shares(stream: Stream, number: int) -> Floats:
 
 
 def _sample(record: int, stream: Stream) -> tuple[float, bool, bool, bool]:
-    rates: dict[str, Law] = {}
+    rates: dict[str, Distribution] = {}
     for name, one in CAUSES.items():
         exposure = one.targets * record
         seen = poisson.ppf(stream.uniform(), one.rate * exposure)

@@ -17,9 +17,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.sim.clock import NS_PER_S
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Kernel
 from sengu.sim.faults import Effect
-from sengu.sim.laws import Fixed
 from sengu.sim.metering import StateMeter
 from sengu.sim.state import Entity, state
 from sengu.sim.ticker import Ticker

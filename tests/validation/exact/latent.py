@@ -10,10 +10,10 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Kernel
 from sengu.sim.faults import Effect
 from sengu.sim.grid import Regular
-from sengu.sim.laws import Fixed
 from sengu.sim.state import hidden
 from sengu.sim.ticker import Ticker
 from tests.validation.exact.model import Family, Model, Row, Samples, mean_of

@@ -6,10 +6,10 @@ from collections.abc import Callable
 from typing import Final
 
 from sengu.sim.clock import from_seconds, to_seconds
+from sengu.sim.distributions import Distribution, Exponential, Fixed
 from sengu.sim.engine import Kernel
 from sengu.sim.fault_sources import FaultSource, source_path
 from sengu.sim.faults import Effect, FaultBoard
-from sengu.sim.laws import Exponential, Fixed, Law
 from sengu.sim.metering import StateMeter
 from sengu.sim.repair import Crew
 from sengu.sim.state import Entity, state
@@ -35,7 +35,7 @@ def board_of(kernel: Kernel) -> FaultBoard:
     return FaultBoard(kernel, Trace(enabled=False))
 
 
-def crew_of(kernel: Kernel, people: int, fix: Law, path: str = "crew") -> Crew:
+def crew_of(kernel: Kernel, people: int, fix: Distribution, path: str = "crew") -> Crew:
     """Return a crew that is there at once: the models of the literature know no way to work."""
     return Crew(kernel, path, people, Fixed(0.0), fix, Trace(enabled=False))
 
@@ -65,9 +65,9 @@ def wear(
     board: FaultBoard,
     target: str,
     effect: Effect,
-    every: Law,
+    every: Distribution,
     *,
-    lasts: Law | None = None,
+    lasts: Distribution | None = None,
     crew: Crew | None = None,
     cause: str = "wear",
 ) -> FaultSource:
@@ -77,7 +77,7 @@ def wear(
 
 
 def worn_units(
-    kernel: Kernel, board: FaultBoard, count: int, every: Law, *, crew: Crew
+    kernel: Kernel, board: FaultBoard, count: int, every: Distribution, *, crew: Crew
 ) -> tuple[Unit, ...]:
     """Return so many units under one law, repaired by one crew."""
     units = tuple(Unit(kernel, f"unit/{number}") for number in range(count))

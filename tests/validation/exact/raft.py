@@ -15,10 +15,10 @@ from math import comb
 from typing import Final, NamedTuple
 
 from sengu.sim.clock import NS_PER_S, from_seconds, to_seconds
+from sengu.sim.distributions import Exponential, Uniform
 from sengu.sim.engine import Kernel
 from sengu.sim.faults import Effect
 from sengu.sim.grid import Regular
-from sengu.sim.laws import Exponential, Uniform
 from sengu.sim.state import Entity, hidden, state
 from tests.validation.exact.model import Family, Model, Row, Samples, ratio_of
 from tests.validation.exact.parts import board_of, wear

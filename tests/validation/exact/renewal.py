@@ -11,9 +11,9 @@ import math
 from functools import partial
 from typing import Final, NamedTuple
 
+from sengu.sim.distributions import Distribution, Exponential, Fixed, Gamma, Lognormal, Weibull
 from sengu.sim.engine import Kernel
 from sengu.sim.faults import Effect, FaultBoard
-from sengu.sim.laws import Exponential, Fixed, Gamma, Law, Lognormal, Weibull
 from tests.validation.exact.model import Family, Model, Row, Samples, mean_of, variance_of
 from tests.validation.exact.parts import HOUR_S, Outages, Unit, board_of, hours, wear
 
@@ -28,7 +28,7 @@ class UpTimes(NamedTuple):
     """A law of up times with a mean of 1000 h, and its standard deviation over its mean."""
 
     name: str
-    law: Law
+    law: Distribution
     variation: float
 
 
@@ -62,7 +62,7 @@ def variance_rate_h(up_variation: float, down_variation: float) -> float:
     return (MTTR_H**2 * up_h**2 + MTTF_H**2 * down_h**2) / (MTTF_H + MTTR_H) ** 3
 
 
-def _down(kernel: Kernel, every: Law, lasts: Law) -> float:
+def _down(kernel: Kernel, every: Distribution, lasts: Distribution) -> float:
     board = board_of(kernel)
     unit = Unit(kernel, "unit")
     wear(kernel, board, unit.path, unit.effect(), every, lasts=lasts)
@@ -73,13 +73,13 @@ def _down(kernel: Kernel, every: Law, lasts: Law) -> float:
     return outages.down_h()
 
 
-def _run(every: Law, kernel: Kernel) -> tuple[float, float]:
+def _run(every: Distribution, kernel: Kernel) -> tuple[float, float]:
     """Downtime in hours with gamma down times; failures of new residual lives in a mean life."""
     down_h = _down(kernel, every, Gamma(DOWN_SHAPE, MTTR_H * HOUR_S))
     return down_h, _first_lives(kernel, every)
 
 
-def _first_lives(kernel: Kernel, every: Law) -> float:
+def _first_lives(kernel: Kernel, every: Distribution) -> float:
     """Return failures a unit in one mean life from now, for units in service at the start."""
     struck = 0
 

@@ -11,9 +11,9 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import cache, partial
 from typing import Final, NamedTuple
 
+from sengu.sim.distributions import Distribution
 from sengu.sim.engine import Kernel, ScheduledCall
 from sengu.sim.faults import FaultBoard
-from sengu.sim.laws import Law
 from sengu.sim.metering import StateMeter
 from sengu.sim.repair import Crew, kind_of
 from sengu.sim.state import hidden
@@ -36,7 +36,12 @@ class RacingRepairman(Crew):
     racing: tuple[tuple[str, ScheduledCall], ...] = hidden(())
 
     def __init__(
-        self, kernel: Kernel, path: str, way: Law, fix_of: Mapping[str, Law], trace: Trace
+        self,
+        kernel: Kernel,
+        path: str,
+        way: Distribution,
+        fix_of: Mapping[str, Distribution],
+        trace: Trace,
     ) -> None:
         super().__init__(kernel, path, 1, way, next(iter(fix_of.values())), trace, fix_of)
 

@@ -20,8 +20,8 @@ from sengu.models.mysql.server import MySqlServer
 from sengu.models.mysqlfailover.spec import MysqlFailoverSpec
 from sengu.models.mysqlfailover.tool import MysqlFailover
 from sengu.sim.clock import from_seconds, to_seconds
+from sengu.sim.distributions import Fixed
 from sengu.sim.engine import Kernel
-from sengu.sim.laws import Fixed
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, state
 from sengu.sim.tcp import SYNS_DOUBLING_NS, SYNS_LINEAR_NS

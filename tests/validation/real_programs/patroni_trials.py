@@ -22,7 +22,7 @@ from sengu.models.etcd.cluster import EtcdCluster
 from sengu.models.patroni.patronis import PatroniCluster
 from sengu.models.patroni.versions import WAITS_FOR_REPLICAS
 from sengu.sim.clock import NS_PER_S, from_seconds
-from sengu.sim.laws import Lognormal, Uniform
+from sengu.sim.distributions import Lognormal, Uniform
 from sengu.sim.watch import Watch
 
 DATA: Final = Path(__file__).parents[2] / "fidelity" / "data" / "patroni-real" / "trials.csv"

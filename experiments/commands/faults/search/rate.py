@@ -29,7 +29,7 @@ from sengu.experiments.simulation.world.faults import targets_of
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.assembly.faults.kinds import resolve_target
 from sengu.sim.clock import NS_PER_S, YEAR_NS, from_seconds, to_seconds
-from sengu.sim.laws import Law
+from sengu.sim.distributions import Distribution
 from sengu.sim.streams import Stream, Streams
 
 MAX_SAMPLES: Final = 100
@@ -67,7 +67,7 @@ class _Source(NamedTuple):
 
     fault: Candidate
     per_year: float
-    duration: Law | None = None
+    duration: Distribution | None = None
     lasts_ns: int = 0
 
 
@@ -137,7 +137,7 @@ def _sources(space: FaultSpace, profile: ProfileSpec) -> Iterator[_Source]:
             yield _Source(fault, to_seconds(YEAR_NS) / spec.every.mean_s, _duration(spec, profile))
 
 
-def _duration(spec: FaultSpec, profile: ProfileSpec) -> Law | None:
+def _duration(spec: FaultSpec, profile: ProfileSpec) -> Distribution | None:
     if spec.repaired_by and profile.people:
         return spec.fix or profile.people.fix
     return spec.lasts

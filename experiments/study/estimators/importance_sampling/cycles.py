@@ -35,7 +35,7 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
 )
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_NS, to_seconds
-from sengu.sim.laws import Exponential
+from sengu.sim.distributions import Exponential
 from sengu.sim.streams import Streams
 
 STREAM_SIZE: Final = 32
@@ -254,7 +254,7 @@ class _Stream:
         met = self._run_to_rest(second_ns, planned.second_fault, planned.duration_s)
         if length := self.world.sources[planned.first_fault].drawn_length:
             # If nobody came to repair the fault, the next repair must draw another number.
-            length[1].take_back(uniform)
+            length[1].discard(uniform)
         if met:
             return planned
         rest_after_s = to_seconds(self.kernel.now - start_ns)

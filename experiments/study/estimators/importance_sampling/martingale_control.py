@@ -19,7 +19,7 @@ from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.experiments.simulation.world.service_state import SecondClass
 from sengu.models.base.stores.stages import Stage
 from sengu.sim.clock import to_seconds
-from sengu.sim.laws import Law
+from sengu.sim.distributions import Distribution
 
 State = Stage | SecondClass
 
@@ -48,7 +48,7 @@ class AwaitedDuration(NamedTuple):
     """A random duration under way: the states that its end ends, its law, its beginning and end."""
 
     ends: frozenset[State]
-    law: Law
+    law: Distribution
     start_ns: int
     end_ns: int
 
@@ -65,7 +65,7 @@ class AwaitedDuration(NamedTuple):
         return passed_s + left_s - self._left_s(from_ns)
 
     def _left_s(self, at_ns: int) -> float:
-        return self.law.mean_left_s(to_seconds(at_ns - self.start_ns))
+        return self.law.mean_residual_s(to_seconds(at_ns - self.start_ns))
 
 
 class AwaitedDurations:
@@ -85,7 +85,7 @@ class AwaitedDurations:
         recorder.stages.listen(self._stage_held)
         recorder.classes.listen(self._class_held)
 
-    def _drawn(self, name: str, law: Law, drawn_ns: int) -> None:
+    def _drawn(self, name: str, law: Distribution, drawn_ns: int) -> None:
         if ends := self._ended_by(name):
             if len(self._under_way) >= self._many:
                 self._forget_what_is_counted()

@@ -20,7 +20,7 @@ from typing import Final, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from sengu.sim.laws import Law
+from sengu.sim.distributions import Distribution
 
 Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
@@ -80,7 +80,7 @@ class FaultLaws(NamedTuple):
     """The natural rate of each fault source, shape (n,), and the law of its duration if random."""
 
     rates_per_s: Floats
-    durations: Sequence[Law | None]
+    durations: Sequence[Distribution | None]
 
     @property
     def rate_per_s(self) -> float:

@@ -44,7 +44,7 @@ from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.spec.catalogue import load_profile
 from sengu.experiments.spec.profile import FaultSpec
 from sengu.sim.clock import YEAR_NS, to_seconds
-from sengu.sim.laws import Counted, Ranged
+from sengu.sim.distributions import Counted, Ranged
 
 YEAR_S = to_seconds(YEAR_NS)
 EVIDENCE = load_profile("evidence-2026")[1]

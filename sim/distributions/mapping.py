@@ -11,18 +11,18 @@ from pathlib import Path
 from typing import Final, TypeVar, cast
 
 from sengu.sim.clock import YEAR_NS, parse_duration, to_seconds
-from sengu.sim.encoding import decoded
-from sengu.sim.laws.base import Law
-from sengu.sim.laws.bounded import Fixed, Uniform
-from sengu.sim.laws.composed import Empirical, Mixture, Replay
-from sengu.sim.laws.counted import Counted, Ranged
-from sengu.sim.laws.parametric import Exponential, Gamma, Lognormal, Weibull
+from sengu.sim.distributions.base import Distribution
+from sengu.sim.distributions.bounded import Fixed, Uniform
+from sengu.sim.distributions.composed import Empirical, Mixture, Replay
+from sengu.sim.distributions.counted import Counted, Ranged
+from sengu.sim.distributions.parametric import Exponential, Gamma, Lognormal, Weibull
+from sengu.sim.encoding import decode_text
 
 T = TypeVar("T")
 
 # A law's accepted parameter sets, each with what makes the law of them. The names are the data's
 # own; how a name is read is the same wherever it stands (_NUMBERS, or else a duration).
-_Form = tuple[tuple[str, ...], Callable[..., Law]]
+_Form = tuple[tuple[str, ...], Callable[..., Distribution]]
 _NUMBERS: Final = frozenset({"shape", "log-sd", "events", "years"})
 _FORMS: Final[dict[str, tuple[_Form, ...]]] = {
     "exponential": (
@@ -61,7 +61,7 @@ _FAR_APART: Final = 3.0
 """Chosen: standard deviations of a count, beyond which a mean is not that of the count."""
 
 
-class Contradiction(ValueError):
+class ConflictingKeysError(ValueError):
     """Raised where keys of one mapping say the same thing, and not the same.
 
     `keys` are all that take part.
@@ -79,7 +79,9 @@ def with_law_key(data: Mapping[str, T]) -> Mapping[str, T]:
     return {"law" if key == "distribution" else key: value for key, value in data.items()}
 
 
-def beside(key: str, given: Collection[str], chosen: Collection[str], law: object) -> set[str]:
+def compatible_keys(
+    key: str, given: Collection[str], chosen: Collection[str], law: object
+) -> set[str]:
     """Return which keys of a distribution still hold once one of them has a new value.
 
     The others say the same thing in another way: a new mean ends a count, and a new median ends a
@@ -93,7 +95,9 @@ def beside(key: str, given: Collection[str], chosen: Collection[str], law: objec
     return {*best, *({"law"} & {*given})}
 
 
-def law_from_mapping(data: Mapping[str, object] | str, base: Path | None = None) -> Law:
+def distribution_from_mapping(
+    data: Mapping[str, object] | str, base: Path | None = None
+) -> Distribution:
     """Return the distribution that `data` describes; a plain duration text is a fixed one.
 
     `base` is the folder that the file of a trace is relative to (the current one if None).
@@ -123,7 +127,9 @@ def law_from_mapping(data: Mapping[str, object] | str, base: Path | None = None)
 
 def _with_one_name(data: Mapping[str, object]) -> Mapping[str, object]:
     if {"law", "distribution"} <= {*data}:
-        raise Contradiction(("law", "distribution"), "law and distribution are one key; keep one")
+        raise ConflictingKeysError(
+            ("law", "distribution"), "law and distribution are one key; keep one"
+        )
     return with_law_key(data)
 
 
@@ -143,7 +149,7 @@ def _law_name(data: Mapping[str, object]) -> str:
     )
 
 
-def _parametric(name: str, data: Mapping[str, object], given: list[str]) -> Law:
+def _parametric(name: str, data: Mapping[str, object], given: list[str]) -> Distribution:
     forms = _FORMS[name]
     known = sorted({key for keys, _ in forms for key in keys})
     _refuse_unknown(name, given, known)
@@ -154,16 +160,16 @@ def _parametric(name: str, data: Mapping[str, object], given: list[str]) -> Law:
                 _require_one_mean(law, data)
             return law
     got = " + ".join(given) or "nothing"
-    raise Contradiction(given, f"{name} takes {_accepted(name)}; got {got}")
+    raise ConflictingKeysError(given, f"{name} takes {_accepted(name)}; got {got}")
 
 
-def _require_one_mean(law: Law, data: Mapping[str, object]) -> None:
+def _require_one_mean(law: Distribution, data: Mapping[str, object]) -> None:
     """Raise Contradiction for a mean under which nobody would count so many events."""
     assert isinstance(law, Counted)
     counted, expected = law.events, law.years * to_seconds(YEAR_NS) / law.mean_s
     # The root of a count has a standard deviation of 1/2, whatever its mean is (Bartlett, 1936).
     if 2 * abs(math.sqrt(counted + 0.5) - math.sqrt(expected)) > _FAR_APART:
-        raise Contradiction(
+        raise ConflictingKeysError(
             _TWICE,
             f"a mean of {data['mean']} is not that of {counted:g} events in {law.years:g} years; "
             "leave one of them out",
@@ -176,9 +182,9 @@ def _parameter(name: str, key: str, value: object) -> float:
     return _duration_s(value, f"{name} {key}")
 
 
-def _mixture(items: Sequence[object], base: Path | None) -> Law:
+def _mixture(items: Sequence[object], base: Path | None) -> Distribution:
     weights: list[float] = []
-    laws: list[Law] = []
+    laws: list[Distribution] = []
     for number, item in enumerate(items, start=1):
         where = f"mixture entry {number}"
         if not isinstance(item, Mapping):
@@ -190,7 +196,7 @@ def _mixture(items: Sequence[object], base: Path | None) -> Law:
                 raise ValueError(f'{where}: no key "{key}"; it takes weight + law')
         weights.append(_number(entry["weight"], f"{where} weight"))
         try:
-            laws.append(law_from_mapping(cast("Mapping[str, object]", entry["law"]), base))
+            laws.append(distribution_from_mapping(cast("Mapping[str, object]", entry["law"]), base))
         except ValueError as error:
             raise ValueError(f"{where}: {error}") from error
     return Mixture(tuple(weights), tuple(laws))
@@ -241,7 +247,7 @@ def _trace(file: object, base: Path) -> tuple[float, ...]:
             raise ValueError(
                 f"trace file: {path} is larger than {_LARGEST_TRACE_BYTES // 1_000_000} MB"
             )
-        lines = decoded(path.read_bytes()).splitlines()
+        lines = decode_text(path.read_bytes()).splitlines()
     except (OSError, UnicodeDecodeError) as error:
         raise ValueError(f"trace file: cannot read {path}: {error}") from error
     values: list[float] = []

@@ -13,19 +13,19 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from sengu.sim.clock import format_duration, parse_duration
-from sengu.sim.laws import (
+from sengu.sim.distributions import (
+    Distribution,
     Empirical,
     Exponential,
     Fixed,
     Gamma,
-    Law,
     Lognormal,
     Mixture,
     Replay,
     Uniform,
     Weibull,
-    law_from_mapping,
-    law_to_text,
+    distribution_from_mapping,
+    distribution_to_text,
 )
 from sengu.sim.streams import Streams
 
@@ -35,7 +35,7 @@ import_module("scipy.special")
 U = st.floats(2.0**-54, 1 - 2.0**-53)
 DURATIONS = st.floats(1e-6, 1e9)
 VALUES = st.lists(st.floats(0.0, 1e9), min_size=1, max_size=20).map(tuple)
-SIMPLE: st.SearchStrategy[Law] = st.one_of(
+SIMPLE: st.SearchStrategy[Distribution] = st.one_of(
     st.builds(Exponential, DURATIONS),
     st.builds(Weibull, st.floats(0.05, 50.0), DURATIONS),
     st.builds(Lognormal, DURATIONS, st.floats(0.01, 10.0)),
@@ -48,7 +48,7 @@ SIMPLE: st.SearchStrategy[Law] = st.one_of(
 )
 
 
-def mixtures(parts: st.SearchStrategy[Law]) -> st.SearchStrategy[Law]:
+def mixtures(parts: st.SearchStrategy[Distribution]) -> st.SearchStrategy[Distribution]:
     """Return a strategy of mixtures of one to four of `parts`."""
     weighted = st.lists(st.tuples(st.floats(1e-6, 1e6), parts), min_size=1, max_size=4)
     return weighted.map(lambda pairs: Mixture(*map(tuple, zip(*pairs, strict=True))))
@@ -58,7 +58,7 @@ LAWS = SIMPLE | mixtures(SIMPLE) | mixtures(mixtures(SIMPLE)) | st.builds(Replay
 
 
 @given(LAWS, U, U)
-def test_quantiles_never_fall(law: Law, u: float, v: float) -> None:
+def test_quantiles_never_fall(law: Distribution, u: float, v: float) -> None:
     """If this failed, worse luck could give a shorter repair, and pairing would be lost."""
     low, high = sorted((u, v))
     # Special functions are right to a few units in the last place, not monotone to the last bit.
@@ -66,7 +66,7 @@ def test_quantiles_never_fall(law: Law, u: float, v: float) -> None:
 
 
 @given(LAWS, U)
-def test_quantile_and_cdf_agree(law: Law, u: float) -> None:
+def test_quantile_and_cdf_agree(law: Distribution, u: float) -> None:
     """If this failed, reports of a law would contradict its draws."""
     x_s = law.quantile(u)
     # A picosecond of slack: quantiles of very skewed laws underflow, 1e-386 s being 0.
@@ -75,7 +75,7 @@ def test_quantile_and_cdf_agree(law: Law, u: float) -> None:
 
 
 @given(LAWS, st.integers(0, 2**64))
-def test_draws_are_never_negative(law: Law, seed: int) -> None:
+def test_draws_are_never_negative(law: Distribution, seed: int) -> None:
     """If this failed, an event could be put into the past and the kernel would stop."""
     stream = Streams(seed, 0).stream("any")
     assert all(law.sample_ns(stream) >= 0 for _ in range(5))
@@ -83,7 +83,7 @@ def test_draws_are_never_negative(law: Law, seed: int) -> None:
 
 
 @given(LAWS, st.sampled_from([2.0**-54, 0.5, 1 - 2.0**-53]), st.sampled_from([2.0**-54, 0.999]))
-def test_extreme_luck_gives_a_number(law: Law, u: float, v: float) -> None:
+def test_extreme_luck_gives_a_number(law: Distribution, u: float, v: float) -> None:
     """If this failed, one draw in 2**53 would end a study with an overflow or a NaN."""
     assert 0 <= law.value_at(u) < math.inf
     assert 0 <= law.residual_at(v, u) < math.inf
@@ -107,23 +107,23 @@ def test_extreme_luck_gives_a_number(law: Law, u: float, v: float) -> None:
     ],
 )
 @pytest.mark.parametrize("age_s", [0.0, 5.0, 40.0, 69.0])
-def test_what_is_left_is_known_at_every_age(law: Law, age_s: float) -> None:
+def test_what_is_left_is_known_at_every_age(law: Distribution, age_s: float) -> None:
     """If this failed, a long repair would count as bad luck before it has lasted long."""
     # The mean of the quantiles that exceed it, the more closely looked at the larger they are.
     below = (np.arange(2000) + 0.5) / 2000
     above = (1.0 - law.cdf(age_s)) * below**3
     longer_s = np.array([law.quantile(1.0 - float(one)) for one in above])
     left_s = float(np.mean((longer_s - age_s) * 3 * below**2))
-    assert law.mean_left_s(age_s) == pytest.approx(left_s, rel=1e-2)
+    assert law.mean_residual_s(age_s) == pytest.approx(left_s, rel=1e-2)
 
 
 @given(LAWS)
-def test_laws_are_values(law: Law) -> None:
+def test_laws_are_values(law: Distribution) -> None:
     """If this failed, a spec could not be hashed, compared or sent to a worker."""
     copy = pickle.loads(pickle.dumps(law))
     assert copy == law
     assert hash(copy) == hash(law)
-    assert "(" in law_to_text(law)
+    assert "(" in distribution_to_text(law)
 
 
 @given(VALUES.flatmap(lambda values: st.tuples(st.just(values), st.permutations(values))))
@@ -146,12 +146,12 @@ def test_the_data_form_is_read_back(mean: int, shape: float) -> None:
     text = format_duration(mean)
     # By an integer: 1e9 would round the nanoseconds to a float before they are divided.
     mean_s = mean / 10**9
-    assert law_from_mapping({"law": "exponential", "mean": text}) == Exponential(mean_s)
+    assert distribution_from_mapping({"law": "exponential", "mean": text}) == Exponential(mean_s)
     data = {"law": "weibull", "shape": shape, "mean": text}
-    assert law_from_mapping(data) == Weibull.from_mean_shape(mean_s, shape)
+    assert distribution_from_mapping(data) == Weibull.from_mean_shape(mean_s, shape)
     data = {"law": "gamma", "shape": shape, "mean": text}
-    assert law_from_mapping(data) == Gamma(shape, mean_s)
-    assert law_from_mapping(text) == Fixed(mean_s)
+    assert distribution_from_mapping(data) == Gamma(shape, mean_s)
+    assert distribution_from_mapping(text) == Fixed(mean_s)
 
 
 @pytest.mark.parametrize(
@@ -212,10 +212,12 @@ def test_the_data_form_is_read_back(mean: int, shape: float) -> None:
         ),
     ],
 )
-def test_a_profile_can_say(data: dict[str, object] | str, law: Law, text: str | None) -> None:
+def test_a_profile_can_say(
+    data: dict[str, object] | str, law: Distribution, text: str | None
+) -> None:
     """If this failed, a form that the documentation shows would be refused or misread."""
-    assert law_from_mapping(data) == law
-    assert text is None or law_to_text(law) == text
+    assert distribution_from_mapping(data) == law
+    assert text is None or distribution_to_text(law) == text
 
 
 @pytest.mark.parametrize(
@@ -263,7 +265,7 @@ def test_a_profile_can_say(data: dict[str, object] | str, law: Law, text: str | 
 def test_a_wrong_law_is_explained(data: dict[str, object] | str, message: str) -> None:
     """If this failed, a slip in a profile would be accepted, or refused without a reason."""
     with pytest.raises(ValueError, match=r".") as caught:
-        law_from_mapping(data)
+        distribution_from_mapping(data)
     assert message in str(caught.value)
 
 
@@ -323,7 +325,7 @@ def test_an_impossible_law_is_refused(make: object) -> None:
 def test_a_trace_file_is_read(tmp_path: Path, text: str, encoding: str) -> None:
     """If this failed, a recorded trace would be refused or lose lines."""
     (tmp_path / "outages.csv").write_bytes(text.encode(encoding))
-    assert law_from_mapping({"law": "trace", "file": "outages.csv"}, tmp_path) == Replay(
+    assert distribution_from_mapping({"law": "trace", "file": "outages.csv"}, tmp_path) == Replay(
         (30.0, 1.5)
     )
 
@@ -351,14 +353,15 @@ def test_a_wrong_trace_file_names_its_line(tmp_path: Path, text: str, message: s
     """If this failed, a damaged trace would be replayed in part without a word."""
     (tmp_path / "outages.csv").write_text(text)
     with pytest.raises(ValueError, match=r".") as caught:
-        law_from_mapping({"law": "trace", "file": "outages.csv"}, tmp_path)
+        distribution_from_mapping({"law": "trace", "file": "outages.csv"}, tmp_path)
     assert message in str(caught.value)
 
 
 def test_laws_are_read_without_heavy_imports() -> None:
     """If this failed, `sengu --help` and every worker would wait for scipy."""
     program = (
-        "import sys, sengu.sim.laws; print([m for m in ('scipy', 'numpy') if m in sys.modules])"
+        "import sys, sengu.sim.distributions; "
+        "print([m for m in ('scipy', 'numpy') if m in sys.modules])"
     )
     result = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True)
     assert result.stdout.strip() == b"[]"

@@ -1,11 +1,11 @@
 """A distribution as short text: `lognormal(median 64min, log-sd 1.4)`."""
 
 from sengu.sim.clock import NS_PER_S, YEAR_NS, format_duration, from_seconds
-from sengu.sim.laws.base import Law
-from sengu.sim.laws.bounded import Fixed, Uniform
-from sengu.sim.laws.composed import Empirical, Mixture, Replay
-from sengu.sim.laws.counted import Counted, Ranged
-from sengu.sim.laws.parametric import Exponential, Gamma, Lognormal, Weibull
+from sengu.sim.distributions.base import Distribution
+from sengu.sim.distributions.bounded import Fixed, Uniform
+from sengu.sim.distributions.composed import Empirical, Mixture, Replay
+from sengu.sim.distributions.counted import Counted, Ranged
+from sengu.sim.distributions.parametric import Exponential, Gamma, Lognormal, Weibull
 
 _SHORT = 7
 _DIGITS = 6
@@ -15,7 +15,7 @@ _IN_DAYS_FROM_NS = 4 * _DAY_NS
 """Nobody writes 876.6h for 36.525d."""
 
 
-def law_to_text(law: Law) -> str:
+def distribution_to_text(law: Distribution) -> str:
     """Return `law` for display, with units; numbers are rounded when exact ones are long."""
     match law:
         case Counted():
@@ -38,7 +38,8 @@ def law_to_text(law: Law) -> str:
             return f"fixed({_duration(law.value_s)})"
         case Mixture():
             parts = zip(law.weights, law.laws, strict=True)
-            return f"mixture({', '.join(f'{w:.4g} {law_to_text(part)}' for w, part in parts)})"
+            texts = (f"{weight:.4g} {distribution_to_text(part)}" for weight, part in parts)
+            return f"mixture({', '.join(texts)})"
         case Empirical():
             return f"empirical({_values(law)})"
         case Replay():

@@ -2,7 +2,13 @@
 
 import pytest
 
-from sengu.sim.laws import Counted, Exponential, Ranged, law_from_mapping, law_to_text
+from sengu.sim.distributions import (
+    Counted,
+    Exponential,
+    Ranged,
+    distribution_from_mapping,
+    distribution_to_text,
+)
 
 YEAR_S = 365.25 * 86400
 
@@ -32,9 +38,9 @@ def test_a_rate_says_how_surely_it_is_known(
     written: dict[str, object], law: Exponential, told: str
 ) -> None:
     """If this fails, a count in a profile is lost or read as another rate."""
-    found = law_from_mapping(written)
+    found = distribution_from_mapping(written)
     assert found == law
-    assert law_to_text(found) == f"exponential({told})"
+    assert distribution_to_text(found) == f"exponential({told})"
     # What is not known of the mean moves no draw.
     assert found.quantile(0.3) == Exponential(law.mean_s).quantile(0.3)
 
@@ -50,4 +56,4 @@ def test_a_rate_says_how_surely_it_is_known(
 def test_a_count_that_makes_no_sense_is_refused(written: dict[str, object], told: str) -> None:
     """If this fails, half a count is taken for a rate."""
     with pytest.raises(ValueError, match=told):
-        law_from_mapping(written)
+        distribution_from_mapping(written)

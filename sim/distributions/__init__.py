@@ -17,30 +17,35 @@ left of its current life, as a stationary renewal process has it.
     text.py        a distribution as short text
 """
 
-from sengu.sim.laws.base import Law
-from sengu.sim.laws.bounded import Fixed, Uniform
-from sengu.sim.laws.composed import Empirical, Mixture, Replay
-from sengu.sim.laws.counted import Counted, Ranged
-from sengu.sim.laws.mapping import Contradiction, beside, law_from_mapping, with_law_key
-from sengu.sim.laws.parametric import Exponential, Gamma, Lognormal, Weibull
-from sengu.sim.laws.text import law_to_text
+from sengu.sim.distributions.base import Distribution
+from sengu.sim.distributions.bounded import Fixed, Uniform
+from sengu.sim.distributions.composed import Empirical, Mixture, Replay
+from sengu.sim.distributions.counted import Counted, Ranged
+from sengu.sim.distributions.mapping import (
+    ConflictingKeysError,
+    compatible_keys,
+    distribution_from_mapping,
+    with_law_key,
+)
+from sengu.sim.distributions.parametric import Exponential, Gamma, Lognormal, Weibull
+from sengu.sim.distributions.text import distribution_to_text
 
 __all__ = [
-    "Contradiction",
+    "ConflictingKeysError",
     "Counted",
+    "Distribution",
     "Empirical",
     "Exponential",
     "Fixed",
     "Gamma",
-    "Law",
     "Lognormal",
     "Mixture",
     "Ranged",
     "Replay",
     "Uniform",
     "Weibull",
-    "beside",
-    "law_from_mapping",
-    "law_to_text",
+    "compatible_keys",
+    "distribution_from_mapping",
+    "distribution_to_text",
     "with_law_key",
 ]

@@ -15,7 +15,7 @@ LONGEST_S: Final = 1e18
 """Longer than the universe is old (4e17 s): the limit of parameters and of draws, in seconds."""
 
 
-class Law(Protocol):
+class Distribution(Protocol):
     """The distribution of a duration in seconds, never negative."""
 
     @property
@@ -41,7 +41,7 @@ class Law(Protocol):
     def residual_at(self, u: float, v: float) -> float:
         """Return in seconds the first residual life that two uniform numbers stand for."""
 
-    def mean_left_s(self, age_s: float) -> float:
+    def mean_residual_s(self, age_s: float) -> float:
         """Return in seconds the mean of what is left of a draw that exceeds `age_s`.
 
         `age_s` is from 0 to below the largest draw; at 0 that is the mean of draws above 0.
@@ -71,30 +71,30 @@ class SamplingMixin:
 
     @abstractmethod
     def cdf(self, x_s: float) -> float:
-        """See `Law.cdf`."""
+        """See `Distribution.cdf`."""
 
     @abstractmethod
     def quantile(self, u: float) -> float:
-        """See `Law.quantile`."""
+        """See `Distribution.quantile`."""
 
     @abstractmethod
-    def mean_left_s(self, age_s: float) -> float:
-        """See `Law.mean_left_s`."""
+    def mean_residual_s(self, age_s: float) -> float:
+        """See `Distribution.mean_left_s`."""
 
     @abstractmethod
     def residual_at(self, u: float, v: float) -> float:
-        """See `Law.residual_at`."""
+        """See `Distribution.residual_at`."""
 
     def value_at(self, u: float) -> float:
-        """See `Law.value_at`."""
+        """See `Distribution.value_at`."""
         return self.quantile(u)
 
     def sample_ns(self, stream: "Stream") -> int:
-        """See `Law.sample_ns`."""
+        """See `Distribution.sample_ns`."""
         return from_seconds(min(self.value_at(stream.uniform()), LONGEST_S))
 
     def first_residual_ns(self, stream: "Stream") -> int:
-        """See `Law.first_residual_ns`."""
+        """See `Distribution.first_residual_ns`."""
         u, v = stream.uniform(), stream.uniform()
         return from_seconds(min(self.residual_at(u, v), LONGEST_S))
 

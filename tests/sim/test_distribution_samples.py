@@ -9,12 +9,12 @@ from numpy.typing import NDArray
 from scipy import stats
 
 from sengu.sim.clock import to_seconds
-from sengu.sim.laws import (
+from sengu.sim.distributions import (
+    Distribution,
     Empirical,
     Exponential,
     Fixed,
     Gamma,
-    Law,
     Lognormal,
     Mixture,
     Replay,
@@ -28,7 +28,7 @@ SIZE = 20_000
 PROBABILITIES = (0.001, 0.05, 0.25, 0.5, 0.75, 0.95, 0.999)
 
 # Each law beside scipy's statement of the same.
-TWINS: dict[str, tuple[Law, Any]] = {
+TWINS: dict[str, tuple[Distribution, Any]] = {
     "exponential": (Exponential(4 * HOUR_S), stats.expon(scale=4 * HOUR_S)),
     "weibull, infant": (
         Weibull.from_mean_shape(1000 * HOUR_S, 0.7),
@@ -41,7 +41,7 @@ TWINS: dict[str, tuple[Law, Any]] = {
     "uniform": (Uniform(HOUR_S, 6 * HOUR_S), stats.uniform(HOUR_S, 5 * HOUR_S)),
 }
 # C^2 = variance / mean^2; of a Weibull law Gamma(1 + 2/k) / Gamma(1 + 1/k)^2 - 1.
-SQUARED_VARIATION: dict[str, tuple[Law, float]] = {
+SQUARED_VARIATION: dict[str, tuple[Distribution, float]] = {
     **{
         f"weibull {shape}": (Weibull.from_mean_shape(1.0, shape), squared)
         for shape, squared in (
@@ -72,12 +72,12 @@ def stream(*path: str) -> Stream:
     return Streams(20150601, 0).stream(*path)
 
 
-def sample_s(law: Law, source: Stream, size: int = SIZE) -> NDArray[np.float64]:
+def sample_s(law: Distribution, source: Stream, size: int = SIZE) -> NDArray[np.float64]:
     """Return `size` draws in seconds."""
     return np.array([to_seconds(law.sample_ns(source)) for _ in range(size)])
 
 
-def residuals_s(law: Law, source: Stream, size: int = SIZE) -> NDArray[np.float64]:
+def residuals_s(law: Distribution, source: Stream, size: int = SIZE) -> NDArray[np.float64]:
     """Return `size` first residual lives in seconds."""
     return np.array([to_seconds(law.first_residual_ns(source)) for _ in range(size)])
 
@@ -147,7 +147,7 @@ def test_a_trace_is_replayed_in_order_and_again() -> None:
     ],
 )
 def test_a_law_has_the_figures_it_was_made_from(
-    law: Law, median_s: float | None, mean_s: float | None, p95_s: float | None
+    law: Distribution, median_s: float | None, mean_s: float | None, p95_s: float | None
 ) -> None:
     """If this failed, a published mean, median or p95 would not be reproduced by its preset."""
     for got, wanted in (
@@ -215,7 +215,7 @@ def test_residuals_follow_the_equilibrium_law(name: str) -> None:
     ],
     ids=lambda law: type(law).__name__,
 )
-def test_residuals_are_those_of_a_long_renewal_process(law: Law) -> None:
+def test_residuals_are_those_of_a_long_renewal_process(law: Distribution) -> None:
     """If this failed, a stationary start would not look like a system long in service."""
     renewals = np.cumsum(sample_s(law, stream("renewals"), 200_000))
     # Looked at far apart, so that looks hardly share a life.
@@ -252,7 +252,7 @@ def test_a_downtime_share_does_not_depend_on_the_shape() -> None:
 
     Up 1000 h, down 4 h, by four laws: 4 / 1004 = 0.00398406.
     """
-    ups: list[Law] = [
+    ups: list[Distribution] = [
         Exponential(1000.0),
         Weibull.from_mean_shape(1000.0, 0.7),
         Lognormal.from_mean_median(1000.0, 800.0),
@@ -270,7 +270,7 @@ def test_a_downtime_share_does_not_depend_on_the_shape() -> None:
 
 def test_every_law_takes_as_many_numbers() -> None:
     """If this failed, replacing one law by another would shift later draws of its stream."""
-    laws: list[Law] = [law for law, _ in SQUARED_VARIATION.values()]
+    laws: list[Distribution] = [law for law, _ in SQUARED_VARIATION.values()]
     laws += [law for law, _ in TWINS.values()]
     laws.append(Replay((1.0, 2.0)))
     expected = stream("pace")

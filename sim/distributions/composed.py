@@ -9,7 +9,7 @@ from itertools import accumulate
 from typing import TYPE_CHECKING, Final
 
 from sengu.sim.clock import from_seconds
-from sengu.sim.laws.base import Law, SamplingMixin, check_durations, mean
+from sengu.sim.distributions.base import Distribution, SamplingMixin, check_durations, mean
 
 if TYPE_CHECKING:
     from sengu.sim.streams import Stream
@@ -28,7 +28,7 @@ class Mixture(SamplingMixin):
     """
 
     weights: tuple[float, ...]
-    laws: tuple[Law, ...]
+    laws: tuple[Distribution, ...]
 
     def __post_init__(self) -> None:
         laws, weights = tuple(self.laws), tuple(self.weights)
@@ -83,10 +83,10 @@ class Mixture(SamplingMixin):
         chosen, rest = _choose(u, self.weights)
         return self.laws[chosen].value_at(rest)
 
-    def mean_left_s(self, age_s: float) -> float:
+    def mean_residual_s(self, age_s: float) -> float:
         parts = zip(self.weights, self.laws, strict=True)
         above = [(weight * (1.0 - law.cdf(age_s)), law) for weight, law in parts]
-        left_s = math.fsum(share * law.mean_left_s(age_s) for share, law in above if share > 0)
+        left_s = math.fsum(share * law.mean_residual_s(age_s) for share, law in above if share > 0)
         return left_s / math.fsum(share for share, _ in above)
 
     def residual_at(self, u: float, v: float) -> float:
@@ -138,7 +138,7 @@ class Empirical(SamplingMixin):
         size = len(self.values_s)
         return self.values_s[min(max(math.ceil(u * size - 1e-9), 1), size) - 1]
 
-    def mean_left_s(self, age_s: float) -> float:
+    def mean_residual_s(self, age_s: float) -> float:
         return mean(self.values_s[bisect_right(self.values_s, age_s) :]) - age_s
 
     def residual_at(self, u: float, v: float) -> float:
@@ -183,8 +183,8 @@ class Replay(SamplingMixin):
     def quantile(self, u: float) -> float:
         return Empirical(self.values_s).quantile(u)
 
-    def mean_left_s(self, age_s: float) -> float:
-        return Empirical(self.values_s).mean_left_s(age_s)
+    def mean_residual_s(self, age_s: float) -> float:
+        return Empirical(self.values_s).mean_residual_s(age_s)
 
     def residual_at(self, u: float, v: float) -> float:
         return self.values_s[0]

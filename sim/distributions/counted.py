@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from typing import Final, Self
 
 from sengu.sim.clock import YEAR_S
-from sengu.sim.laws.base import check_ordered, check_positive, check_range
-from sengu.sim.laws.parametric import Exponential
+from sengu.sim.distributions.base import check_ordered, check_positive, check_range
+from sengu.sim.distributions.parametric import Exponential
 
-NONE_SEEN: Final = 0.5
+ZERO_EVENTS_COUNT: Final = 0.5
 """What none in some years is taken for: the mean rate that Jeffreys' prior then leads to."""
 
 
@@ -31,7 +31,7 @@ class Counted(Exponential):
     def in_years(cls, events: float, years: float) -> Self:
         """Return the distribution whose mean follows from the count."""
         check_range("exponential", 0, 1e9, events=events)
-        return cls(years * YEAR_S / (events or NONE_SEEN), events, years)
+        return cls(years * YEAR_S / (events or ZERO_EVENTS_COUNT), events, years)
 
 
 @dataclass(frozen=True, slots=True)
