@@ -7,7 +7,11 @@ figure must have its final width.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
+from itertools import chain, pairwise
 from typing import TYPE_CHECKING, Final, NamedTuple
+
+import numpy as np
 
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.labels import (
@@ -23,13 +27,16 @@ from sengu.experiments.figures.picture import NotDrawable, Picture, Place, pictu
 from sengu.experiments.figures.size import SMALL, dpi_of, em, is_print
 from sengu.experiments.figures.style import house_style, look
 from sengu.experiments.figures.timeline_layout import (
+    HARM_KINDS,
     USERS_KIND,
     Label,
     merge_repeats,
     place_labels,
     select_lanes,
+    shorten_gaps,
 )
 from sengu.experiments.results.formatting import format_elapsed, short_number
+from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.simulation.timeline.timeline import Timeline, trial_timeline
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import TrialConfig
@@ -52,11 +59,15 @@ _MAX_LANE_LINES: Final = 3.2
 _MAX_LEVELS: Final = 9
 """The maximum number of label lines above a bar; a Sentinel failover logs nine events."""
 
+_MIN_TICK_SHARE: Final = 0.1
+"""The minimum distance between the ticks of a shortened axis, as a share of its width."""
+
 _HARMS: Final = ("down", "split-brain", "degraded")
 _STATE_WORDS: Final = {
     "good": "served",
     "unprotected": "served, no redundancy",
     "split-brain": "split brain",
+    "none": "",
     "cut": "partitioned",
     "slave": "replica",
     "standby": "replica",
@@ -82,6 +93,7 @@ def plot_timeline(
     subtitle: str = "",
     rows: int = MAX_ROWS,
     grow: bool = False,
+    shorten: bool = False,
 ) -> Axes:
     """Draw the lanes, with the users on top and the length of each outage on its bar.
 
@@ -94,6 +106,7 @@ def plot_timeline(
         subtitle: a description of the incident.
         rows: the maximum number of lanes. A footnote counts the omitted ones.
         grow: enlarge the figure if the lanes need it.
+        shorten: shorten long intervals without events if they would hide the first outage.
 
     Raises:
         NotDrawable: if there are no intervals, or a mark is on a lane without any.
@@ -114,6 +127,8 @@ def plot_timeline(
     with house_style(em(ax)):
         ax.set_xlabel(f"time since the fault, {unit}")
         ax.set_xlim((start_s - origin_s) / unit_s, (end_s - origin_s) / unit_s)
+        if shorten:
+            _shorten_axis(ax, lanes, unit_s)
         ax.spines["left"].set_visible(False)
         ax.tick_params(axis="y", length=0, pad=8, labelsize=em(ax))
         ax.grid(True, axis="x")
@@ -127,7 +142,11 @@ def plot_timeline(
         )
         if grow:
             ensure_height(
-                ax, _LINE_EMS * (1 + sum(_LANE_LINES + bool(lane.marks) for lane in lanes))
+                ax,
+                _LINE_EMS
+                * (
+                    _count_harm_lanes(lanes) + sum(_LANE_LINES + bool(lane.marks) for lane in lanes)
+                ),
             )
         apply_layout(ax)
         ax.set_yticks(_draw_lanes(ax, lanes, unit_s), names)
@@ -146,6 +165,30 @@ def _lane(
     )
 
 
+def _shorten_axis(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> None:
+    """Make the x-axis piecewise linear, and mark each shortened interval with a break."""
+    times = [time for lane in lanes for _, *edges in lane.bars for time in edges]
+    times += [time for lane in lanes for time, _ in lane.marks]
+    outages = [(start, end) for state, start, end in lanes[0].bars if state == "down"]
+    outage = outages[0][1] - outages[0][0] if outages else 0.0
+    if (shortened := shorten_gaps([0.0, *times], outage)) is None:
+        return
+    knots, positions = shortened
+    forward = partial(np.interp, xp=knots, fp=positions)
+    ax.set_xscale("function", functions=(forward, partial(np.interp, xp=positions, fp=knots)))
+    ax.set_xlim(knots[0], knots[-1])
+    breaks = [(start, end) for start, end in pairwise(knots) if end - start > 1.01 * outage]
+    ticks = [0.0]
+    for time in sorted({outages[0][1], *chain(*breaks)}):
+        if forward(time) - forward(ticks[-1]) > _MIN_TICK_SHARE * positions[-1]:
+            ticks.append(time)
+    ax.set_xticks(ticks, [format_elapsed(tick * unit_s) if tick else "0" for tick in ticks])
+    for start, end in breaks:
+        ax.text((start + end) / 2, 0, "//", transform=ax.get_xaxis_transform(), ha="center",
+                va="center", bbox={"color": "white", "pad": 0}, in_layout=False)  # fmt: skip
+    ax.set_xlabel("time since the fault (// marks a shortened interval)")
+
+
 def _draw_lanes(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> list[float]:
     """Draw with as many lines of labels as fit, and return the middle of each bar.
 
@@ -156,8 +199,8 @@ def _draw_lanes(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> list[float]:
     for levels in range(_MAX_LEVELS, -1, -1):
         labels = [place_labels(lane.marks, ax, levels) for lane in lanes]
         lines = [max((label.level + 1 for label in own), default=0) for own in labels]
-        # One line below the users is reserved for the lengths of short outages.
-        lane_lines = (height - sum(lines) - 1) / len(lanes)
+        # One line below each lane of harm is reserved for the lengths of short outages.
+        lane_lines = (height - sum(lines) - _count_harm_lanes(lanes)) / len(lanes)
         if lane_lines >= _LANE_LINES - 1e-6:
             break
     thickness = 0.8 * min(lane_lines, _MAX_LANE_LINES)
@@ -166,18 +209,22 @@ def _draw_lanes(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> list[float]:
         middles.append(y + above + lane_lines / 2)
         _draw_bars(ax, lane, middles[-1], thickness, unit_s)
         _draw_marks(ax, own, middles[-1] - thickness / 2)
-        y += above + lane_lines + (lane.kind == USERS_KIND)
+        y += above + lane_lines + (lane.kind in HARM_KINDS)
     return middles
+
+
+def _count_harm_lanes(lanes: Sequence[_Lane]) -> int:
+    return sum(lane.kind in HARM_KINDS for lane in lanes)
 
 
 def _draw_bars(ax: Axes, lane: _Lane, middle: float, thickness: float, unit_s: float) -> None:
     """Draw a lane's states, each with its name if that fits, and outages with their length."""
-    px_per_unit = ax.bbox.width / (ax.get_xlim()[1] - ax.get_xlim()[0])
-    outages = [bar for bar in lane.bars if lane.kind == USERS_KIND and bar[0] in _HARMS]
+    outages = [bar for bar in lane.bars if lane.kind in HARM_KINDS and bar[0] in _HARMS]
     unlabelled = []
     for bar in lane.bars:
         state, start, end = bar
-        style, width_px = look(lane.kind, state), (end - start) * px_per_unit
+        left_px, right_px = ax.transData.transform([(start, 0), (end, 0)])[:, 0]
+        style, width_px = look(lane.kind, state), right_px - left_px
         hatch = style.hatch if is_print(ax) else ""
         # An outline in its own colour keeps a bar of a fraction of a pixel visible.
         is_narrow = width_px < space_px(ax)
@@ -190,7 +237,8 @@ def _draw_bars(ax: Axes, lane: _Lane, middle: float, thickness: float, unit_s: f
             text += f" {format_elapsed((end - start) * unit_s)}"
         if text_width_px(text, ax, weight=weight) + 2 * space_px(ax) <= width_px:
             back = {"facecolor": style.face, "edgecolor": "none", "pad": 0.5} if hatch else None
-            ax.text((start + end) / 2, middle, text, ha="center", va="center_baseline", zorder=4,
+            centre = ax.transData.inverted().transform((left_px + width_px / 2, 0))[0]
+            ax.text(centre, middle, text, ha="center", va="center_baseline", zorder=4,
                     fontsize="small", weight=weight, color=style.text, bbox=back)  # fmt: skip
         elif bar in outages and all(b[2] - b[1] <= end - start for b in outages if b[0] == state):
             unlabelled.append((start, text, style.face))
@@ -236,19 +284,29 @@ def _add_legend(ax: Axes, lanes: Sequence[_Lane]) -> None:
 
 
 def draw_timeline(
-    timeline: Timeline, place: Place, *, title: str = "", subtitle: str = "", rows: int = MAX_ROWS
+    timeline: Timeline,
+    place: Place,
+    *,
+    title: str = "",
+    subtitle: str = "",
+    rows: int = MAX_ROWS,
+    shorten: bool = False,
 ) -> Axes:
     """Draw a `Timeline` at a `Place`; see `plot_timeline`."""
     return plot_timeline(timeline.intervals, timeline.marks, place.axes(), title=title,
                          origin_s=timeline.origin_s, subtitle=subtitle, rows=rows,
-                         grow=place.grows)  # fmt: skip
+                         grow=place.grows, shorten=shorten)  # fmt: skip
 
 
 def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
-    """Describe the harm: ``users down for 34 s, split brain for 5 min and 1,000 writes lost``."""
+    """Describe the harm: ``users down for 34 s, split brain for 5 min and 1,000 writes lost``.
+
+    A short split brain that loses no write is left to its lane.
+    """
+    is_harmful = split_brain_s > (0 if writes_lost >= 1 else LONG_SPLIT_BRAIN_S)
     harms = {
         f"users down for {format_elapsed(down_s)}": down_s > 0,
-        f"split brain for {format_elapsed(split_brain_s)}": split_brain_s > 0,
+        f"split brain for {format_elapsed(split_brain_s)}": is_harmful,
         f"{short_number(round(writes_lost))} write{'s' * (writes_lost >= 1.5)} lost": (
             writes_lost >= 1
         ),
@@ -260,11 +318,13 @@ def draw_trial(order: TrialConfig, place: Place, rows: int = MAX_ROWS) -> Pictur
     """Run a trial and draw it. The title is its harm, the subtitle its faults."""
     trial, timeline = trial_timeline(order)
     seconds, lost = trial.class_seconds(), sum(harm.lost for harm in harm_of(trial))
-    title = capital(harm_title(seconds.get("down", 0.0), seconds.get("split-brain", 0.0), lost))
+    title = capital(harm_title(trial.unserved_s, seconds.get("split-brain", 0.0), lost))
     if trial.world.service.second in ("down", "split-brain"):
-        title += "; not over when the trial ends"
+        title += "; not recovered when the trial ends"
     from_fault = Timeline(timeline.intervals, timeline.marks, to_seconds(trial.fault_ns))
-    ax = draw_timeline(from_fault, place, title=title, subtitle=title_of(order), rows=rows)
+    ax = draw_timeline(
+        from_fault, place, title=title, subtitle=title_of(order), rows=rows, shorten=True
+    )
     return picture_on(ax, title_of(order))
 
 

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from itertools import accumulate, pairwise
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import space_px, text_width_px
@@ -15,6 +16,11 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 USERS_KIND: Final = "class"
+HARM_KINDS: Final = (USERS_KIND, "split-brain")
+"""The kinds of the lanes that are always shown, on top and in this order."""
+
+_SHORT_SHARE: Final = 0.03
+"""An outage below this share of the timeline is too narrow to show its failover."""
 
 _SERVER_KINDS: Final = ("process", "postgresql", "galera", "group-replication")
 _MAX_SERVERS: Final = 6
@@ -35,8 +41,8 @@ class Label(NamedTuple):
 def select_lanes(intervals: pd.DataFrame, marks: pd.DataFrame, limit: int) -> list[str]:
     """Select the ``limit`` most informative lanes: users first, the others in their given order.
 
-    Data servers and the first faulty host have priority. The remaining lane kinds are then served
-    round-robin, starting with the lanes that were unhealthy the longest.
+    Data servers, the first faulty host and the lane with the most marks have priority. The other
+    lane kinds are served round-robin, starting with the lanes that were unhealthy the longest.
     """
     marked = Counter(marks["lane"])
     dead = intervals["lane"][(intervals["kind"] == "host") & (intervals["state"] == "down")]
@@ -50,20 +56,37 @@ def select_lanes(intervals: pd.DataFrame, marks: pd.DataFrame, limit: int) -> li
         # A monitor or client that dies with its host adds no information.
         is_quiet |= kind not in _SERVER_KINDS and str(name).endswith(on_dead_host)
         lanes.append((is_quiet, -trouble_s, -marked[name], kind, str(name)))
+    # Consul logs each member that fails, which says little about the failover.
+    monitors = (name for *_, kind, name in lanes if kind not in (*HARM_KINDS, "consul"))
+    busiest = max(filter(marked.get, monitors), key=marked.__getitem__, default="")
     turns: Counter[str] = Counter()
     rank = {}
     for is_quiet, *_, kind, name in sorted(lanes, key=lambda lane: lane[:3]):
         turns[kind] += 1
-        if kind == USERS_KIND:
-            rank[name] = -2
+        if kind in HARM_KINDS:
+            rank[name] = HARM_KINDS.index(kind) - 3
         elif kind in _SERVER_KINDS and turns[kind] <= _MAX_SERVERS:
             rank[name] = 0
-        elif kind == "host" and turns[kind] == 1 and not is_quiet:
+        elif name == busiest or (kind == "host" and turns[kind] == 1 and not is_quiet):
             rank[name] = -1
         else:
             rank[name] = turns[kind] + len(lanes) * is_quiet
     chosen = sorted(rank, key=rank.__getitem__)[:limit]
-    return sorted((name for *_, name in lanes if name in chosen), key=lambda name: rank[name] > -2)
+    return sorted(
+        (name for *_, name in lanes if name in chosen), key=lambda name: min(rank[name], -1)
+    )
+
+
+def shorten_gaps(times: Iterable[float], outage: float) -> tuple[list[float], list[float]] | None:
+    """Return the knots of an axis on which no gap between two events dwarfs the first outage.
+
+    The knots are the sorted times and their positions. Returns None if a linear axis will do.
+    """
+    knots = sorted({*times})
+    if not 0 < outage < _SHORT_SHARE * (knots[-1] - knots[0]):
+        return None
+    gaps = (min(later - earlier, outage) for earlier, later in pairwise(knots))
+    return knots, [*accumulate(gaps, initial=0.0)]
 
 
 def merge_repeats(marks: pd.DataFrame) -> pd.DataFrame:

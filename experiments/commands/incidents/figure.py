@@ -23,7 +23,7 @@ AROUND_SHARE: Final = 0.08
 
 DOWN: Final = "down"
 
-NAME_KINDS: Final = ("name", "names", "application", "class")
+NAME_KINDS: Final = ("name", "names", "application", "class", "split-brain")
 """The lanes that stay in the picture of the names: they, who uses them, and the verdict."""
 
 COLUMNS: Final = (

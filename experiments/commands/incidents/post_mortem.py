@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import dropwhile
 from shlex import quote
 from typing import TYPE_CHECKING, Any, Final
 
@@ -144,6 +145,8 @@ def _happened(timeline: Timeline) -> str:
         (at_s, escape_markdown(str(who)), escape_markdown(str(what))) for at_s, who, what in told
     ]
     told += [(at_s, "users", f"**{state}**") for at_s, state in _changes(timeline, "class")]
+    split = dropwhile(lambda change: change[1] == "none", _changes(timeline, "split-brain"))
+    told += [(at_s, "split brain", "ends" if s == "none" else "**begins**") for at_s, s in split]
     rows = [
         (format_clock(at_s), who, what) for at_s, who, what in sorted(told, key=lambda one: one[0])
     ]

@@ -1,4 +1,4 @@
-"""The result of fault injection: a row for each trial, or every event of a single one."""
+"""The result of fault injection: one row for each trial, and the events of a single one."""
 
 from __future__ import annotations
 
@@ -22,27 +22,29 @@ from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import is_command_line, show_progress
 from sengu.experiments.commands.inject.milestones import outcome
 from sengu.experiments.commands.inject.remarks import remarks_on
-from sengu.experiments.commands.inject.tables import csv_of, describe_user_impact, spread_table
+from sengu.experiments.commands.inject.report import TrialReport
+from sengu.experiments.commands.inject.tables import (
+    csv_of,
+    describe_user_impact,
+    full_table,
+    main_table,
+)
 from sengu.experiments.simulation.logs.formats import FORMS, Form
 from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.trials.event_log import Milestones, as_events
 from sengu.experiments.simulation.trials.harm import (
-    AffectedApplications,
-    describe_classes,
-    describe_lost_writes,
     harm_of,
 )
 from sengu.experiments.simulation.trials.trial import (
-    Trial,
     TrialConfig,
     parse_script,
     run_trial,
     runs_on_ns,
 )
 from sengu.experiments.spec.catalogue import split_overrides
+from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.clock import NS_PER_S, format_duration
-from sengu.sim.trace import Record
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -53,8 +55,6 @@ if TYPE_CHECKING:
 
 MAX_TRIALS = 1_000_000
 
-_SCREEN = 20
-"""Chosen: after so many events the answer is out of sight, and is told again."""
 
 _BATCHES = 50
 """The number of batches into which the trials are split for the workers."""
@@ -113,17 +113,6 @@ def _run_batch(orders: Iterable[tuple[int, TrialConfig]]) -> dict[int, Milestone
     return rows
 
 
-def _run_observed(order: TrialConfig) -> tuple[Trial, AffectedApplications]:
-    """Run a trial and return it with the applications that it affected."""
-    affected = AffectedApplications()
-    return run_trial(order, affected.attach), affected
-
-
-def _events(trial: Trial) -> list[Record]:
-    """Return the events since the start of the script."""
-    return [record for record in trial.world.trace.records if record.time_ns >= trial.start_ns]
-
-
 class Trials(Answer):
     """Trials of a design under the same faults.
 
@@ -143,10 +132,9 @@ class Trials(Answer):
     ) -> None:
         self.design, self._form = chosen, form
         self._orders = tuple(orders)
-        self._observed: tuple[Trial, AffectedApplications] | None = None
-        if len(orders) == 1 and is_command_line():
-            self._observed = _run_observed(orders[0])
-            self.rows: list[Milestones] = [outcome(self._observed[0])]
+        self._is_narrated = len(orders) == 1 and is_command_line()
+        if self._is_narrated:
+            self.rows: list[Milestones] = [outcome(self._report.trial)]
             return
         numbered, rows = list(enumerate(orders)), dict[int, Milestones]()
         with (
@@ -172,22 +160,21 @@ class Trials(Answer):
         return pd.DataFrame(self.rows)
 
     def trace(self, trial: int = 0) -> pd.DataFrame:
-        """Return a trial's events, with the columns time_s (in the script), entity, event and
-        words.
+        """Return a trial's events, with the columns time_s (in the script), entity, event, words.
 
         Raises ValueError if there is no such trial.
         """
         import pandas as pd
 
-        result = run_trial(self._order(trial))
+        report = TrialReport(self._order(trial))
         rows = [
             (
-                result.since_start_s(record.time_ns),
+                report.trial.since_start_s(record.time_ns),
                 record.entity,
                 record.event,
                 " ".join(f"{name}={value}" for name, value in record.fields),
             )
-            for record in _events(result)
+            for record in report.events
         ]
         return pd.DataFrame(rows, columns=["time_s", "entity", "event", "words"])
 
@@ -227,31 +214,42 @@ class Trials(Answer):
     def _order(self, trial: int) -> TrialConfig:
         return self._orders[read_integer("trial", trial, 0, len(self._orders) - 1)]
 
-    def parts(self) -> Iterable[Table]:
-        count = len(self.rows)
-        title = f"{count} trial{'s' * (count > 1)} of {self.design.name}, s since the first fault"
-        return [spread_table(self.rows, f"{describe_user_impact(self.rows)}\n{title}")]
+    @property
+    def _title(self) -> str:
+        return f"{pluralise(len(self.rows), 'trial')} of {self.design.name}"
+
+    @cached_property
+    def _report(self) -> TrialReport:
+        return TrialReport(self._orders[0])
+
+    def parts(self) -> Iterable[Table | str]:
+        return [describe_user_impact(self.rows), main_table(self.rows, self._title)]
 
     def printed(self) -> Iterable[Table | str]:
         if len(self.rows) > 1:
-            return self.parts()
-        trial, struck = self._observed or _run_observed(self._orders[0])
-        harm = harm_of(trial)
-        since = (one._replace(time_ns=one.time_ns - trial.start_ns) for one in _events(trial))
-        ended = f"{describe_classes(trial, harm, struck.names)}; {describe_lost_writes(harm)}"
-        events = [*map(str, since)]
-        again = ["", ended] if len(events) > _SCREEN else []
-        log = [ended, "", f"{'time_s':>14}  {'entity':<24} event", *events, *again]
-        return [Verbatim("\n".join(log))]
+            return [*self.parts(), "All columns: --all"]
+        return self._story(complete=False)
+
+    def details(self) -> Iterable[Table | str]:
+        """Return the output of ``--all``: every event of one trial, or every column of several."""
+        if len(self.rows) > 1:
+            title = f"{self._title}; times in seconds, milestones since the first fault"
+            return [describe_user_impact(self.rows), full_table(self.rows, title)]
+        return self._story(complete=True)
+
+    def _story(self, *, complete: bool) -> list[str]:
+        lines = self._report.event_lines(complete=complete)
+        return [f"{self._report.summary()}\n", Verbatim("\n".join(lines))]
 
     def json(self) -> object:
         """Return the rows or, for a single trial, its events and outcome."""
         if len(self.rows) > 1:
             return self.rows
-        trial, _ = self._observed or _run_observed(self._orders[0])
+        trial = self._report.trial
         return {
-            "events": as_events(_events(trial), trial.start_ns),
+            "events": as_events(self._report.events, trial.start_ns),
             "seconds": trial.class_seconds(),
+            "unserved_s": trial.unserved_s,
             "writes_lost": trial.writes_lost,
             "stores": {harm.store: harm.row for harm in harm_of(trial)},
             "milestones": self.rows[0],
@@ -264,7 +262,7 @@ class Trials(Answer):
     def remarks(self) -> Iterator[str]:
         """Return notes on unsimulated settings and, for one trial, on likely mistakes."""
         design_notes = dict.fromkeys(self.design.spec.stated)
-        trial_notes = remarks_on(self._observed[0]) if self._observed else ()
+        trial_notes = remarks_on(self._report.trial) if self._is_narrated else ()
         return (f"note: {text}" for text in (*design_notes, *trial_notes))
 
     def __repr__(self) -> str:

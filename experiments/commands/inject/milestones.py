@@ -43,11 +43,11 @@ def milestones(trial: Trial, setup: Setup = AS_USUAL) -> Milestones:
 
 
 def outcome(trial: Trial) -> Milestones:
-    """Return what users had of a trial, and then its milestones.
+    """Return the harm of a trial together with its milestones.
 
-    ``down_s`` is how long they were down, ``split_brain_s`` how long two masters of a store took
-    writes. ``down_at_end`` is there if users still were when the trial ended.
-    ``lost_in_the_end`` counts the acknowledged writes that are lost, or will be as things stand.
+    ``unserved_s`` is the downtime, and ``down_s`` the part of it outside a split brain.
+    ``unserved_at_end`` and ``down_at_end`` are present if that state outlasted the trial.
+    ``lost_in_the_end`` counts the acknowledged writes that are lost, or are bound to be.
     """
     seconds = trial.class_seconds()
     row: Milestones = {"down_s": seconds.get("down", 0.0)}
@@ -57,7 +57,10 @@ def outcome(trial: Trial) -> Milestones:
         row["down_at_end"] = 1
     if (lost := sum(store.lost for store in harm_of(trial))) >= 1:
         row["lost_in_the_end"] = lost
-    return row | milestones(trial)
+    row |= milestones(trial) | {"unserved_s": trial.unserved_s}
+    if trial.world.service.failing:
+        row["unserved_at_end"] = 1
+    return row
 
 
 def _store_milestones(trial: Trial, log: EventLog, store: Store) -> Milestones:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output
-from sengu.experiments.api.question import FileOption, question
+from sengu.experiments.api.question import FileOption, ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -26,6 +26,7 @@ if TYPE_CHECKING:
         "profile": "--profile PROFILE",
         "form": "--form FORM",
     },
+    prints=(ViewOption("--all", "Print every event; with --repeat, every column.", "details"),),
     writes=(
         FileOption(
             "--timeline FILE",

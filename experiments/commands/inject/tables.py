@@ -1,21 +1,44 @@
-"""Many trials as tables: a row a trial for a file, quantiles of each milestone for a reader."""
+"""Repeated trials as tables: one CSV row for each trial, and the quantiles of each milestone."""
 
 from __future__ import annotations
 
 import csv
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from io import StringIO
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 import numpy as np
 from rich.table import Table
 
-from sengu.experiments.results.formatting import format_elapsed
+from sengu.experiments.results.formatting import Formatter, format_elapsed
 from sengu.experiments.simulation.trials.event_log import Milestones
+
+_SECONDS: Final = "{:,.1f}".format
+
+_HARMS: Final[dict[str, tuple[str, Formatter]]] = {
+    "unserved_s": ("downtime, s", _SECONDS),
+    "split_brain_s": ("split brain, s", _SECONDS),
+    "lost_in_the_end": ("acknowledged writes lost", "{:,.0f}".format),
+}
+
+_MAIN_MILESTONES: Final = {
+    "sdown_first": "a Sentinel suspects the master (+sdown)",
+    "odown_first": "the quorum agrees (+odown)",
+    "elected": "a Sentinel is elected",
+    "new_master_first_write": "the new Redis master accepts writes",
+    "switch_first": "Sentinel announces it (+switch-master)",
+    "old_demoted": "the old Redis master is demoted",
+    "db_suspected": "mysqlfailover suspects the master",
+    "db_confirmed": "mysqlfailover confirms the failure",
+    "db_promoted": "a database replica is promoted",
+    "db_first_write": "first write on the new database master",
+    "db_name_back": "its name is registered in Consul",
+}
+"""The columns of the default table, with their labels."""
 
 
 class Spread(NamedTuple):
-    """A column over the trials in which it has a value: how many these are, and its quantiles."""
+    """The quantiles of a column over the ``n`` trials in which it has a value."""
 
     column: str
     n: int
@@ -27,50 +50,75 @@ class Spread(NamedTuple):
 
 
 def spreads(rows: Sequence[Milestones]) -> list[Spread]:
-    """Return the spread of every numeric column that has a value, in the order of appearance."""
-    found = []
+    """Return the spread of every numeric column, in order of first appearance."""
+    results = []
     for column in columns(rows):
         values = [row[column] for row in rows if column in row]
         numeric = [float(value) for value in values if not isinstance(value, str)]
         if numeric:
             quantiles = [float(q) for q in np.quantile(numeric, (0.0, 0.1, 0.5, 0.9, 1.0))]
-            found.append(Spread(column, len(numeric), *quantiles))
-    return found
+            results.append(Spread(column, len(numeric), *quantiles))
+    return results
 
 
 def columns(rows: Sequence[Milestones]) -> list[str]:
-    """Return the columns of all rows, in the order of appearance."""
+    """Return the columns of all rows, in order of first appearance."""
     return list(dict.fromkeys(column for row in rows for column in row))
 
 
 def describe_user_impact(rows: Sequence[Milestones]) -> str:
-    """Say how long users were down, in the middle trial and in the worst."""
-    down_s = [float(row["down_s"]) for row in rows]
-    still = sum("down_at_end" in row for row in rows)
-    if not any(down_s):
-        return "Users were never down"
-    median, worst = format_elapsed(float(np.median(down_s))), format_elapsed(max(down_s))
-    said = f"Users were down for {median} (median), {worst} at worst"
-    return f"{said}; in {still} until the end" if still else said
+    """Describe the downtime of the median and the worst trial."""
+    downtimes_s = [float(row["unserved_s"]) for row in rows]
+    if not any(downtimes_s):
+        return "Users were never down."
+    median, worst = map(format_elapsed, (float(np.median(downtimes_s)), max(downtimes_s)))
+    sentence = f"Users were down for {median} (median), {worst} at worst."
+    if unrecovered := sum("unserved_at_end" in row for row in rows):
+        sentence += f" They were still down at the end of {unrecovered} of {len(rows)} trials."
+    return sentence
 
 
-def spread_table(rows: Sequence[Milestones], title: str) -> Table:
-    """Return the spreads as a table for the terminal.
-
-    ``down_s`` and ``split_brain_s`` last so long; other times are s since the first fault.
-    """
-    table = Table(title=title, title_justify="left", box=None, pad_edge=False)
-    table.add_column("milestone", no_wrap=True)
-    for name in ("n", "min", "p10", "median", "p90", "max"):
-        table.add_column(name, justify="right", no_wrap=True)
-    for one in spreads(rows):
-        shown = (f"{value:.3f}".rstrip("0").rstrip(".") or "0" for value in one[2:])
-        table.add_row(one.column, str(one.n), *shown)
+def main_table(rows: Sequence[Milestones], title: str) -> Table:
+    """Return the harm and the main milestones, each over the trials in which it occurred."""
+    by_column = {spread.column: spread for spread in spreads(rows)}
+    table = _empty_table(title, "", "trials")
+    for column, (label, formatter) in _HARMS.items():
+        if (spread := by_column.get(column)) and spread.largest:
+            table.add_row(label, *_cells(spread, formatter))
+    reached = [by_column[column] for column in _MAIN_MILESTONES if column in by_column]
+    if reached:
+        table.add_row("seconds after the first fault:", style="bold")
+    for spread in sorted(reached, key=lambda spread: spread.median):
+        table.add_row(f"  {_MAIN_MILESTONES[spread.column]}", *_cells(spread, _SECONDS))
     return table
 
 
+def full_table(rows: Sequence[Milestones], title: str) -> Table:
+    """Return the quantiles of every column, under its name in the CSV file."""
+    table = _empty_table(title, "column", "n")
+    for spread in spreads(rows):
+        table.add_row(spread.column, *_cells(spread, _format_decimal))
+    return table
+
+
+def _empty_table(title: str, name: str, count: str) -> Table:
+    table = Table(title=title, title_justify="left", box=None, pad_edge=False)
+    table.add_column(name, no_wrap=True)
+    for heading in (count, "min", "p10", "median", "p90", "max"):
+        table.add_column(heading, justify="right", no_wrap=True)
+    return table
+
+
+def _cells(spread: Spread, formatter: Formatter) -> Iterable[str]:
+    return str(spread.n), *map(formatter, spread[2:])
+
+
+def _format_decimal(value: float) -> str:
+    return f"{value:.3f}".rstrip("0").rstrip(".") or "0"
+
+
 def csv_of(rows: Sequence[Milestones]) -> str:
-    """Return the text of a file with one row a trial; empty where something did not happen."""
+    """Return one CSV row for each trial; a cell is empty if its event did not occur."""
     text = StringIO()
     writer = csv.writer(text, lineterminator="\n")
     names = columns(rows)

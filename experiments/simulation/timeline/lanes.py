@@ -20,6 +20,7 @@ from sengu.models.names.names import Names
 from sengu.models.script.script import Script
 
 CLASS_LANE: Final = "class of second"
+SPLIT_BRAIN_LANE: Final = "split brain"
 NAME_PREFIX: Final = "name "
 NAMES_PREFIX: Final = "names on "
 
@@ -78,7 +79,15 @@ def lower_lanes(world: World) -> list[Lane]:
         Lane(instance.process.path, "application", _application_reader(world, instance))
         for instance in instances
     ]
-    return [*lanes, Lane(CLASS_LANE, "class", lambda: service.second)]
+    return [
+        *lanes,
+        Lane(SPLIT_BRAIN_LANE, "split-brain", partial(_split_brain_state, world)),
+        Lane(CLASS_LANE, "class", lambda: service.user_class),
+    ]
+
+
+def _split_brain_state(world: World) -> str:
+    return "split-brain" if world.service.second == "split-brain" else "none"
 
 
 def names_host(world: World) -> str:

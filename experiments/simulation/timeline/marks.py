@@ -121,6 +121,13 @@ def marks_of(
     return marks
 
 
+def is_marked(record: Record) -> bool:
+    """Return whether timelines mark this kind of event."""
+    if label := _LABELS.get(record.event):
+        return bool(label(record.event, dict(record.fields)))
+    return record.event in _READERS
+
+
 # Each reader returns a record's lane and label, or None if the record gets no mark.
 Place = tuple[str, str] | None
 

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.simulation.timeline.collector import Collector
+from sengu.experiments.simulation.timeline.lanes import SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.states import STATES
 from sengu.models.base.spec.host_ranges import together
 from sengu.models.base.system import CALM
@@ -52,7 +53,7 @@ def shown_rows(
     If there are too many lanes, uneventful ones are dropped, and then hosts that duplicate an
     earlier host. The lanes of one group are shown together or not at all.
     """
-    lanes = list(rows)
+    lanes = [lane for lane in rows if lane != SPLIT_BRAIN_LANE or _is_eventful(rows[lane])]
     if len(lanes) > MAX_LANES:
         eventful = {
             groups.get(lane, lane) for lane in lanes if lane in marked or _is_eventful(rows[lane])

@@ -32,8 +32,8 @@ _BUILT_IN: Final[dict[str, States]] = {
         "unprotected": "recovering",
         "degraded": "alarmed",
         "down": "failed",
-        "split-brain": "doubled",
     },
+    "split-brain": {"none": "nominal", "split-brain": "doubled"},
 }
 
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from sengu.experiments.simulation.timeline.collector import Collector
-from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
+from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.marks import MarkedEvent, Places, marks_of
 from sengu.experiments.simulation.timeline.selection import (
     rows_between,
@@ -68,10 +68,12 @@ def _last_marks(collector: Collector, start_ns: int, remaining_ns: int) -> list[
         if remaining_ns >= NS_PER_S
         else ""
     )
-    second = collector.bars(CLASS_LANE)[-1][0]
+    state = collector.world.service.second
+    state_lane = SPLIT_BRAIN_LANE if state == "split-brain" else CLASS_LANE
     # The servers' own bars already show that both are masters.
     clients = {lane: why for lane, why in reasons.items() if collector.kinds[lane] == "application"}
-    labels = {**clients, CLASS_LANE: f"{second} until the end{remaining} \N{RIGHTWARDS ARROW}"}
+    note = f"{state.replace('-', ' ')} until the end{remaining} \N{RIGHTWARDS ARROW}"
+    labels = {**clients, state_lane: note}
     return [
         MarkedEvent(lane, max(start_ns, collector.bars(lane)[-1][1]), label)
         for lane, label in labels.items()

@@ -169,21 +169,6 @@ class AffectedApplications:
         return sorted(self._affected) if self._affected < self._all else []
 
 
-def describe_classes(trial: Trial, harm: Sequence[Harm], affected: Sequence[str] = ()) -> str:
-    """Describe the time spent in each availability class.
-
-    With several stores, name those with a split brain. ``affected`` names the applications that
-    were down, if only some were.
-    """
-    split = {store.store: store.two_masters_s for store in harm if store.two_masters_s}
-    subjects = {"split-brain": [*split] if len(harm) > 1 else [], "down": [*affected]}
-    named = {name: f" ({join_words(names)})" for name, names in subjects.items() if names}
-    return ", ".join(
-        f"{name} {seconds:.1f} s{named.get(name, '')}"
-        for name, seconds in trial.class_seconds().items()
-    )
-
-
 def _format_count(lost: float, sign: str = "") -> str:
     """Format a number of lost writes; a fraction is the probability that one was in flight."""
     return "0 or 1" if _ROUNDING_ERROR < lost < 1 else f"{lost:{sign}.0f}"

@@ -144,6 +144,11 @@ class Trial:
         acked = sum(meter.acked(self.start_ns, self.end_ns) for meter in self.servers.values())
         return min(self.recorder.writes_lost, acked)
 
+    @property
+    def unserved_s(self) -> float:
+        """The downtime of the script, including that during a split brain."""
+        return self.class_seconds().get("down", 0.0) + self.recorder.split_unserved_s
+
     def since_start_s(self, at_ns: int) -> float:
         """Return a kernel time as seconds since the start of the script."""
         return (at_ns - self.start_ns) / NS_PER_S

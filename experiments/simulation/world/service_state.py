@@ -110,6 +110,11 @@ class ServiceState(Entity):
         """The current availability class."""
         if any(len(store.accepting) >= 2 for store in self.stores.values()):
             return "split-brain"
+        return self.user_class
+
+    @property
+    def user_class(self) -> SecondClass:
+        """The availability class that users experience, whether or not there is a split brain."""
         if self.failing:
             return "down"
         if self.success_share < 1.0 or self.holds_back:

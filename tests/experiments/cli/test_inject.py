@@ -10,7 +10,9 @@ import pytest
 
 from sengu.experiments.api.designs import design as design_of
 from sengu.experiments.cli import main
+from sengu.experiments.commands.inject.answer import ordered_trials
 from sengu.experiments.commands.inject.question import inject
+from sengu.experiments.simulation.timeline.timeline import trial_timeline
 from sengu.experiments.study import worker_map
 
 KILL = ("inject", "sentinel-3-hosts", "--fault", "kill redis@a at 60s", "--until", "80s")
@@ -20,12 +22,28 @@ def test_one_trial_prints_the_trace_in_the_scripts_time(capsys: pytest.CaptureFi
     """If this fails, times are not those of the script, or the summary is missing."""
     assert main(KILL) == 0
     lines = capsys.readouterr().out.splitlines()
-    assert lines[0].startswith("good 60.")
-    assert lines[0].endswith("0 or 1 acknowledged writes lost")
+    assert lines[0].startswith("Users were down for ")
+    assert "0 or 1 acknowledged writes lost" in lines[0]
     assert lines[2].split() == ["time_s", "entity", "event"]
-    assert lines[3].split()[:3] == ["60.000000", "faults", "fault-begin"]
+    assert lines[3].split()[:3] == ["60.000", "faults", "fault-begin"]
     assert any("+switch-master" in line for line in lines)
-    assert lines[-1] == lines[0]
+    assert len(lines) <= 24
+    assert main([*KILL, "--all"]) == 0
+    omitted = int(lines[-1].removesuffix(" more events: --all"))
+    assert len(capsys.readouterr().out.splitlines()) == len(lines) - 1 + omitted
+
+
+def test_downtime_includes_that_during_a_split_brain() -> None:
+    """If this fails, the replay of a finding shows less downtime than `sengu faults` reported."""
+    trials = inject("deck-redis", "cut east-west at 60s for 10min", until="12min")
+    (row,) = trials.rows
+    config = ordered_trials("deck-redis", "cut east-west at 60s for 10min", until="12min")[1][0]
+    trial, timeline = trial_timeline(config)
+    users = timeline.intervals.query("kind == 'class' and state == 'down'")
+    assert row["down_s"] == pytest.approx(trial.class_seconds()["down"])
+    assert float(row["unserved_s"]) > float(row["down_s"])
+    assert row["unserved_s"] == pytest.approx(trial.recorder.unserved_s)
+    assert row["unserved_s"] >= (users["end_s"] - users["start_s"]).sum() > row["down_s"]
 
 
 def test_json_holds_events_and_summary(capsys: pytest.CaptureFixture[str]) -> None:
@@ -100,7 +118,7 @@ def test_the_trace_says_whose_calls_fail(
         "consul: {servers: [c1, c2, c3], services: {api: {of: api}}}\n"
         "applications: {web: {instances: [w1, w2, w3], calls: [api]}, api: {instances: [api1]}}\n"
     )
-    assert main(["inject", str(design), "--fault", "down api1 at 60s for 10s"]) == 0
+    assert main(["inject", str(design), "--fault", "down api1 at 60s for 10s", "--all"]) == 0
     out = capsys.readouterr().out
     assert out.count("calls-fail to=api share=1.0") == 3
     assert out.count("calls-succeed to=api") == 3
@@ -111,8 +129,10 @@ def test_repeated_trials_become_a_table(tmp_path: Path, capsys: pytest.CaptureFi
     file = tmp_path / "trials.csv"
     assert main([*KILL, "--repeat", "5", "--csv", str(file)]) == 0
     out = capsys.readouterr().out
-    assert "sdown_first" in out
-    assert "median" in out
+    assert "(+sdown)" in out and "median" in out
+    assert "sdown_first" not in out and len(out.splitlines()) <= 24
+    assert main([*KILL, "--repeat", "2", "--all"]) == 0
+    assert "sdown_first" in capsys.readouterr().out
     rows = list(csv.DictReader(file.read_text().splitlines()))
     assert [row["trial"] for row in rows] == list("01234")
     assert len({row["sdown_first"] for row in rows}) == 5

@@ -35,7 +35,7 @@ def incident() -> pd.DataFrame:
     rows = [
         ("class", "class", "good", 1000.0, 1020.0),
         ("class", "class", "down", 1020.0, 1062.0),
-        ("class", "class", "split-brain", 1062.0, 1180.0),
+        ("class", "class", "good", 1062.0, 1180.0),
         ("host a01", "host", "up", 1000.0, 1020.0),
         ("host a01", "host", "down", 1020.0, 1180.0),
         ("sentinel s1", "sentinel", "ok", 1000.0, 1050.0),
@@ -96,7 +96,9 @@ def test_a_legend_that_is_too_wide_has_fewer_columns() -> None:
 def test_every_look_that_is_drawn_is_in_the_legend() -> None:
     """A second of `sdown`, or a bar too narrow for its name, would be a colour without meaning."""
     _, ax = new_figure()
-    plot_timeline(incident(), NO_MARKS, ax)
+    split = incident().iloc[[2]].assign(lane="split brain", kind="split-brain", state="split-brain")
+    plot_timeline(pd.concat([incident(), split]), NO_MARKS, ax)
+    assert [label.get_text() for label in ax.get_yticklabels()][:2] == ["users", "split brain"]
     legend = ax.get_legend()
     assert legend is not None
     assert [text.get_text() for text in legend.get_texts()] == [
@@ -181,6 +183,16 @@ def test_a_long_incident_is_in_hours() -> None:
     plot_timeline(day, NO_MARKS, ax)
     assert ax.get_xlabel() == "time since the fault, h"
     assert ax.get_xlim()[1] == pytest.approx(25.0)
+
+
+def test_a_failover_stays_visible_beside_a_long_repair() -> None:
+    """If this fails, the failover takes 1 % of the width and its events cannot be read."""
+    _, ax = new_figure()
+    long_repair = incident().replace({1180.0: 9000.0})
+    plot_timeline(long_repair, marks("sentinel s1"), ax, shorten=True)
+    start_px, end_px = ax.transData.transform([(20 / 60, 0), (62 / 60, 0)])[:, 0]
+    assert end_px - start_px > 0.2 * ax.bbox.width
+    assert "shortened" in ax.get_xlabel()
 
 
 def test_text_is_legible_on_a_slide() -> None:

@@ -10,6 +10,7 @@ import pytest
 import sengu
 from sengu.experiments.commands.inject.answer import ordered_trials
 from sengu.experiments.commands.inject.remarks import remarks_on
+from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.fmea.failure_modes import possible_faults
 from sengu.experiments.fmea.findings import finding_of
 from sengu.experiments.fmea.survey import survey_faults
@@ -18,7 +19,6 @@ from sengu.experiments.simulation.timeline.timeline import trial_timeline
 from sengu.experiments.simulation.trials.harm import (
     AffectedApplications,
     Harm,
-    describe_classes,
     describe_lost_writes,
     harm_of,
 )
@@ -115,7 +115,7 @@ def test_each_store_has_its_own_harm(tmp_path: Path) -> None:
         "applications: {shop: {instances: [web], stores: [sessions, orders]}}\n"
     )
     trial, harm = _tried(design, tmp_path, "hang patroni@a at 60s", until="5min")
-    assert "s (orders)" in describe_classes(trial, harm)
+    assert "Split brain in orders for" in TrialReport(trial.config).summary()
     lost = round(harm[1].lost)
     # What was on its way to a replica may be lost with the master, and commits that waited are not.
     _, crashed = _tried(design, tmp_path, "down a at 60s", until="5min")
@@ -136,7 +136,7 @@ def test_who_is_down_is_named_where_others_are_served() -> None:
     orders = ordered_trials(design, ["down b at 60s for 1min"], until="10min")[1]
     trial = run_trial(orders[0], struck.attach)
     assert struck.names == ["stall"]
-    assert " s (stall)" in describe_classes(trial, harm_of(trial), struck.names)
+    assert TrialReport(trial.config).summary().startswith("Users of stall were down for")
 
 
 def test_a_fault_that_strikes_what_is_gone_is_told_why(tmp_path: Path) -> None:

@@ -12,7 +12,7 @@ from sengu.experiments.figures.style import LOOKS
 from sengu.experiments.figures.timeline import draw_timeline
 from sengu.experiments.simulation.recording.driven_world import RunOrder, recorded
 from sengu.experiments.simulation.timeline.collector import Collector
-from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
+from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.marks import Places, marks_of
 from sengu.experiments.simulation.timeline.selection import MAX_LANES
 from sengu.experiments.simulation.timeline.timeline import Timeline, tables_of, trial_timeline
@@ -82,7 +82,8 @@ def test_a_split_brain_reads_from_top_to_bottom(cut: Timeline) -> None:
     assert states(cut, "host a01") == ["up", "cut", "up"]
     assert states(cut, "redis@a01") == ["master", "slave"]
     assert states(cut, "redis@a02") == ["slave", "master"]
-    assert states(cut, "class of second")[:3] == ["good", "down", "split-brain"]
+    assert states(cut, CLASS_LANE)[:2] == ["good", "down"]
+    assert states(cut, SPLIT_BRAIN_LANE) == ["none", "split-brain", "none"]
     assert "stale" in states(cut, "app1@a01")
     lanes = list(dict.fromkeys(cut.intervals["lane"]))
     assert lanes[0] == "host a01"
@@ -200,7 +201,7 @@ def test_a_name_is_wrong_and_writes_are_stale_after_a_false_failover() -> None:
     """If this fails, writes to a MySQL master that has been replaced look like good ones."""
     shown = picture("deck-mysql", "cut admin01-db01 at 60s for 45s refuse", until_s=150)
     assert states(shown, "web1@web01") == ["ok", "stale"]
-    assert states(shown, "class of second")[-1] == "split-brain"
+    assert states(shown, SPLIT_BRAIN_LANE)[-1] == "split-brain"
 
 
 def test_the_load_moves_from_backend_to_backend() -> None:
@@ -269,4 +270,5 @@ def test_a_picture_that_ends_well_says_no_more() -> None:
     """If this fails, a dead standby is told as an outage."""
     timeline = picture("deck-redis", "down a02 at 60s")
     assert states(timeline, CLASS_LANE)[-1] == "unprotected"
+    assert not states(timeline, SPLIT_BRAIN_LANE)
     assert not timeline.marks["label"].str.contains("until the end").any()

@@ -83,7 +83,7 @@ def test_a_post_mortem_says_what_why_and_who_believed_what(study: Path) -> None:
     assert text.startswith(f"# Post-mortem: {row['cause']} on {row['target']}\n")
     for part in ("## Impact", "## Causes", "## What happened", "## Who believed what"):
         assert part in text
-    assert "| users | **split-brain** |" in text
+    assert "| split brain | **begins** |" in text
     assert "+switch-master" in text
     assert "| Sentinel |" in text
     for line in text.splitlines():

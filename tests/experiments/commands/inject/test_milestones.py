@@ -139,6 +139,9 @@ def test_users_come_first() -> None:
     assert gone["down_at_end"] == 1
     assert gone["down_s"] == pytest.approx(35.0, abs=1.5)
     said = describe_user_impact(
-        [{"down_s": 2.0}, {"down_s": 7.0, "down_at_end": 1}, {"down_s": 3.0}]
+        [{"unserved_s": 2.0}, {"unserved_s": 7.0, "unserved_at_end": 1}, {"unserved_s": 3.0}]
     )
-    assert said == "Users were down for 3.0 s (median), 7.0 s at worst; in 1 until the end"
+    assert said == (
+        "Users were down for 3.0 s (median), 7.0 s at worst. "
+        "They were still down at the end of 1 of 3 trials."
+    )

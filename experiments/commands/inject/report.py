@@ -1,0 +1,129 @@
+"""The report on a single trial: its harm in one paragraph, and its main events."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from functools import partial
+from itertools import pairwise
+from typing import Final
+
+from sengu.experiments.results.formatting import format_elapsed
+from sengu.experiments.simulation.timeline.marks import is_marked
+from sengu.experiments.simulation.trials.harm import (
+    AffectedApplications,
+    describe_lost_writes,
+    harm_of,
+)
+from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
+from sengu.experiments.spec.phrases import join_words
+from sengu.sim.clock import NS_PER_S, to_seconds
+from sengu.sim.trace import Record
+from sengu.sim.watch import Watch
+
+MAX_EVENTS: Final = 18
+"""Chosen: with the summary, this many events fill one screen."""
+
+_BURST_NS: Final = 10 * NS_PER_S
+"""Chosen: an event that repeats within this time adds nothing to the story."""
+
+_SERVICE: Final = "service"
+_ESSENTIAL: Final = frozenset({"fault-begin", "fault-end", "role", "writes-lost"})
+_CLIENT_EVENTS: Final = frozenset({"connected", "disconnected", "calls-fail", "calls-succeed"})
+
+
+class TrialReport:
+    """Runs one trial, and observes when users were down and when there was a split brain."""
+
+    def __init__(self, config: TrialConfig) -> None:
+        self._affected = AffectedApplications()
+        self._changes: list[Record] = []
+        self.trial = run_trial(config, self._affected.attach, self._watch_users)
+
+    def _watch_users(self, trial: Trial) -> None:
+        kernel, service = trial.world.kernel, trial.world.service
+
+        def record(events: tuple[str, str], is_active: bool) -> None:
+            self._changes.append(Record(kernel.now, _SERVICE, events[is_active], ()))
+
+        for events, read in (
+            (("up", "down"), lambda: bool(service.failing)),
+            (("split-brain-ends", "split-brain"), lambda: service.second == "split-brain"),
+        ):
+            Watch(kernel, f"inject/{events[1]}", read, partial(record, events), initial=False)
+
+    @property
+    def events(self) -> list[Record]:
+        """The traced events since the start of the script, in kernel time."""
+        trial = self.trial
+        return [record for record in trial.world.trace.records if record.time_ns >= trial.start_ns]
+
+    def summary(self) -> str:
+        """Describe the downtime, split brain and lost writes of the trial."""
+        trial, harms = self.trial, harm_of(self.trial)
+        seconds = trial.class_seconds()
+        users = f"Users of {join_words(names)}" if (names := self._affected.names) else "Users"
+        sentences = [
+            f"{users} were down for {format_elapsed(trial.unserved_s)}."
+            if trial.unserved_s
+            else "Users were never down."
+        ]
+        if degraded_s := seconds.get("degraded"):
+            sentences.append(f"Service was degraded for {format_elapsed(degraded_s)}.")
+        if split_s := seconds.get("split-brain"):
+            stores = [harm.store for harm in harms if harm.two_masters_s]
+            where = f" in {join_words(stores)}" * (len(harms) > 1)
+            sentences.append(f"Split brain{where} for {format_elapsed(split_s)}.")
+        if trial.world.service.second == "unprotected":
+            sentences.append("No redundancy at the end.")
+        return " ".join([*sentences, *[f"{describe_lost_writes(harms)}."] * bool(harms)])
+
+    def event_lines(self, *, complete: bool) -> Iterator[str]:
+        """Yield a heading and one line for each event; unless ``complete``, the main ones only."""
+        start_ns = self.trial.start_ns
+        changes = (record for record in self._changes if record.time_ns >= start_ns)
+        records = sorted([*self.events, *changes], key=lambda record: record.time_ns)
+        shown = records if complete else select_main_events(records)
+        digits = 6 if complete else 3
+        width = max((len(record.entity) for record in shown), default=0)
+        yield f"{'time_s':>{digits + 6}}  {'entity':<{width}}  event"
+        for time_ns, entity, event, fields in shown:
+            time = f"{to_seconds(time_ns - start_ns):{digits + 6}.{digits}f}"
+            details = "".join(f" {name}={value}" for name, value in fields)
+            yield f"{time}  {entity:<{width}}  {event}{details}"
+        if len(shown) < len(records):
+            yield f"{len(records) - len(shown)} more events: --all"
+
+
+def select_main_events(records: Sequence[Record]) -> list[Record]:
+    """Return at most `MAX_EVENTS` events, in their original order.
+
+    Faults, role changes and the effect on users come first, then the events that a timeline marks
+    and those of clients. Within each group, the first of each kind precedes any repetition.
+    """
+    if len(records) <= MAX_EVENTS:
+        return [*records]
+    by_event: dict[str, list[int]] = {}
+    essential = set()
+    for index, record in enumerate(records):
+        if record.event in _ESSENTIAL or record.entity == _SERVICE:
+            essential.add(index)
+        elif is_marked(record) or record.event in _CLIENT_EVENTS:
+            by_event.setdefault(record.event, []).append(index)
+    candidates = essential.union(*(_burst_starts(records, group) for group in by_event.values()))
+    counts: Counter[str] = Counter()
+    priority = {}
+    for index in sorted(candidates):
+        event = records[index].event
+        counts[event] += 1
+        priority[index] = index not in essential, counts[event], event in _CLIENT_EVENTS
+    chosen = sorted(priority, key=priority.__getitem__)[:MAX_EVENTS]
+    return [records[index] for index in sorted(chosen)]
+
+
+def _burst_starts(records: Sequence[Record], indices: Sequence[int]) -> Iterator[int]:
+    """Yield the index of the first event of each burst."""
+    yield indices[0]
+    for previous, index in pairwise(indices):
+        if records[index].time_ns - records[previous].time_ns > _BURST_NS:
+            yield index
