@@ -67,12 +67,12 @@ def yearly_verdict(now: YearlyTotal, before: YearlyTotal) -> str:
     """The recommendation of `sengu compare`, with each significant difference a year."""
     advice = recommend_by_incidents({"Better": now, "Worse": before})
     differences = []
-    for metric in (metric for metrics in advice.better.values() for metric in metrics):
+    for metric in (metric for metrics in advice.decisive.values() for metric in metrics):
         number, less, more = _DIFFERENCES[harm := HARM_OF[metric]]
         saved = before.mean_of(harm) - now.mean_of(harm)
         differences.append(f"{number(abs(saved))} {less if saved > 0 else more}")
     if not differences:
-        return "No significant difference in a year."
+        return "No yearly difference that matters."
     return f"{advice.design or 'Trade-off'}: {', '.join(differences)} a year."
 
 

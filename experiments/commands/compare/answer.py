@@ -24,6 +24,7 @@ from sengu.experiments.study.analysis.comparison_table import (
     describe_flips,
     describe_typical_years,
     rankings_to_json,
+    render_comparison,
     render_rankings,
 )
 from sengu.experiments.study.analysis.paired_comparison import NEEDED, Ranking, rankings
@@ -41,39 +42,42 @@ if TYPE_CHECKING:
 
 
 _SINGLE_FAULTS = "Single faults, before weighing how often each occurs:"
-"""They may favour another design than the recommendation does, which is based on whole years."""
+"""Single faults may favour a different design than whole years do."""
 
 
 def _fault_paragraph(sentences: Sequence[str]) -> Iterable[str]:
     return format_paragraph([_SINGLE_FAULTS, *sentences] if sentences else [])
 
 
-def print_fault_contrast(said: list[str], study: Study, how: Execution) -> None:
-    """Print and store the contrast of the designs' single faults, before any year is simulated."""
+def print_fault_contrast(sentences: list[str], study: Study, execution: Execution) -> None:
+    """Print the designs' differences in single faults, and append them to ``sentences``."""
     designs = {point.design_name: point.design for point in study.points}
-    found = {name: single_faults(one, TRIALS, study.seed, how) for name, one in designs.items()}
-    said += [
-        *(one.text for one in contrast_designs(designs, found)),
+    outcomes = {
+        name: single_faults(design, TRIALS, study.seed, execution)
+        for name, design in designs.items()
+    }
+    sentences += [
+        *(contrast.text for contrast in contrast_designs(designs, outcomes)),
         *describe_commit_latency(designs),
     ]
-    for sentence in _fault_paragraph(said):
+    for sentence in _fault_paragraph(sentences):
         emit(sentence)
 
 
 class Comparison(Answer):
-    """Designs ranked by what they lose, with the differences taken in the same years.
+    """Designs ranked by downtime, split brain and lost writes, over paired years.
 
     Attributes:
-        rankings: one for each profile and metric, the best design first.
-        hosts: how many hosts each design has; empty if that is not known.
-        decisions: what was to be decided, in words.
-        notes: what of the designs and profiles may not be meant.
-        ranges: how long each design is down with all that is not known, and what would narrow that;
-            empty if the profiles do not say how surely they know their rates.
-        rates: the kind of sites and links that the rates assume, and the rate that decides.
-        faults: what single faults say of the designs, in sentences; empty if none was tried.
-        recommendations: by profile, the design to take (``design``) or the trade-off (``text``).
-        summaries: the numbers of each design, with its split-brain risk.
+        rankings: one for each profile and metric, with the best design first.
+        hosts: the number of hosts of each design; empty if unknown.
+        decisions: the result of ``decide``, as sentences.
+        notes: warnings about the designs and profiles.
+        ranges: each design's downtime with the uncertainty of the failure rates, and how to narrow
+            it; empty if the profiles state no uncertainty.
+        rates: the kind of sites and links that the rates assume, and the dominant rate.
+        faults: the differences in single faults, as sentences; empty if none was simulated.
+        recommendations: by profile, the recommended ``design`` or the trade-off (``text``).
+        summaries: the metrics of each design, including its split-brain risk.
     """
 
     _stored: StudyResult | None = None
@@ -100,56 +104,63 @@ class Comparison(Answer):
     def of(
         cls, stored: StudyResult, notes: Sequence[str] = (), faults: Sequence[str] = ()
     ) -> Comparison:
-        """The comparison of all designs of a study; raises ValueError if there is only one."""
+        """Compare all designs of a study; raise ValueError if there is only one."""
         runs = stored.only("runs", NEEDED)
         summaries = stored.summaries()
-        found = rankings(runs, summaries, confidences_of(stored.stopping))
-        if any(len(one.standings) < 2 for one in found):
+        ranked = rankings(runs, summaries, confidences_of(stored.stopping))
+        if any(len(ranking.standings) < 2 for ranking in ranked):
             raise ValueError("a comparison needs two designs")
-        decisions = describe_decisions(found, stored.stopping) if stored.stopping else ()
-        ranges = [one.range_told for one in summaries if one.range_told]
+        decisions = describe_decisions(ranked, stored.stopping) if stored.stopping else ()
+        ranges = [summary.range_told for summary in summaries if summary.range_told]
         hosts = hosts_of(read_document(stored.directory))
-        made = cls(found, hosts, decisions, notes, ranges, rates_of(stored), faults)
-        made.ending, made._stored, made.summaries = derive_exit_status(stored), stored, summaries
+        result = cls(ranked, hosts, decisions, notes, ranges, rates_of(stored), faults)
+        result.ending = derive_exit_status(stored)
+        result._stored, result.summaries = stored, summaries
         decided = stored.stopping.decided if stored.stopping else None
-        made.recommendations = {
-            profile: recommend_by_years(runs.runs, made._under(profile), decided)
+        result.recommendations = {
+            profile: recommend_by_years(runs.runs, result._under(profile), decided)
             for profile in dict.fromkeys(summary.profile for summary in summaries)
         }
-        return made
+        return result
 
     def _under(self, profile: str) -> list[DesignSummary]:
         return [summary for summary in self.summaries if summary.profile == profile]
 
     @property
     def said(self) -> dict[str, list[str]]:
-        """The sentences on faults, decisions and ranges, as far as there are any."""
-        told = {"faults": [*self.faults], "decisions": [*self.decisions], "ranges": [*self.ranges]}
-        return {name: sentences for name, sentences in told.items() if sentences}
+        """The sentences on faults, decisions and ranges; empty groups are omitted."""
+        groups = {"faults": self.faults, "decisions": self.decisions, "ranges": self.ranges}
+        return {name: [*sentences] for name, sentences in groups.items() if sentences}
 
     def json(self) -> object:
-        """Which study it is, the sentences, and the rankings."""
+        """Return the study's provenance, the sentences and the rankings."""
         study = {} if self._stored is None else provenance_of(self._stored)
         risks = [
-            {"design": one.design, "profile": one.profile, "longer_than_s": one.long_split_brain_s}
-            | {"value": plain(asdict(one.numbers[SPLIT_BRAIN_RISK.number]))}
-            for one in self.summaries
+            {
+                "design": summary.design,
+                "profile": summary.profile,
+                "longer_than_s": summary.long_split_brain_s,
+                "value": plain(asdict(summary.numbers[SPLIT_BRAIN_RISK.number])),
+            }
+            for summary in self.summaries
         ]
         return {
             **study,
             **self.said,
             **rankings_to_json(self.rankings, self.hosts),
             "split_brain_risk": risks,
-            "recommendations": {name: one.to_json() for name, one in self.recommendations.items()},
+            "recommendations": {
+                name: advice.to_json() for name, advice in self.recommendations.items()
+            },
         }
 
     @property
     def frame(self) -> pd.DataFrame:
         """A row for each design, metric and profile.
 
-        Columns: profile, metric, rank, design, estimate (a year), more_than_best, low, high (mean
-        and 95 % interval of the difference to the best in the same years, missing for the best),
-        sure (the interval lies above 0).
+        Columns: profile, metric, rank, design, estimate (a year), more_than_best, low, high (the
+        paired difference from the best design and its 95 % CI, missing for the best), and sure
+        (the difference is significant).
         """
         import pandas as pd
 
@@ -172,23 +183,34 @@ class Comparison(Answer):
         return pd.DataFrame(rows).astype(dict.fromkeys(numbers, "float64"))
 
     def parts(self) -> Iterable[Table | str]:
-        """The single faults, then for each profile the recommendation and the table."""
+        """Yield the single faults, then each profile's recommendation and headline metrics."""
+        return self._parts(complete=False)
+
+    def printed(self) -> Iterable[Table | str]:
+        yield from self.parts()
+        yield "Paired differences and all metrics: --all"
+
+    def details(self) -> Iterable[Table | str]:
+        """Yield the output of ``--all``: the paired differences in every metric."""
+        return self._parts(complete=True)
+
+    def _parts(self, *, complete: bool) -> Iterable[Table | str]:
         yield from _fault_paragraph(self.faults)
         yield from format_paragraph(self.decisions)
-        rates = self.rates
-        for profile in dict.fromkeys(one.profile for one in self.rankings):
-            if profile in self.recommendations:
+        for profile in dict.fromkeys(ranking.profile for ranking in self.rankings):
+            summaries, advice = self._under(profile), self.recommendations.get(profile)
+            if advice is not None:
                 under = f"Under {profile}. " * (len(self.recommendations) > 1)
-                advice = f"{under}{self.recommendations[profile].text}{self._hosts_needed}"
-                yield from format_paragraph(
-                    [advice, *describe_typical_years(self.rankings, profile)]
-                )
-            yield from format_paragraph(rates)
-            rates = ()
-            yield render_rankings(self.rankings, profile, self._under(profile))
-        if words := describe_flips(self.rankings):
-            yield words
-        yield from self.ranges
+                typical = describe_typical_years(self.rankings, profile)
+                yield from format_paragraph([under + advice.text + self._hosts_needed, *typical])
+            if complete or advice is None:
+                yield render_rankings(self.rankings, profile, summaries)
+            else:
+                yield render_comparison(self.rankings, summaries, advice.design)
+        if flips := describe_flips(self.rankings):
+            yield flips
+        yield from self.rates
+        yield from self.ranges if complete else ()
         yield from format_notes(self.notes)
 
     @property
@@ -197,5 +219,5 @@ class Comparison(Answer):
         return f" Hosts needed: {counts}." if len({*self.hosts.values()}) > 1 else ""
 
     def __repr__(self) -> str:
-        designs = dict.fromkeys(place.design for one in self.rankings for place in one.standings)
+        designs = dict.fromkeys(row.design for each in self.rankings for row in each.standings)
         return f"<comparison of {', '.join(designs)}>"

@@ -1,4 +1,4 @@
-"""`sengu.compare` and ``sengu compare``: which design is better."""
+"""`sengu.compare` and ``sengu compare``: rank designs and recommend one."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.argument_types import Share
-from sengu.experiments.api.question import question
+from sengu.experiments.api.question import ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -20,6 +20,7 @@ if TYPE_CHECKING:
         "sengu compare deck-redis deck-redis-never-moved --profile cloud-2015 --decide split-brain",
     ),
     also=("diff", "rank"),
+    prints=(ViewOption("--all", "Print the paired differences in every metric.", "details"),),
 )
 def compare(
     designs: Sequence[DesignLike],
@@ -39,18 +40,17 @@ def compare(
     force: bool = False,
     long_split_brain: str = "60s",
 ) -> Comparison:
-    """Say which design goes on when something fails, and rank them by what they lose a year.
+    """Compare designs by fault tolerance and annual downtime.
 
-    The single faults that tell them apart come first, within seconds. Then all designs meet the
-    same years: no difference is luck. Several profiles show whether the best design changes.
+    The single faults that distinguish the designs are printed first. Then all designs are simulated
+    with the same faults (common random numbers). Several profiles show whether the ranking changes.
 
-    **How many years?** ``--decide downtime`` goes on until it is known which design has less of it,
-    or that the difference is too small to matter. The exit code is 1 if ``--max-years`` comes
-    first.
+    **How many years?** ``--decide downtime`` continues until one design has significantly less, or
+    the difference is too small to matter. The exit code is 1 if ``--max-years`` is reached first.
 
     Args:
         designs: two or more designs: YAML files, or names from ``sengu list``.
-        profile: one or several; without it that for the sites and links of the designs.
+        profile: one or more profiles; by default the one that fits the sites of the designs.
     """
     from sengu.experiments.api.arguments import ArgumentError, as_list, read_long_split_brain
     from sengu.experiments.api.design_input import choose_profile_name
@@ -61,12 +61,14 @@ def compare(
         raise ArgumentError("", "a comparison needs two designs; sengu run is for one")
     if profile is None:
         profile = choose_profile_name(designs, settings)
-    said: list[str] = []
+    sentences: list[str] = []
     long_split_brain_s = read_long_split_brain(long_split_brain)
-    how = build_execution(workers, dask, max_time)
-    of: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
-    of |= {"decide": decide, "worth": worth, "max_years": max_years}
-    first = partial(print_fault_contrast, said)
-    result, notes = simulate_designs(designs, profile, how, out, force=force, first=first, **of)
+    execution = build_execution(workers, dask, max_time)
+    options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
+    options |= {"decide": decide, "worth": worth, "max_years": max_years}
+    first = partial(print_fault_contrast, sentences)
+    result, notes = simulate_designs(
+        designs, profile, execution, out, force=force, first=first, **options
+    )
     result.long_split_brain_s = long_split_brain_s
-    return Comparison.of(result, notes, said)
+    return Comparison.of(result, notes, sentences)

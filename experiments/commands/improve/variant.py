@@ -72,7 +72,7 @@ class Variant(YearlyTotal):
     def worse(self, before: Variant) -> list[str]:
         """Return the harms that increase significantly. Any of them makes a change a trade-off."""
         recommendation = recommend_by_incidents({"changed": self, "before": before})
-        return [HARM_OF[metric] for metric in recommendation.better["before", "changed"]]
+        return [HARM_OF[metric] for metric in recommendation.decisive["before", "changed"]]
 
     def helped(self, before: Variant) -> list[str]:
         """Return the harms that are reduced, the most important first.

@@ -1,4 +1,4 @@
-"""The answer of a sweep: its table, one conclusion, and why a value changes nothing."""
+"""The result of a sweep: its table, one conclusion, and notes on parameters without effect."""
 
 from __future__ import annotations
 
@@ -34,37 +34,39 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
 
 
-def swept(
+def run_sweep(
     base: DesignLike,
     profile: ProfileLike,
     vary: Varied,
-    how: Execution,
+    execution: Execution,
     out: Path | str | None,
     *,
     force: bool,
     settings: Sequence[str],
     long_split_brain_s: float,
-    **of: Any,
+    **options: Any,
 ) -> Sweep:
-    """Run every combination; ``of`` are further arguments of `build_varied_study`."""
-    chosen, variations, notes = Design.of(base), read_variations(vary), Notes()
-    paths = [one.path for one in variations]
-    for path in (one.partition("=")[0].strip() for one in settings):
+    """Run every combination; ``options`` are further arguments of `build_varied_study`."""
+    design, variations, notes = Design.of(base), read_variations(vary), Notes()
+    paths = [variation.path for variation in variations]
+    for path in (setting.partition("=")[0].strip() for setting in settings):
         if path in paths:
-            raise ArgumentError("settings", f"{path[:200]}: is varied; leave one out")
+            raise ArgumentError("settings", f"{path[:200]}: is also varied; remove one of the two")
     try:
-        points = [(label(one), one) for one in combinations(variations)]
+        points = [(label(point), point) for point in combinations(variations)]
     except ValueError as error:
         raise ArgumentError("vary", str(error)) from None
     with attribute_errors_to("--vary", paths):
-        study = build_varied_study(chosen, profile, points, settings=settings, note=notes.add, **of)
-    result = simulate_study(study, how, out, force=force)
+        study = build_varied_study(
+            design, profile, points, settings=settings, note=notes.add, **options
+        )
+    result = simulate_study(study, execution, out, force=force)
     result.long_split_brain_s = long_split_brain_s
     for warning in describe_missing_operators(study, result):
         notes.add(warning)
-    found = Sweep(result, notes)
-    found.base, found.paths = chosen.name, paths
-    return found
+    sweep = Sweep(result, notes)
+    sweep.base, sweep.paths = design.name, paths
+    return sweep
 
 
 class Sweep(Results):
@@ -89,31 +91,36 @@ class Sweep(Results):
         return conclude(self._stored.only("runs", [*PAIRED_BY, *columns]).runs, self._points)
 
     def parts(self) -> Iterable[Table | str]:
-        """The table, the conclusion, and the reason or assumption behind it."""
-        yield from self.printed()
+        """Yield the table, the conclusion, and the reason or assumption behind it."""
+        yield from self._parts(complete=False)
         yield from format_notes(self.notes)
 
     def printed(self) -> Iterable[Table | str]:
+        return self._parts(complete=False)
+
+    def details(self) -> Iterable[Table | str]:
+        """Yield the output of ``--all``: every column, with its intervals."""
+        return self._parts(complete=True)
+
+    def _parts(self, *, complete: bool) -> Iterable[Table | str]:
         summaries, points = self._points, points_of(self._stored)
         runs = max(summary.runs + summary.failed for summary in summaries)
-        title = f"{self.base} under {summaries[0].profile}, {pluralise(runs, 'run')} a point"
-        yield render_sweep(summaries, title)
+        sample = pluralise(runs, summaries[0].period)
+        title = f"{self.base} under {summaries[0].profile}, {sample} for each row"
+        yield render_sweep(summaries, title, complete=complete)
         balances = read_balances(self.directory, summaries)
-        idle = describe_ineffective(summaries, self.paths, points[0]) if points else []
+        ineffective = describe_ineffective(summaries, self.paths, points[0]) if points else []
         if differ(balances):
             yield from render_balances(balances, points)
         if self.conclusion:
             yield f"Conclusion: {self.conclusion}"
-        elif len(idle) < len(self.paths) and runs < FEW_YEARS:
-            yield (
-                f"Conclusion: none yet. With fewer than {FEW_YEARS} years, the intervals allow for "
-                "a long outage that was not seen; simulate more with --years."
-            )
-        elif len(idle) < len(self.paths):
+        elif len(ineffective) < len(self.paths) and runs < FEW_YEARS:
+            yield "Conclusion: none yet, as the sample is small; simulate more with --years."
+        elif len(ineffective) < len(self.paths):
             yield "Conclusion: no significant difference; more --years would show smaller ones."
-        yield from idle
+        yield from ineffective
         yield from stuck_clients(self.directory, summaries, points)
 
     def json(self) -> object:
-        """The numbers of each point."""
+        """Return the metrics of each point."""
         return to_json(self._points)

@@ -1,4 +1,4 @@
-"""`sengu.sweep` and ``sengu sweep``: several values of a setting, in the same years."""
+"""`sengu.sweep` and ``sengu sweep``: vary settings under common random numbers."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from sengu.experiments.api.question import question
+from sengu.experiments.api.question import ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
@@ -20,6 +20,7 @@ if TYPE_CHECKING:
         "sengu sweep deck-mysql --profile cloud-2015 --vary mysqlfailover.monitor.pings=1,3,10",
     ),
     typed={"vary": "--vary PATH=V1,V2,..."},
+    prints=(ViewOption("--all", "Print every column, with its intervals.", "details"),),
 )
 def sweep(
     base: DesignLike,
@@ -36,22 +37,24 @@ def sweep(
     settings: Sequence[str] = (),
     long_split_brain: str = "60s",
 ) -> Results:
-    """Try several values of a setting, in the same years.
+    """Simulate several values of a setting, with the same faults for each.
 
-    Every combination of the values is run. It prints a table and one conclusion. With ``out``,
+    Every combination is simulated. The output is a table and one conclusion. With ``out``,
     ``sengu plot curve`` draws any metric against a varied value.
 
     Args:
-        base: a name as in ``sengu list``, or a YAML file.
-        profile: what goes wrong.
+        base: the design: a name from ``sengu list``, or a YAML file.
+        profile: the failure profile.
         vary: a setting and its values: ``sentinel.foo.quorum=1,2,3``. Settings of the profile begin
             with ``profile.``, as in ``profile.people.crew=1,2``.
-        years: as the other arguments, see :func:`run`, which has the errors, too.
+        years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
     from sengu.experiments.api.arguments import read_long_split_brain
     from sengu.experiments.api.studies import build_execution
-    from sengu.experiments.commands.sweep.answer import swept
+    from sengu.experiments.commands.sweep.answer import run_sweep
 
-    of: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
-    of["long_split_brain_s"] = read_long_split_brain(long_split_brain)
-    return swept(base, profile, vary, build_execution(workers, dask), out, force=force, **of)
+    options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
+    options["long_split_brain_s"] = read_long_split_brain(long_split_brain)
+    return run_sweep(
+        base, profile, vary, build_execution(workers, dask), out, force=force, **options
+    )

@@ -25,8 +25,10 @@ from sengu.experiments.results.statistics.decision import CONFIDENCE, RISK
 from sengu.experiments.results.statistics.interval import INCIDENT, UNKNOWN_RATES
 from sengu.experiments.results.summary_table import plain, small_sample
 from sengu.experiments.results.wording import formatter_of, probability_words, without_unit
+from sengu.experiments.study.analysis.metric_table import render_metrics
 from sengu.experiments.study.analysis.paired_comparison import Ranking, Standing, flips
 from sengu.experiments.study.analysis.pareto import pareto_front
+from sengu.experiments.study.analysis.recommendation import HEADLINE
 from sengu.experiments.study.analysis.verdict import Verdict, unsure, verdicts
 from sengu.experiments.study.decision import Decision
 
@@ -36,7 +38,8 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.stopping import Stopping
 
-_WORTH_SAYING: Final = 2.0
+_MIN_PAIRING_FACTOR: Final = 2.0
+"""Chosen: a smaller variance reduction is not worth a note."""
 
 
 def describe_typical_years(rankings: Sequence[Ranking], profile: str) -> list[str]:
@@ -131,19 +134,45 @@ def _describe_undecided(verdict: Verdict, profile: str) -> str:
     return f"{verdict.undecided} under {profile}. {limits}".rstrip()
 
 
-def render_rankings(
-    found: Sequence[Ranking], profile: str, summaries: Sequence[DesignSummary] = ()
+def render_comparison(
+    rankings: Sequence[Ranking], summaries: Sequence[DesignSummary], best: str = ""
 ) -> Table:
-    """The rankings under one profile and the split-brain risk of its summaries, in 100 columns."""
-    shown = [one for one in found if one.profile == profile and one.metric in COMPARED]
+    """Return the headline metrics under one profile, with the recommended design ``best`` first."""
+    profile = summaries[0].profile
+    own = [ranking for ranking in rankings if ranking.profile == profile]
+    worse = {
+        (row.design, ranking.metric) for ranking in own for row in ranking.standings if row.sure
+    }
+    by_design = {summary.design: summary for summary in summaries}
+    designs = sorted((row.design for row in own[0].standings), key=lambda design: design != best)
+    return render_metrics(
+        [by_design[design] for design in designs],
+        HEADLINE,
+        f"under {profile}, {own[0].runs} paired {own[0].period}s",
+        ["", *designs],
+        note="(!) Significantly above the lowest, by the paired difference." * bool(worse),
+        mark=lambda summary, metric: " (!)" * ((summary.design, metric) in worse),
+    )
+
+
+def render_rankings(
+    rankings: Sequence[Ranking], profile: str, summaries: Sequence[DesignSummary] = ()
+) -> Table:
+    """Return the paired differences in every observed metric under one profile, in 100 columns."""
+    compared = [each for each in rankings if each.profile == profile and each.metric in COMPARED]
+    shown = [
+        ranking
+        for ranking in compared
+        if ranking.metric in HARM or any(row.value.estimate for row in ranking.standings)
+    ]
     period = shown[0].period
     table = number_table(
         f"under {profile}, {shown[0].runs} paired {period}s",
         ("a year", "more than the best", "worse in"),
         "In brackets: 95 % CI. More than the best: the paired difference; (!) marks a\n"
         f"significant one. Worse in: the share of {period}s in which the best did better.\n"
-        f"{ROUGH_NOTE}{_surer(shown)}{_saved(shown)}{_singly(shown)}"
-        f"{_unsure(shown)}{small_sample(summaries)}",
+        f"{ROUGH_NOTE}{_confidence_note(shown)}{_pairing_note(shown)}{_estimator_note(shown)}"
+        f"{_rates_note(shown)}{small_sample(summaries)}",
     )
     for ranking in shown:
         table.add_row(without_unit(ranking.metric.title), style="bold")
@@ -152,14 +181,14 @@ def render_rankings(
             table.add_row(*_row(standing, number))
         if ranking.metric == SPLIT_BRAIN and summaries:
             table.add_row(summaries[0].label_of(SPLIT_BRAIN_RISK.number), style="bold")
-            risks = {one.design: one.numbers[SPLIT_BRAIN_RISK.number] for one in summaries}
+            risks = {each.design: each.numbers[SPLIT_BRAIN_RISK.number] for each in summaries}
             for rank, design in enumerate(sorted(risks, key=lambda name: risks[name].estimate), 1):
                 table.add_row(f"  {rank} {design}", probability_words(risks[design], "\n"))
     return table
 
 
 def _row(standing: Standing, number: Formatter) -> tuple[str, str, str, str]:
-    """A design's cells; each interval has a line of its own, so that no cell wraps."""
+    """Return a design's cells; each interval has its own line, so that no cell wraps."""
     name = f"  {standing.rank} {standing.design}"
     is_unseen = standing.value.p_any_high is not None
     value = "none seen" if is_unseen else stacked_cell(standing.value, number)
@@ -169,43 +198,41 @@ def _row(standing: Standing, number: Formatter) -> tuple[str, str, str, str]:
     return name, value, more, stacked_cell(standing.p_better, format_percent)
 
 
-def _surer(shown: Sequence[Ranking]) -> str:
-    """Which differences have other intervals, as the study was to decide about them."""
+def _confidence_note(shown: Sequence[Ranking]) -> str:
+    """Name the metric whose differences have a higher confidence level due to ``--decide``."""
     for ranking in shown:
-        for place in ranking.standings:
-            more = place.difference
+        for standing in ranking.standings:
+            more = standing.difference
             if more is not None and more.confidence != 0.95 and more.p_any_high is None:
-                what = ranking.metric.title.partition(",")[0]
                 return (
-                    f"\nThe study was to decide about {what}: these differences have a "
-                    f"{100 * more.confidence:g} % CI."
+                    f"\nThe differences in {ranking.metric.name} have a "
+                    f"{100 * more.confidence:g} % CI, as the sequential test requires."
                 )
     return ""
 
 
-def _saved(shown: Sequence[Ranking]) -> str:
-    """The variance saved by common random numbers, for the first metric."""
-    factors = [place.pairing_factor for place in shown[0].standings if place.pairing_factor]
-    if not factors or min(factors) < _WORTH_SAYING:
+def _pairing_note(shown: Sequence[Ranking]) -> str:
+    """State the variance reduction due to common random numbers, for the first metric."""
+    factors = [row.pairing_factor for row in shown[0].standings if row.pairing_factor]
+    if not factors or min(factors) < _MIN_PAIRING_FACTOR:
         return ""
     times = format_range(min(factors), max(factors))
-    what = shown[0].metric.title.partition(",")[0]
     return (
-        f"\nAll designs meet the same faults (common random numbers). Unpaired, the difference in\n"
-        f"{what} would take {times} times as many {shown[0].period}s."
+        "\nAll designs have the same faults (common random numbers). Unpaired, the difference in\n"
+        f"{shown[0].metric.name} would need {times} times as many {shown[0].period}s."
     )
 
 
-def _singly(shown: Sequence[Ranking]) -> str:
-    """Which means do not come from the years; empty text if all do."""
-    told = [one.metric.title for one in shown if one.standings[0].value.period == INCIDENT]
-    return f"\nFrom single incidents, and not from these years: {', '.join(told)}." if told else ""
+def _estimator_note(shown: Sequence[Ranking]) -> str:
+    """Name the means that were estimated from single incidents instead of the years."""
+    names = [each.metric.title for each in shown if each.standings[0].value.period == INCIDENT]
+    return f"\nEstimated from single incidents: {', '.join(names)}." if names else ""
 
 
-def _unsure(shown: Sequence[Ranking]) -> str:
-    """That the ranges hold also what is not known of the rates; empty text if they do not."""
-    places = [place for one in shown for place in one.standings]
-    if not any(UNKNOWN_RATES in place.value.method for place in places):
+def _rates_note(shown: Sequence[Ranking]) -> str:
+    """State that the intervals include the uncertainty of the rates, if they do."""
+    standings = (standing for ranking in shown for standing in ranking.standings)
+    if not any(UNKNOWN_RATES in standing.value.method for standing in standings):
         return ""
     return (
         "\nThe intervals of downtime, split brain and lost writes include the uncertainty of the\n"

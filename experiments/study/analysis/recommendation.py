@@ -1,20 +1,28 @@
 """The rule that recommends a design, for `compare`, `review`, `improve` and the board.
 
-A design is recommended if, against each other design, it is significantly better in at least one
-headline metric and significantly worse in none. With ``--decide`` only that metric counts, and the
+A difference is *decisive* if it is significant and large enough to matter (`is_material`). A design
+is recommended if, against each other design, it is decisively better in at least one headline
+metric and decisively worse in none. With ``--decide`` only that metric counts, and the
 recommendation names what it costs in the others. Otherwise the answer is the trade-off, or that
-nothing differs significantly. A sample that is too small to compare a metric recommends nothing.
+nothing differs. A sample that is too small to compare a metric recommends nothing.
+
+Time with two masters is only potential harm: an old master that reboots is writable for some
+seconds even in a good design, and no client may be connected to it. So a difference in split brain
+is decisive only if the same design also loses more writes or has more long split brains, or if it
+exceeds both a minute a year and the downtime that this design saves.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
-from itertools import permutations
+from dataclasses import dataclass, field
+from itertools import permutations, product
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import (
     DOWNTIME,
+    LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
@@ -37,17 +45,27 @@ HEADLINE: Final = (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 Excess = Callable[[Metric, str, str], "Interval | None"]
 """``excess(metric, design, other)``: how much more the design has; None if they do not differ."""
 
+MeanOf = Callable[[Metric, str], float]
+"""``mean_of(metric, design)``: the design's yearly mean, in the unit of the metric."""
+
+MIN_SHARE: Final = 0.05
+_MIN_DIFFERENCE: Final = {DOWNTIME: 0.05, SPLIT_BRAIN: 1.0, WRITES_LOST: 1.0}
+"""Chosen: a smaller yearly difference, relative or in the metric's unit, does not matter."""
+
+_Pair = tuple[str, str]
+
 
 @dataclass(frozen=True)
 class Recommendation:
     """The result of the rule.
 
     Attributes:
-        design: the one to take; empty if there is none.
+        design: the recommended design; empty if there is none.
         outcome: "take", "trade-off", "no significant difference" or "too few years".
-        reason: why, in sentences without a leading capital.
+        reason: the justification, in sentences without a leading capital.
         better: for each (design, other), the metrics in which the first is significantly better.
         undecided: the metrics in which designs differ, but not significantly.
+        decisive: the part of ``better`` that is large enough to matter.
     """
 
     design: str
@@ -55,6 +73,7 @@ class Recommendation:
     reason: str
     better: Mapping[tuple[str, str], tuple[Metric, ...]]
     undecided: tuple[Metric, ...] = ()
+    decisive: Mapping[tuple[str, str], tuple[Metric, ...]] = field(default_factory=dict)
 
     @property
     def text(self) -> str:
@@ -63,31 +82,47 @@ class Recommendation:
         return f"{f'Take {self.design}' if self.design else head}: {self.reason}"
 
     def to_json(self) -> dict[str, object]:
-        """The same as plain values; metrics are their words, such as ``split-brain``."""
-        better = [
-            {"design": design, "than": other, "in": [metric.word for metric in metrics]}
-            for (design, other), metrics in self.better.items()
-            if metrics
-        ]
+        """Return plain values; metrics are given by their words, such as ``split-brain``."""
+
+        def plain(pairs: Mapping[_Pair, tuple[Metric, ...]]) -> list[dict[str, object]]:
+            return [
+                {"design": design, "than": other, "in": [metric.word for metric in metrics]}
+                for (design, other), metrics in pairs.items()
+                if metrics
+            ]
+
         return {
             "design": self.design or None,
             "outcome": self.outcome,
             "text": self.text,
-            "significantly_better": better,
+            "significantly_better": plain(self.better),
+            "decisively_better": plain(self.decisive),
             "undecided": [metric.word for metric in self.undecided],
         }
 
 
+def is_material(metric: Metric, difference: float, level: float, share: float = MIN_SHARE) -> bool:
+    """Return whether a yearly difference is large enough to matter beside the larger mean."""
+    return abs(difference) > max(share * level, _MIN_DIFFERENCE.get(metric, 0.0))
+
+
 def recommend(
-    designs: Sequence[str], excess: Excess, decided: Metric | None = None
+    designs: Sequence[str],
+    excess: Excess,
+    decided: Metric | None = None,
+    mean_of: MeanOf = lambda metric, design: 0.0,
 ) -> Recommendation:
-    """Apply the rule to two designs or more; ``decided`` is the metric of ``--decide``."""
-    metrics = [decided if decided and decided.word == one.word else one for one in HEADLINE]
+    """Apply the rule to two or more designs.
+
+    ``decided`` is the metric of ``--decide``, in which every significant difference counts.
+    Without ``mean_of``, differences are judged by their absolute size only.
+    """
+    metrics = [decided if decided and decided.word == each.word else each for each in HEADLINE]
     differences = {
-        (design, other): {one: more for one in metrics if (more := excess(one, other, design))}
+        (design, other): {each: more for each in metrics if (more := excess(each, other, design))}
         for design, other in permutations(designs, 2)
     }
-    evidence = _Evidence(differences, metrics)
+    evidence = _Evidence(differences, metrics, mean_of, decided)
     counted = [decided] if decided else metrics
     contenders = [
         design
@@ -98,18 +133,20 @@ def recommend(
     if outcome == "take" and decided:
         costs = [*evidence.advantages(designs, contenders, metrics)]
         reason += f" But {'; '.join(costs)}." if costs else ""
+    if minor := [*evidence.minor_costs(contenders, designs if outcome == "take" else contenders)]:
+        reason += f" Too small to matter: {'; '.join(minor)}."
     undecided = evidence.undecided(contenders if len(contenders) > 1 else designs)
     if undecided and outcome in ("take", "trade-off"):
         names = join_words([metric.name for metric in undecided], "or")
         reason += f" No significant difference in {names}."
     design = contenders[0] if outcome == "take" else ""
-    return Recommendation(design, outcome, reason, evidence.better, undecided)
+    return Recommendation(design, outcome, reason, evidence.better, undecided, evidence.decisive)
 
 
 def _judge(
     evidence: _Evidence, designs: Sequence[str], contenders: Sequence[str], decided: Metric | None
 ) -> tuple[str, str]:
-    """The outcome and its reason; ``contenders`` are the designs that no other one beats."""
+    """Return the outcome and its reason; ``contenders`` are the designs that no other one beats."""
     counted = [decided] if decided else evidence.metrics
     conflicts = [*evidence.advantages(contenders, contenders, counted)]
     if len(conflicts) > 1:
@@ -119,20 +156,22 @@ def _judge(
         so_far = f" So far, {lead}." if lead else ""
         return "too few years", f"{short}.{so_far}"
     first, *tied = contenders
-    unbeaten = [one for one in designs if one != first and not evidence.beats(first, one, counted)]
+    others = (design for design in designs if design != first)
+    unbeaten = [design for design in others if not evidence.beats(first, design, counted)]
     if not unbeaten:
-        worse = "" if decided else ", and no headline metric is significantly worse"
+        is_plain = not decided and not any(evidence.minor_costs([first], designs))
+        worse = ", and no headline metric is significantly worse" * is_plain
         return "take", f"it{lead.removeprefix(first)}{worse}."
     if not tied:
         # Significance is not transitive: it may fail to beat a design that a third one beats.
         return _judge(evidence, designs, [first, *unbeaten], decided)
-    what = f"{decided.name} does not differ" if decided else "no headline metric differs"
+    subject = f"{decided.name} does not differ" if decided else "no headline metric differs"
+    has_minor = not decided and any(evidence.minor_costs(contenders, contenders))
+    degree = "enough to matter" if has_minor else "significantly"
     beaten = [design for design in designs if design not in contenders]
-    others = f" Significantly worse: {join_words(beaten)}." if beaten else ""
-    return (
-        "no significant difference",
-        f"{what} significantly between {join_words(contenders)}.{others}",
-    )
+    losers = f" Significantly worse: {join_words(beaten)}." if beaten else ""
+    reason = f"{subject} {degree} between {join_words(contenders)}.{losers}"
+    return "no significant difference", reason
 
 
 class _Evidence:
@@ -140,28 +179,65 @@ class _Evidence:
 
     def __init__(
         self,
-        differences: Mapping[tuple[str, str], Mapping[Metric, Interval]],
+        differences: Mapping[_Pair, Mapping[Metric, Interval]],
         metrics: Sequence[Metric],
+        mean_of: MeanOf,
+        decided: Metric | None,
     ) -> None:
         self.differences, self.metrics = differences, metrics
+        self._mean_of, self._decided = mean_of, decided
         self.better = {
             pair: tuple(metric for metric, less in by_metric.items() if less.surely_more)
             for pair, by_metric in differences.items()
         }
+        self.decisive = {
+            pair: tuple(metric for metric in wins if self._matters(pair, metric))
+            for pair, wins in self.better.items()
+        }
+
+    def _matters(self, pair: _Pair, metric: Metric) -> bool:
+        """Return whether the first design's significant advantage in a metric is decisive."""
+        less = self.differences[pair]
+        if metric == self._decided:
+            return True
+        if not is_material(metric, less[metric].estimate, self._mean_of(metric, pair[1])):
+            return False
+        if metric != SPLIT_BRAIN:
+            return True
+        harms = {WRITES_LOST, SPLIT_BRAIN_RISK}.intersection(self.better[pair])
+        extra_downtime_s = -60 * less[DOWNTIME].estimate if DOWNTIME in less else 0.0
+        is_long = less[metric].estimate > max(LONG_SPLIT_BRAIN_S, extra_downtime_s)
+        return is_long or any(self._matters(pair, harm) for harm in harms)
+
+    def minor_costs(self, designs: Sequence[str], others: Sequence[str]) -> Iterator[str]:
+        """Yield a clause for each significant disadvantage of a design that does not matter."""
+        for design, metric in product(designs, self.metrics):
+            excesses = {
+                other: self.differences[other, design][metric].estimate
+                for other in others
+                if metric in self.better.get((other, design), ())
+                and metric not in self.decisive[other, design]
+            }
+            if excesses:
+                other = max(excesses, key=excesses.__getitem__)
+                formatter = format_percent if metric == SPLIT_BRAIN_RISK else metric.format
+                amount = formatter(excesses[other])
+                yield f"{design} has {amount} more {metric.name} a year than {other}"
 
     def beats(self, design: str, other: str, counted: Sequence[Metric]) -> bool:
-        """Whether it is significantly better in a counted metric, and worse in none."""
-        wins, losses = self.better[design, other], self.better[other, design]
+        """Return whether a design is decisively better in a counted metric, and worse in none."""
+        wins, losses = self.decisive[design, other], self.decisive[other, design]
         return bool({*wins} & {*counted}) and not {*losses} & {*counted}
 
     def advantages(
         self, designs: Sequence[str], others: Sequence[str], counted: Sequence[Metric]
     ) -> Iterator[str]:
-        """A clause for each design that is significantly better than some of the others."""
+        """Yield a clause for each design that is decisively better than some of the others."""
         for design in designs:
             beaten: dict[str, list[str]] = {}
             for other in others:
-                wins = [one.less for one in self.better.get((design, other), ()) if one in counted]
+                metrics = self.decisive.get((design, other), ())
+                wins = [metric.less for metric in metrics if metric in counted]
                 if wins:
                     beaten.setdefault(join_words(wins), []).append(other)
             if beaten:
@@ -169,7 +245,7 @@ class _Evidence:
                 yield f"{design} has significantly {', and '.join(clauses)}"
 
     def undecided(self, designs: Sequence[str]) -> tuple[Metric, ...]:
-        """The metrics in which some of the designs differ, and no two of them significantly."""
+        """Return the metrics in which some designs differ, but no two of them significantly."""
         pairs = [*permutations(designs, 2)]
         return tuple(
             metric
@@ -179,7 +255,7 @@ class _Evidence:
         )
 
     def too_few(self, counted: Sequence[Metric]) -> str:
-        """A clause on the metric that needs most years to be compared; empty if none needs more."""
+        """Return a clause on the metric that needs the most additional years, or ""."""
         needs = {
             (less.needed, metric.name, less.period)
             for by_metric in self.differences.values()
@@ -216,7 +292,10 @@ def recommend_by_years(
             # Newcombe's interval. It ignores the pairing, which errs towards "not significant".
             return difference_of_means(more, less) if more.events != less.events else None
         confidence = CONFIDENCE if metric == decided else 0.95
-        found = difference_between(runs, summaries, metric, first.design, second.design, confidence)
-        return found if found and (found.p_any_high is None or found.needed) else None
+        gap = difference_between(runs, summaries, metric, first.design, second.design, confidence)
+        return gap if gap and (gap.p_any_high is None or gap.needed) else None
 
-    return recommend([*by_name], excess, decided)
+    def mean_of(metric: Metric, design: str) -> float:
+        return by_name[design].numbers[metric.number].estimate
+
+    return recommend([*by_name], excess, decided, mean_of)

@@ -19,11 +19,9 @@ from sengu.experiments.results.metrics import (
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WRITES_LOST,
-    Metric,
 )
-from sengu.experiments.results.number_table import ROUGH_NOTE, number_table, stacked_cell
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.results.wording import probability_words, risk_label
+from sengu.experiments.study.analysis.metric_table import render_metrics
 from sengu.experiments.study.analysis.sweep_metrics import DETECTION_TIME
 from sengu.sim.clock import NS_PER_S, parse_duration
 
@@ -140,36 +138,21 @@ def _shorten(path: Sequence[str], words: int) -> str:
     return ".".join(path[2 if path[1] == "faults" else 1 :])
 
 
-_CELL_COLUMNS: Final = 11
-"""Six cells and the name of a point share 100 columns."""
+def render_sweep(
+    summaries: Sequence[DesignSummary], title: str, *, complete: bool = False
+) -> Table:
+    """Return one row for each point, including the detection time if that differs.
 
-
-def render_sweep(summaries: Sequence[DesignSummary], title: str) -> Table:
-    """Return the table of a sweep, a row a point; with the detection time where that differs."""
-    first = summaries[0]
+    Unless ``complete``, metrics that were never observed are omitted.
+    """
     times = [time for point in summaries if (time := point.told(DETECTION_TIME.number))]
     highs = (time.high for time in times if time.high is not None)
     has_detection = max((time.low or 0.0 for time in times), default=0) > min(highs, default=inf)
-    risk = risk_label(first.long_split_brain_s, first.period)
-    columns = {
-        DOWNTIME: "downtime\na year",
-        **({DETECTION_TIME: "detection\ntime"} if has_detection else {}),
-        FAILOVERS_FALSE: "false\nfailovers\na year",
-        SPLIT_BRAIN: "split brain\na year",
-        SPLIT_BRAIN_RISK: re.sub(r" (?=brain|>|in )", "\n", risk),
-        WRITES_LOST: "acked\nwrites lost\na year",
-    }
-    rows = [[_cell(point, metric) for metric in columns] for point in summaries]
-    is_rough = any("rough" in cell for row in rows for cell in row)
-    caption = f"In brackets: 95 % CI. All rows meet the same faults. {ROUGH_NOTE * is_rough}"
-    table = number_table(title, columns.values(), caption.rstrip())
-    for point, row in zip(summaries, rows, strict=True):
-        table.add_row(point.design.replace(", ", "\n"), *row)
-    return table
-
-
-def _cell(point: DesignSummary, metric: Metric) -> str:
-    value = point.told(metric.number)
-    if metric == SPLIT_BRAIN_RISK:
-        return probability_words(value, "\n").replace("most ", "most\n").replace("to ", "to\n")
-    return stacked_cell(value, metric.format, width=_CELL_COLUMNS)
+    metrics = [DOWNTIME, *[DETECTION_TIME] * has_detection, FAILOVERS_FALSE]
+    metrics += [SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST]
+    values = [swept_values(point.design) for point in summaries]
+    names = ["", *(point.design for point in summaries)]
+    if values[0] and len({tuple(point) for point in values}) == 1:
+        names = [",\n".join(values[0]), *(", ".join(point.values()) for point in values)]
+    note = "All rows have the same faults."
+    return render_metrics(summaries, metrics, title, names, note=note, complete=complete)

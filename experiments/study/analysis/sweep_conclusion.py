@@ -1,16 +1,22 @@
-"""The conclusion of a sweep: one sentence on what a varied value changes significantly.
+"""The conclusion of a sweep: one sentence on the significant effects of a parameter.
 
-It describes, and recommends nothing. Two points are compared that differ in one value: the first
-and the last of a line, or its lowest and highest where these show more. Those are picked by looking
-at the data, so their confidence is raised by Bonferroni's rule for all pairs that might have been.
+It describes, and recommends nothing. It compares two points that differ in one parameter: the ends
+of a line, or its minimum and maximum if those show more. The latter are selected from the data, so
+their confidence level has a Bonferroni correction for all pairs that could have been selected.
+
+An effect is judged by the paired years. The interval of the mean difference allows for a long
+outage that was not observed, and can contain zero although every single year moves in the same
+direction. So an effect also counts if the sign test is significant, and then states its years.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from math import comb
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from sengu.experiments.results.estimates import FEW_YEARS
+from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     FAILOVERS_FALSE,
@@ -20,9 +26,11 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.results.statistics.differences import gaps
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.spec.phrases import capital, join_words
-from sengu.experiments.study.analysis.paired_comparison import difference_between
+from sengu.experiments.study.analysis.paired_comparison import difference_between, paired_years
+from sengu.experiments.study.analysis.recommendation import is_material
 from sengu.experiments.study.analysis.sweep import lines_along, swept_values
 from sengu.experiments.study.analysis.sweep_metrics import (
     BUSIEST_SHARE,
@@ -31,6 +39,7 @@ from sengu.experiments.study.analysis.sweep_metrics import (
     PEAK_LOAD,
     shown_value,
 )
+from sengu.experiments.study.analysis.verdict import YearsApart
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -46,31 +55,43 @@ CONCLUDED: Final = (
 PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
 """The columns of ``runs`` that a conclusion needs beside those of its metrics."""
 
-_LEAST_SHARE: Final = 0.15
-_LEAST_CHANGE: Final = {DOWNTIME: 0.1, SPLIT_BRAIN: 1.0, WRITES_LOST: 1.0}
-"""Chosen: a smaller change, relative or in the metric's unit, is trivial even if significant."""
+_MIN_SHARE: Final = 0.15
+"""Chosen: a smaller relative change is not worth a conclusion, even if it is significant."""
 
 _ERROR_RATE: Final = 0.05
-_MOST_EACH_WAY: Final = 2
-"""Chosen: a sentence names so many metrics that rise, and as many that fall."""
+_MAX_EACH_WAY: Final = 2
+"""Chosen: a sentence names at most this many metrics that rise, and as many that fall."""
+
+_MAX_FACTOR: Final = 100
+"""Chosen: a larger ratio says less than the two values themselves."""
 
 
 class Effect(NamedTuple):
-    """A significant change of one metric from one point to another."""
+    """A significant change of one metric from one point to another.
+
+    ``years`` holds the counts of the sign test if the effect rests on that test alone.
+    """
 
     metric: Metric
     before: Interval
     after: Interval
+    years: YearsApart | None = None
 
     @property
     def rises(self) -> bool:
         """Whether the second point has more."""
         return self.after.estimate > self.before.estimate
 
+    @property
+    def has_levels(self) -> bool:
+        """Whether the sample is large enough to quote both means."""
+        return not (self.before.needed or self.after.needed)
+
 
 class Step(NamedTuple):
-    """Two points that differ in one varied value, and the effects between them."""
+    """Two points that differ in the parameter ``name``, and the effects between them."""
 
+    name: str
     start: DesignSummary
     end: DesignSummary
     effects: list[Effect]
@@ -82,39 +103,74 @@ def conclude(
     metrics: Sequence[Metric] = CONCLUDED,
     names: Sequence[str] = (),
 ) -> str:
-    """Return the conclusion for the first varied value that has a significant effect, or "".
+    """Return the conclusion for the first parameter that has a significant effect, or "".
 
-    ``runs`` has the columns of the ``metrics``. ``names``: the varied values to try; default: all.
+    ``runs`` has the columns of the ``metrics``. ``names`` are the parameters to try; default: all.
     """
+    step = _main_step(runs, summaries, metrics, names)
+    if step is None:
+        return ""
+    first, last, others = _values(step)
+    changes = _join_effects(step, _describe_change)
+    return capital(f"from {step.name}={first} to {last}{others}, {changes}.")
+
+
+def finding_title(
+    runs: pd.DataFrame,
+    summaries: Sequence[DesignSummary],
+    metrics: Sequence[Metric],
+    names: Sequence[str] = (),
+) -> str:
+    """Return the conclusion as a figure's title, which leads with the effect; see `conclude`."""
+    step = _main_step(runs, summaries, metrics, names)
+    if step is None:
+        is_small = min(summary.runs for summary in summaries) < FEW_YEARS
+        verdict = "Too few years to show an effect" if is_small else "No significant effect"
+        varied = join_words([*(names or swept_values(summaries[0].design))], "or")
+        return f"{verdict} of {varied} on {join_words([metric.name for metric in metrics], 'or')}"
+    first, last, others = _values(step)
+    changes = _join_effects(step, _describe_ratio)
+    return capital(f"{changes} as {step.name} goes from {first} to {last}{others}")
+
+
+def _main_step(
+    runs: pd.DataFrame,
+    summaries: Sequence[DesignSummary],
+    metrics: Sequence[Metric],
+    names: Sequence[str],
+) -> Step | None:
     finished = [summary for summary in summaries if summary.runs]
     for name in names or swept_values(summaries[0].design):
-        steps = _steps(runs, lines_along(finished, name), metrics)
+        steps = _steps(runs, name, lines_along(finished, name), metrics)
         step = max(steps, key=lambda step: len(step.effects), default=None)
         if step is not None and step.effects:
-            return _sentence(step, name)
-    return ""
+            return step
+    return None
 
 
 def _steps(
-    runs: pd.DataFrame, lines: Sequence[Sequence[DesignSummary]], metrics: Sequence[Metric]
+    runs: pd.DataFrame,
+    name: str,
+    lines: Sequence[Sequence[DesignSummary]],
+    metrics: Sequence[Metric],
 ) -> Iterator[Step]:
     for line in (line for line in lines if len(line) > 1):
         ends = 0, len(line) - 1
         for pair in dict.fromkeys([ends, *_extremes(line, metrics)]):
             tests = len(lines) * (1 if pair == ends else comb(len(line), 2))
             points = line[pair[0]], line[pair[1]]
-            effects = (_effect(runs, points, metric, 1 - _ERROR_RATE / tests) for metric in metrics)
-            yield Step(*points, [effect for effect in effects if effect is not None])
+            effects = (_effect(runs, points, metric, _ERROR_RATE / tests) for metric in metrics)
+            yield Step(name, *points, [effect for effect in effects if effect is not None])
 
 
 def _extremes(
     line: Sequence[DesignSummary], metrics: Sequence[Metric]
 ) -> Iterator[tuple[int, int]]:
-    """Yield for each metric the places of its lowest and highest point, the earlier first."""
+    """Yield the indices of each metric's lowest and highest point, in ascending order."""
     for metric in metrics:
         values = {
-            place: value.estimate
-            for place, point in enumerate(line)
+            index: value.estimate
+            for index, point in enumerate(line)
             if (value := shown_value(point, metric)) is not None
         }
         if len({*values.values()}) > 1:
@@ -126,22 +182,29 @@ def _effect(
     runs: pd.DataFrame,
     points: tuple[DesignSummary, DesignSummary],
     metric: Metric,
-    confidence: float,
+    error_rate: float,
 ) -> Effect | None:
-    """The change of a metric, if it is large enough to matter and significant."""
+    """Return the change of a metric if it is significant and large enough to matter."""
     start, end = points
     before, after = shown_value(start, metric), shown_value(end, metric)
-    if before is None or after is None or before.needed or after.needed:
+    if before is None or after is None:
         return None
-    least = max(_LEAST_SHARE * max(before.estimate, after.estimate), _LEAST_CHANGE.get(metric, 0))
-    if abs(after.estimate - before.estimate) <= least:
+    effect, level = Effect(metric, before, after), max(before.estimate, after.estimate)
+    if not is_material(metric, after.estimate - before.estimate, level, _MIN_SHARE):
         return None
-    if metric.column:
-        change = difference_between(runs, points, metric, end.design, start.design, confidence)
-        is_significant = change is not None and change.more_than_chance
-    else:
-        is_significant = _lies_below(before, after) or _lies_below(after, before)
-    return Effect(metric, before, after) if is_significant else None
+    if not metric.column:
+        is_apart = _lies_below(before, after) or _lies_below(after, before)
+        return effect if is_apart and effect.has_levels else None
+    change = difference_between(runs, points, metric, end.design, start.design, 1 - error_rate)
+    if change is not None and change.more_than_chance and effect.has_levels:
+        return effect
+    values = paired_years(runs[runs["design"].isin([start.design, end.design])], metric)
+    if values is None or len(values) < 2:
+        return None
+    changes = gaps(values[end.design], values[start.design])
+    years = YearsApart(int((changes < 0).sum()), int((changes > 0).sum()), changes.size)
+    is_consistent = years.is_significant(error_rate) and (years.more > years.less) == effect.rises
+    return effect._replace(years=years) if is_consistent else None
 
 
 def _lies_below(lower: Interval, upper: Interval) -> bool:
@@ -149,32 +212,68 @@ def _lies_below(lower: Interval, upper: Interval) -> bool:
     return high is not None and upper.low is not None and high < upper.low
 
 
-def _sentence(step: Step, name: str) -> str:
-    """``From quorum=1 to 3, split brain falls from 900 to 11 s a year, but downtime rises.``"""
+def _values(step: Step) -> tuple[str, str, str]:
+    """Return the parameter's two values, and a parenthesis with those of the other parameters."""
     start, end = swept_values(step.start.design), swept_values(step.end.design)
-    others = ", ".join(f"{key}={value}" for key, value in start.items() if key != name)
+    others = ", ".join(f"{key}={value}" for key, value in start.items() if key != step.name)
+    return start[step.name], end[step.name], f" (with {others})" if others else ""
+
+
+def _join_effects(step: Step, describe: Callable[[Effect], str]) -> str:
+    """Join the metrics that fall and those that rise with "but"."""
     ways = (
-        [_change(effect) for effect in step.effects if effect.rises == rises][:_MOST_EACH_WAY]
+        [describe(effect) for effect in step.effects if effect.rises == rises][:_MAX_EACH_WAY]
         for rises in (False, True)
     )
-    changes = ", but ".join(join_words(way) for way in ways if way)
-    where = f" (with {others})" if others else ""
-    return capital(f"from {name}={start[name]} to {end[name]}{where}, {changes}.")
+    return ", but ".join(join_words(way) for way in ways if way)
 
 
-def _change(effect: Effect) -> str:
-    """One effect in words: ``split brain falls from 15 min to roughly 11 s a year``."""
+def _direction(effect: Effect) -> str:
     metric = effect.metric
     is_plural = bool(metric.column) and not metric.unit
-    change = f"{metric.name} {'rise' if effect.rises else 'fall'}{'' if is_plural else 's'}"
-    is_risk = metric == SPLIT_BRAIN_RISK
+    return f"{metric.name} {'rise' if effect.rises else 'fall'}{'' if is_plural else 's'}"
+
+
+def _count_years(effect: Effect) -> str:
+    assert effect.years is not None
+    less, more, total = effect.years
+    period = "run" if effect.after.period == "run" else "year"
+    return f"in {max(less, more)} of {total} paired {period}s"
+
+
+def _describe_change(effect: Effect) -> str:
+    """Describe an effect by its levels: ``split brain falls from 15 min to 11 s a year``."""
+    if not effect.has_levels:
+        return f"{_direction(effect)} {_count_years(effect)}"
+    years = f" ({_count_years(effect)})" if effect.years else ""
+    return f"{_direction(effect)} {_describe_levels(effect)}{years}"
+
+
+def _describe_levels(effect: Effect) -> str:
+    metric = effect.metric
     before, after = (
-        "roughly " * value.is_rough + metric.format(value.estimate) + " %" * is_risk
+        "roughly " * value.is_rough
+        + metric.format(value.estimate)
+        + " %" * (metric == SPLIT_BRAIN_RISK)
         if value.estimate
         else "none seen"
         for value in (effect.before, effect.after)
     )
     per_year = " a year" * metric.number.endswith("_per_year")
     if not effect.after.estimate:
-        return f"{change} from {before}{per_year} to {after}"
-    return f"{change} from {before} to {after}{per_year}"
+        return f"from {before}{per_year} to {after}"
+    return f"from {before} to {after}{per_year}"
+
+
+def _describe_ratio(effect: Effect) -> str:
+    """Describe an effect by its size: ``downtime rises 6-fold``, ``split brain falls by 40 %``."""
+    if not effect.has_levels:
+        return _describe_change(effect)
+    before, after = effect.before.estimate, effect.after.estimate
+    low, high = sorted((before, after))
+    if high > _MAX_FACTOR * low:
+        return f"{_direction(effect)} {_describe_levels(effect)}"
+    roughly = "roughly " * (effect.before.is_rough or effect.after.is_rough)
+    if high >= 2 * low:
+        return f"{_direction(effect)} {roughly}{round(high / low)}-fold"
+    return f"{_direction(effect)} by {roughly}{format_percent((high - low) / before)}"

@@ -31,19 +31,16 @@ class YearsApart(NamedTuple):
     more: int
     years: int
 
-    @property
-    def by_chance(self) -> bool:
-        """Whether the two-sided sign test finds no significant difference.
+    def is_significant(self, level: float = SIGNIFICANCE_LEVEL) -> bool:
+        """Apply the two-sided sign test to the years that differ.
 
-        Also true if most years are ties: rare years then decide, and too few of them were observed.
+        Returns False if neither design is better in most years: rare years then decide the mean.
         """
         from scipy.special import bdtr
 
-        differ = self.less + self.more
         if 2 * max(self.less, self.more) <= self.years:
-            return True
-        p = 2 * float(bdtr(min(self.less, self.more), differ, 0.5)) if differ else 1.0
-        return p >= SIGNIFICANCE_LEVEL
+            return False
+        return 2 * float(bdtr(min(self.less, self.more), self.less + self.more, 0.5)) < level
 
 
 class Verdict(NamedTuple):
@@ -69,7 +66,8 @@ class Verdict(NamedTuple):
     @property
     def is_open(self) -> bool:
         """Whether neither the mean nor the paired years show which design is better."""
-        return self.more.p_any_high is None and not self.more.surely_more and self.apart.by_chance
+        is_decided = self.more.surely_more or self.apart.is_significant()
+        return self.more.p_any_high is None and not is_decided
 
     def text(self, under: str = "") -> str:
         """Return the verdict without a full stop. ``under`` optionally names the profile."""

@@ -38,7 +38,7 @@ CASES = [
     ),
     (
         ["sweep", *STUDY, "--vary", f"{QUORUM}=1,2", "--set", f"{QUORUM}=1"],
-        f"--set: {QUORUM}: is varied; leave one out",
+        f"--set: {QUORUM}: is also varied; remove one of the two",
     ),
     (
         ["sensitivity", *STUDY, "--vary", f"{QUORUM}=1,2", "--vary", f"{QUORUM}=1,3"],

@@ -115,11 +115,13 @@ def test_compare_prints_tables_and_json(
     assert main(words) == 0
     shown = capsys.readouterr().out
     assert "under cloud-2015, 3 paired runs" in shown
-    assert "more than the best" in shown
+    assert "more than the best" not in shown
     # What single faults say comes first, then the recommendation, then the table.
     assert shown.partition("\n")[2].startswith("When a01 hangs, half of the users of")
     assert shown.index("No recommendation: ") < shown.index("paired runs")
-    assert "P(split brain > 60 s in a run)" in shown
+    assert main([*words, "--all"]) == 0
+    details = capsys.readouterr().out
+    assert "more than the best" in details and "P(split brain > 60 s in a run)" in details
     assert main([*words, "--json"]) == 0
     document = json.loads(capsys.readouterr().out)
     found = document["rankings"]

@@ -29,7 +29,9 @@ def judged(
         found = Interval(more, more - MARGIN, more + MARGIN, "", 40, 40, needed=short)
         return found if more else None
 
-    return recommend([*means], excess, decided)
+    return recommend(
+        [*means], excess, decided, lambda metric, design: means[design][METRICS.index(metric)]
+    )
 
 
 @pytest.mark.parametrize(
@@ -41,7 +43,7 @@ def judged(
             "headline metric is significantly worse. No significant difference in downtime.",
         ),
         (
-            {"a": (10, 90, 0), "b": (50, 9, 0)},
+            {"a": (10, 9000, 0), "b": (50, 9, 0)},
             "Trade-off: a has significantly less downtime than b; b has significantly less split "
             "brain than a.",
         ),
@@ -62,7 +64,7 @@ def test_the_text_says_no_more_than_is_significant(
 def test_a_recommended_design_is_never_significantly_worse() -> None:
     """A page would say "Take a" above a table in which a has 13 times the split brain."""
     taken = 0
-    for means in product(product((0.0, 4.0, 8.0), (0.0, 8.0), (0.0,)), repeat=3):
+    for means in product(product((0.0, 4.0, 8.0), (0.0, 800.0), (0.0,)), repeat=3):
         designs = dict(zip("abc", means, strict=True))
         answers = {judged(dict(order)).design for order in permutations(designs.items())}
         (best,) = answers
@@ -72,6 +74,31 @@ def test_a_recommended_design_is_never_significantly_worse() -> None:
                 gaps = [mine - its for mine, its in zip(designs[best], designs[other], strict=True)]
                 assert max(gaps) <= MARGIN < -min(gaps), designs
     assert taken
+
+
+def test_an_idle_second_master_is_no_trade_off() -> None:
+    """If this fails, seconds of an old master without clients veto hours of saved downtime."""
+    advice = judged({"stuck": (145, 0, 5300), "third-site": (0.15, 132, 0.3)})
+    assert advice.text == (
+        "Take third-site: it has significantly less downtime and fewer writes lost than stuck. "
+        "Too small to matter: third-site has 2.2 min more split brain a year than stuck."
+    )
+    assert advice.better["stuck", "third-site"] == (SPLIT_BRAIN,)
+    assert advice.decisive["stuck", "third-site"] == ()
+
+
+def test_a_short_split_brain_that_loses_writes_is_a_trade_off() -> None:
+    """If this fails, diverging data is dismissed because it takes only seconds."""
+    advice = judged({"safe": (145, 0, 0), "fast": (0.15, 12, 900)})
+    assert advice.outcome == "trade-off"
+    assert advice.decisive["safe", "fast"] == (SPLIT_BRAIN, WRITES_LOST)
+
+
+def test_a_tiny_relative_difference_decides_nothing() -> None:
+    """If this fails, pairing makes 1 % significant, and a design is recommended for it."""
+    advice = judged({"a": (1000, 0, 0), "b": (1010, 0, 0)})
+    assert not advice.design
+    assert "b has 10 min more downtime a year than a" in advice.text
 
 
 def test_decide_follows_its_metric_and_names_the_cost() -> None:

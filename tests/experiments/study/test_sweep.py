@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 
@@ -51,7 +52,7 @@ def test_a_value_of_the_profile_can_be_varied(capsys: pytest.CaptureFixture[str]
     """If this fails, the sensitivity to the assumptions cannot be asked for."""
     vary = "profile.faults.vpn-flap.every.mean=5d,50d"
     assert main(["sweep", "deck-redis", "--vary", vary, "--profile", "cloud-2015", *SHORT]) == 0
-    assert "mean=50d" in capsys.readouterr().out
+    assert re.search(r"vpn-flap\.every\.mean .* 50d ", capsys.readouterr().out, re.DOTALL)
 
 
 def test_a_wrong_variation_is_one_line(capsys: pytest.CaptureFixture[str]) -> None:

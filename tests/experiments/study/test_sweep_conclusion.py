@@ -6,14 +6,16 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
+import numpy as np
 import pandas as pd
 import pytest
 
 import sengu
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
+from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary
-from sengu.experiments.study.analysis.sweep_conclusion import PAIRED_BY, conclude
+from sengu.experiments.study.analysis.sweep_conclusion import PAIRED_BY, conclude, finding_title
 from sengu.sim.clock import YEAR_S
 
 PINGS = "mysqlfailover.monitor.pings"
@@ -72,9 +74,36 @@ def test_a_trivial_change_is_no_conclusion() -> None:
     assert conclusion([30, 30, 30, 30, 30, 31.5], [0.1, 0.1, 0.1, 0.1, 0.1, 0.6]) == ""
 
 
-def test_too_few_years_are_no_conclusion() -> None:
-    """The sentence would feature a metric whose cells say "too few years"."""
-    assert conclusion([10, 20, 30], [5, 5, 5], needed=200) == ""
+def test_a_paired_effect_is_reported_without_levels_that_are_unknown() -> None:
+    """If this fails, an effect in every year is denied, or "too few years" is quoted as a mean."""
+    assert conclusion([10, 20, 30], [5, 5, 5], needed=200) == (
+        "From x=1 to 3, downtime rises in 40 of 40 paired years."
+    )
+
+
+def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() -> None:
+    """If this fails, a sweep of 20 years denies that a longer timeout causes more downtime."""
+    short = np.full(20, 1.5)
+    long = short + np.array([*[3.0] * 19, 12.0])
+    points = {"x=1s": short, "x=30s": long}
+    summaries = [
+        DesignSummary(name, "p", 20, 0, 20.0, "year", 20, {DOWNTIME.number: wide(minutes.mean())})
+        for name, minutes in points.items()
+    ]
+    rows = [
+        (name, "p", year, "ok", YEAR_S, 60 * value)
+        for name, minutes in points.items()
+        for year, value in enumerate(minutes)
+    ]
+    runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column])
+    assert conclude(runs, summaries, [DOWNTIME]).endswith("a year (in 20 of 20 paired years).")
+    title = finding_title(runs, summaries, [DOWNTIME])
+    assert title == "Downtime rises 3-fold as x goes from 1s to 30s"
+
+
+def wide(estimate: float) -> Interval:
+    """Return a mean whose upper bound allows for a long outage."""
+    return Interval(estimate, estimate / 2, estimate + 30, "", 20, 200)
 
 
 @pytest.fixture(scope="module")
