@@ -72,6 +72,8 @@ proxysql:
 names:
   consul-template: {restart: 30s}
   dnsmasq: {init: rhel, restart: 30s}
+hosts-file:
+  entries: {jobs: [ops01]}
 applications:
   shop:
     instances: {shop1: web01, shop2: web02}

@@ -37,6 +37,7 @@ from sengu.models.mysqlfailover.spec import MonitorSpec
 from sengu.models.names.spec import NamesSpec
 from sengu.models.patroni.spec import PatroniSpec
 from sengu.models.postgresql.spec import PostgresqlSpec
+from sengu.models.resolver.spec import HostsFileSpec
 from sengu.models.sentinel.spec import SentinelSpec
 from sengu.models.vip_manager.spec import VipManagerSpec
 
@@ -198,7 +199,8 @@ def _services(context: BlockContext) -> Any:
                 uses_consul = (
                     resolver in ("consul", "system") and not proxied and not use.get("lookup")
                 )
-                if uses_consul and name in context.under(table):
+                is_static = name in context.under("hosts-file", "entries")
+                if uses_consul and not is_static and name in context.under(table):
                     services[name] = {}
     return services or None
 
@@ -216,11 +218,16 @@ def _sections(context: BlockContext) -> Any:
         for proxy in context.under("haproxy")
         for port in context.under("haproxy", proxy, "listen")
     }
-    single = [name for name, block in context.stores.items() if block != "redis-cluster"]
-    names = single or sorted(context.called)
+    names = _default_backends(context)
     return {
         (f"{context.name}-{name}" if name in used else name): {"of": name} for name in names
     } or None
+
+
+def _default_backends(context: BlockContext) -> list[str]:
+    """Return the services behind an HAProxy that has no listen sections."""
+    single = [name for name, block in context.stores.items() if block != "redis-cluster"]
+    return single or sorted(context.called)
 
 
 def _master_check(context: BlockContext) -> str | None:
@@ -284,6 +291,8 @@ def _master_discovery(context: BlockContext) -> dict[str, Any]:
     port = context.block.get("haproxy") or context.port_to(context.name)
     if port is not None:
         return {"haproxy": port, "resolver": _vip_resolver(context, port)}
+    if context.name in context.under("hosts-file", "entries"):
+        return {"resolver": "system"}
     if context.name in context.under("endpoint"):
         return {"resolver": "endpoint"}
     if context.name in context.under("sentinel"):
@@ -342,7 +351,34 @@ def _call_port(context: BlockContext) -> str | None:
 
 
 def _call_resolver(context: BlockContext) -> str:
-    return "fixed" if context.block.get("haproxy") else _dns_resolver(context)
+    if context.block.get("haproxy"):
+        return "fixed"
+    is_static = context.name in context.under("hosts-file", "entries")
+    return "system" if is_static else _dns_resolver(context)
+
+
+def _hosts_entries(context: BlockContext) -> dict[str, list[str]] | None:
+    """List the hosts of each service that is found by name, in the order of the design."""
+    is_open = any("listen" not in proxy for _, proxy in context.each("haproxy"))
+    entries = {}
+    for _, application in context.each("applications"):
+        for key in ("calls", "stores"):
+            for name in block_at(application, key):
+                use = block_at(application, key, name)
+                proxied = context.port_to(name) or (is_open and name in _default_backends(context))
+                default = "system" if key == "calls" and not proxied else ""
+                if use.get("resolver", default) != "system" or use.keys() & {"haproxy", "lookup"}:
+                    continue
+                instances = context.under("applications", name, "instances").values()
+                entries[name] = names_in([*instances]) or context.hosts_of(name)[:1]
+    return {name: hosts for name, hosts in entries.items() if hosts} or None
+
+
+def _hosts_file(context: BlockContext) -> Any:
+    """Without service discovery, callers find their backends in a hand-written hosts file."""
+    has_discovery = any(context.design.get(key) is not None for key in ("consul", "names"))
+    is_needed = not context.called.isdisjoint(_hosts_entries(context) or ())
+    return {} if is_needed and not has_discovery else None
 
 
 REQUIRED: Final[Rules] = {
@@ -350,6 +386,7 @@ REQUIRED: Final[Rules] = {
         "title": Rule(_title),
         "network": Rule({}),
         "etcd": Rule(_etcd_members),
+        "hosts-file": Rule(_hosts_file),
         "endpoint": Rule(_cnpg_services),
     },
     HostSpec: {"site": Rule(_site), "boot": Rule(BOOT)},
@@ -378,6 +415,7 @@ REQUIRED: Final[Rules] = {
         "latency": Rule(PAGE["latency"]),
     },
     NamesSpec: {"dnsmasq": Rule({})},
+    HostsFileSpec: {"entries": Rule(_hosts_entries, "in the order of the design")},
     DnsmasqSpec: {"init": Rule("systemd")},
     HaproxySpec: {
         **{key: Rule(value) for key, value in PROXY_TIMEOUTS.items()},

@@ -59,7 +59,10 @@ def describe_unknown_key(place: Place, key: str) -> str:
     """Return the message for an unknown key in the mapping at `place`."""
     known = known_keys(place.shape)
     hint = _suggest_synonym(place, key) or did_you_mean(key, known)
-    if not hint and known:
+    general = next((model.unknown_key_hint for model in models_of(place.shape)), "")
+    if not hint and general:
+        hint = f"; {general}"
+    elif not hint and known:
         hint = f"; valid keys are {', '.join(known)}" if len(known) <= 12 else ""
     return f"unknown key {format_value(key)}{_describe_owner(place)}{hint}"
 

@@ -63,7 +63,21 @@ class Application(Entity):
     @computed
     def is_asked(self) -> bool:
         """Whether requests are sent to it: it is alive, and in touch with its users."""
-        return self.process.alive and (self.to_users is None or self.to_users.open)
+        return self.request_weight > 0.0
+
+    @computed
+    def request_weight(self) -> float:
+        """Its share of the application's requests, relative to the other instances.
+
+        The implicit load balancer spreads requests evenly over the instances that are alive and
+        reachable. An internal application gets only what its callers send to each instance, unless
+        they send nothing to any live one.
+        """
+        if not self.process.alive or (self.to_users is not None and not self.to_users.open):
+            return 0.0
+        if self.to_users is None and any(call.has_live_backend for call in self.callers):
+            return sum(call.rate_to(self) for call in self.callers)
+        return 1.0
 
     @computed
     def success_share(self) -> float:

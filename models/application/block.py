@@ -89,8 +89,13 @@ def _check_use(design: DesignSpec, place: Place, store: str, use: StoreUseSpec) 
 
 def _check_way(design: DesignSpec, place: Place, name: str, way: StoreUseSpec | CallSpec) -> None:
     """Raise FieldError unless a store or application can be reached by its proxy and its name."""
+    if way.resolver == "system" and design.has_hosts_entry(way.lookup or name):
+        if way.lookup not in (None, name):
+            raise FieldError((*place, "lookup"), f"'{way.lookup}' is another service than '{name}'")
+        return
     if way.resolver == "system" and design.names is None:
-        raise FieldError((*place, "resolver"), "resolver 'system' needs a names block")
+        message = f"resolver 'system' needs a hosts-file entry for '{name}', or a names block"
+        raise FieldError((*place, "resolver"), message)
     if way.haproxy is not None:
         _goes_through(design, (*place, "haproxy"), way.haproxy, name)
     if way.lookup is None and way.resolver in ("consul", "system"):

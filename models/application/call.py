@@ -26,6 +26,8 @@ class Addressed(NamedTuple):
     backend: Application
     share: float
     proxy: Process | None = None
+    is_ordered: bool = False
+    """Whether the backends are always tried in the same order."""
 
 
 class Call(Entity):
@@ -63,6 +65,8 @@ class Call(Entity):
         weight = sum(one.share for one in reached)
         if not reached:
             return asked
+        if weight == 0 and reached[0].is_ordered:
+            return (Addressed(reached[0].backend, 1.0),)
         # Addresses that are never first share the overflow evenly.
         if weight == 0:
             return tuple(Addressed(one.backend, 1 / len(reached)) for one in reached)
@@ -74,6 +78,18 @@ class Call(Entity):
         if proxy is None:
             return client.hears(process)
         return client.hears(proxy) and End(proxy, self.network).hears(process)
+
+    @computed
+    def has_live_backend(self) -> bool:
+        """Whether the caller is sending requests to any instance that is alive."""
+        targets = self.shares if self.process.running else ()
+        return any(target.share > 0.0 and target.backend.process.alive for target in targets)
+
+    def rate_to(self, backend: Application) -> float:
+        """Return the requests per second that are sent to ``backend``, arriving or not."""
+        targets = self.shares if self.process.running else ()
+        share = sum(target.share for target in targets if target.backend is backend)
+        return share * self.spec.request_rate
 
     def load_on(self, backend: Application) -> float:
         """Return how many requests a second arrive at ``backend`` from here."""

@@ -61,6 +61,7 @@ class Pool(Entity):
     trying_since_ns: int = hidden(0)
     ageing: Ticker | None = hidden(None)
     held_ns: Callable[[int], int] = hidden(lambda every_ns: 0)
+    alike: Callable[[Server], tuple[Server, ...]] = state(lambda server: (server,))
     expected: NextAttempt = hidden(NextAttempt())
     passed_silent: bool = hidden(False)
 
@@ -248,7 +249,15 @@ class Pool(Entity):
             return False
         if not self._best_attempt(self.resolution).succeeds:
             return True
-        return not self._served_by(server) and any(map(self._served_by, self.resolution.servers))
+        if not self._served_by(server):
+            return any(map(self._served_by, self.resolution.servers))
+        if self.spec.spreads_requests or self.place[1] > 1:
+            return False  # its requests are already spread over all servers
+        return not all(self._is_equivalent(server, other) for other in self.resolution.servers)
+
+    def _is_equivalent(self, server: Server, other: Server) -> bool:
+        """Return whether ``other`` would accept the writes into the same data as ``server``."""
+        return other is server or (other.accepts_writes and other in self.alike(server))
 
     @property
     def _turned_away(self) -> bool:
@@ -482,6 +491,9 @@ class ReadPool(Pool):
 
     def _served_by(self, server: Server) -> bool:
         return server.answers_reads
+
+    def _is_equivalent(self, server: Server, other: Server) -> bool:
+        return other.answers_reads
 
     def _held_by(self, connection: Connection) -> bool:
         return False

@@ -42,8 +42,8 @@ a moving address, the store's endpoint, or nobody (the configuration names the f
 TCP_GIVES_UP_NS: Final = from_seconds(924.6)
 """When Linux drops a connection whose packets nobody acknowledges: ``tcp_retries2`` 15."""
 
-_ONE_REQUEST_NS: Final = from_seconds(0.01)
-"""The ``max-lifetime`` that stands for a single request in ``clients.py``."""
+_SHORT_LIFETIME_NS: Final = from_seconds(1)
+"""Assumed: connections that live at most this long are averaged instead of being replaced."""
 
 Runtime = Literal["libc", "go", "jvm", "nginx", "pool"]
 
@@ -253,7 +253,7 @@ class StoreUseSpec(StrictModel):
 
         `django` and `pdo` connect for each, and ProxySQL picks a writer for each transaction.
         """
-        connects_anew = self.max_lifetime is not None and self.max_lifetime <= _ONE_REQUEST_NS
+        connects_anew = self.max_lifetime is not None and self.max_lifetime <= _SHORT_LIFETIME_NS
         return connects_anew or self.resolver == "proxysql"
 
     @property
@@ -334,10 +334,12 @@ class CallSpec(StrictModel):
     @model_validator(mode="after")
     def _asks_somebody(self) -> CallSpec:
         by_name = self.resolver in ("consul", "system")
-        if self.haproxy is None if self.resolver == "fixed" else by_name and self.haproxy:
-            raise FieldError(
-                ("resolver",), "resolver 'fixed' is for calls through a haproxy, and only"
-            )
+        if self.resolver == "fixed" and self.haproxy is None:
+            message = "resolver 'fixed' needs haproxy; for a hosts file, use resolver 'system'"
+            raise FieldError(("resolver",), message)
+        if by_name and self.haproxy:
+            message = "a call through haproxy needs resolver 'fixed' or a virtual IP"
+            raise FieldError(("resolver",), message)
         return self
 
     @model_validator(mode="after")

@@ -98,6 +98,8 @@ def _add(draft: Draft) -> None:
         **draft.options(INSTANCE, sharing[0].line.inside),
         **_nopreempt(draft, sharing),
     }
+    block.pop("higher-prio-send-advert", None)
+    block |= _higher_prio_send_advert(draft, sharing)
     if scripts := dict(_track_scripts(draft, sharing[0], "proxy" if proxy else store)):
         block["track-script"] = scripts
     asked = {script["asks"].value for script in scripts.values() if "asks" in script}
@@ -149,6 +151,30 @@ def _priorities(draft: Draft, sharing: list[Instance], hosts: list[str]) -> Sour
         priorities.append(max(1, min(priorities) - 1))
         origin += f"; that of {host} {ASSUMED}"
     return Sourced(dict(zip(hosts, priorities, strict=True)), origin)
+
+
+def _higher_prio_send_advert(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
+    """Return the option if it is on for every host that may have to yield the address.
+
+    It defaults to the global setting, and strict mode clears it (``vrrp_complete_instance``).
+    """
+    ranked = sorted(sharing, key=lambda instance: instance.priority)
+    lines = []
+    for instance in ranked[:-1] or ranked:
+        line = _setting(instance, "higher_prio_send_advert", "vrrp_higher_prio_send_advert")
+        strict = _setting(instance, "strict_mode", "vrrp_strict")
+        if line is None or not _is_enabled(line) or (strict and _is_enabled(strict)):
+            return {}
+        lines.append(line)
+    return {"higher-prio-send-advert": Sourced("yes", draft.origin(*lines))}
+
+
+def _setting(instance: Instance, name: str, global_name: str) -> Directive | None:
+    return instance.line.last(name) or instance.root.at("global_defs", global_name)
+
+
+def _is_enabled(line: Directive) -> bool:
+    return line.words[1:2] not in (("no",), ("false",), ("off",))
 
 
 def _nopreempt(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:

@@ -80,6 +80,9 @@ class VrrpInstanceSpec(StrictModel):
     version 2 has no others."""
     nopreempt: YesNo = False
     """Leave the address where it is when a host of higher priority comes back."""
+    higher_prio_send_advert: YesNo = False
+    """Send one last advertisement before yielding to a master of higher priority. That master then
+    repeats its gratuitous ARP, so clients do not keep a stale entry."""
     track_script: dict[Name, TrackScriptSpec] = Field(default={})
     """What decides beside the advertisements."""
     restart: SupervisorDelay = None

@@ -45,6 +45,7 @@ class VrrpInstance(Entity):
     others: tuple[VrrpInstance, ...] = state(())
     adverts: Regular = hidden(Regular(0, 1))
     followed: tuple[VrrpInstance, ...] = hidden(())
+    queued: frozenset[str] = hidden(frozenset())
     meeting: ScheduledCall | None = hidden(None)
     ends_ns: int = hidden(0)
     gave_up: bool = hidden(False)
@@ -70,6 +71,7 @@ class VrrpInstance(Entity):
         unheard: tuple[tuple[VrrpInstance, bool], ...] = ()
         Watch(kernel, f"{path}/leaders", lambda: self.leaders, self._follow, initial=nobody)
         Watch(kernel, f"{path}/rivals", self._heard, self._meet, initial=unheard)
+        Watch(kernel, f"{path}/unread", self._unread, self._queue, initial=nobody)
         Watch(kernel, f"{path}/alone", self._alone, self._take_over, initial=False)
         Watch(kernel, f"{path}/fault", lambda: self.in_fault, self._fail, initial=False)
 
@@ -95,7 +97,9 @@ class VrrpInstance(Entity):
 
     @computed
     def masters(self) -> tuple[VrrpInstance, ...]:
-        """The others whose advertisements arrive here."""
+        """The others whose advertisements arrive here. A paused machine receives none."""
+        if self.process.host.paused:
+            return ()
         return tuple(
             one
             for one in self.others
@@ -178,11 +182,17 @@ class VrrpInstance(Entity):
         if rival is None:
             return
         if rival.outranks(self):
-            self._enter("BACKUP")
+            if self.spec.higher_prio_send_advert and self in rival.rivals:
+                rival._claim()
+            self._step_down()
             return
         self._claim()
         if self in rival.rivals:
-            rival._enter("BACKUP")
+            rival._step_down()
+
+    def _step_down(self) -> None:
+        self._enter("BACKUP")
+        self._listen()
 
     def _enter(self, role: Literal["MASTER", "BACKUP", "FAULT"]) -> None:
         self.role, self.holds, self.gave_up = role, role == "MASTER", role == "FAULT"
@@ -225,10 +235,26 @@ class VrrpInstance(Entity):
         A killed one leaves it on the interface, unless the host is gone too.
         """
         self.silence.disarm()
+        self.queued = frozenset()
         self.role, self.gave_up = "BACKUP", not self.process.enabled
         self.holds = self.holds and not self.gave_up and not self.process.host.down
 
     def resumed(self, paused_ns: int) -> None:
-        """Read the advertisements that have come meanwhile."""
-        for rival in self.rivals:
-            self._receive(rival.host)
+        """Read the queued advertisements, and send its own if that is overdue.
+
+        Only a stopped process has any queued. After a paused machine, the rival hears the overdue
+        advertisement first and steps down silently, so nobody corrects the clients' ARP entries.
+        """
+        queued, self.queued = self.queued, frozenset()
+        for host in sorted(queued):
+            self._receive(host)
+        now = self.kernel.now
+        if self.role == "MASTER" and self.adverts.after(now - paused_ns) <= now:
+            self.adverts = Regular(now, self.spec.advert_ns)
+
+    def _unread(self) -> tuple[VrrpInstance, ...]:
+        """Return the masters whose advertisements the kernel queues for a stopped process."""
+        return self.masters if self.process.alive and not self.process.running else ()
+
+    def _queue(self, masters: tuple[VrrpInstance, ...]) -> None:
+        self.queued |= {master.host for master in masters}

@@ -40,6 +40,8 @@ class NameAnswer(NamedTuple):
     addresses: tuple[str, ...] = ()
     shares: tuple[float, ...] = ()
     wait_ns: int = 0
+    is_ordered: bool = False
+    """Whether every lookup returns the addresses in this order, as the hosts file does."""
 
 
 NOT_FOUND: Final = NameAnswer("not-found")
@@ -118,7 +120,8 @@ class SystemResolver(Entity):
         """
         if from_file:
             ordered = self._sorted(from_file) if sorts else from_file
-            return NameAnswer("found", ordered, (1.0,) + (0.0,) * (len(ordered) - 1))
+            shares = (1.0,) + (0.0,) * (len(ordered) - 1)
+            return NameAnswer("found", ordered, shares, is_ordered=True)
         if self.dns is None or self.resolv_conf_lost:
             return NOT_FOUND
         reply = self.dns(name)

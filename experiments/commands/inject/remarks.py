@@ -13,6 +13,7 @@ from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.trials.still_failing import still_failing
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
 from sengu.experiments.spec.phrases import join_words
+from sengu.models.assembly.faults.kinds import resolve_target
 from sengu.models.base.hosts.process import OrderlyProgram
 from sengu.models.patroni.patronis import PatroniCluster
 from sengu.models.postgresql.store import PostgresqlStore
@@ -21,6 +22,7 @@ from sengu.sim.trace import Record
 
 _FAULTS = "faults"
 """The entity that logs the beginning and end of a fault."""
+_LINK_FAULTS = ("cut", "partition", "flap", "loss", "delay", "detour")
 _HOUR_NS = 3600 * NS_PER_S
 
 
@@ -31,6 +33,9 @@ def remarks_on(trial: Trial) -> Iterator[str]:
     """
     for index, fault in enumerate(trial.config.faults):
         label = f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
+        if trial.world.targets.names.leader_alias_in(fault.target):
+            yield f"{label}: not injected; there was no leader, or it was the link's other end"
+            continue
         if fault.kind == "kill" and trial.world.processes[fault.target].stays_dead:
             yield f"{label}: the process stays down, because it has no restart setting"
         program = trial.world.processes[fault.target].program if fault.kind == "restart" else None
@@ -85,7 +90,14 @@ def _explain_no_effect(trial: Trial, fault: FaultCommand) -> str:
             before = f"{earlier.kind} {earlier.target} at {format_duration(earlier.at_ns)}"
             lasts = format_duration(fault.at_ns - earlier.at_ns)
             return f"{before} has no end. To end it then: {before} for {lasts}"
+    if fault.kind in _LINK_FAULTS and _affects_no_link(trial, fault):
+        return "no programs of the design communicate across it"
     return "to try other phases of the timers: --repeat 100"
+
+
+def _affects_no_link(trial: Trial, fault: FaultCommand) -> bool:
+    targets = trial.world.targets
+    return not targets.paths(resolve_target(fault.kind, fault.target, targets.names))
 
 
 def _has_no_effect(trial: Trial, index: int, fault: FaultCommand) -> bool:

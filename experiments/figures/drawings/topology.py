@@ -127,6 +127,8 @@ def undrawn_parts(design: DesignSpec) -> Iterator[str]:
                 every = format_duration(check.interval)
                 yield f"a check of {service.of} every {every}, which publishes the name {name}"
     yield from design.stated
+    for name, hosts in design.hosts_file.entries.items() if design.hosts_file else ():
+        yield f"a hand-written hosts file that lists {name} as {', '.join(hosts)}"
     if design.names is not None:
         where = "every host" if design.names.hosts is None else ", ".join(design.names.hosts)
         yield f"consul-template and dnsmasq on {where}"

@@ -6,6 +6,7 @@ ValueError that names the offending word and suggests a correction.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
@@ -146,7 +147,7 @@ def _parse(words: list[str], names: TargetNames) -> FaultCommand:
     if not rest or rest[0] == "at":
         example = _example(verb, next(iter(FAULT_KINDS[verb].rows)))
         raise ValueError(f"{verb} what? write for example: {verb} {example} at 60s")
-    target = resolve_target(verb, rest[0], names)
+    target = _check_target(verb, rest[0], names)
     if len(rest) == 1:
         raise ValueError(f"when? write for example: {verb} {rest[0]} at 60s")
     if rest[1] != "at":
@@ -158,7 +159,23 @@ def _parse(words: list[str], names: TargetNames) -> FaultCommand:
     lasts_ns, options = _lasts_ns(verb, clauses), _options(verb, clauses)
     if options.period_ns and (lasts_ns or 0) > MAX_CYCLES * options.period_ns:
         raise ValueError(f"a link flaps at most {MAX_CYCLES:,} times; make 'every' longer")
-    return FaultCommand(verb, target.text, at_ns, lasts_ns, options)
+    return FaultCommand(verb, target, at_ns, lasts_ns, options)
+
+
+def _check_target(verb: str, text: str, names: TargetNames) -> str:
+    """Return the full name of a target. A leader alias is kept, if it is valid for some leader."""
+    alias = names.leader_alias_in(text)
+    if alias is None:
+        return resolve_target(verb, text, names).text
+    errors = []
+    for host in names.leaders[alias]:
+        try:
+            resolve_target(verb, text.replace(alias, host), names)
+        except ValueError as error:
+            errors.append(re.sub(rf"\b{re.escape(host)}\b", alias, str(error)))
+        else:
+            return text
+    raise ValueError(errors[0])
 
 
 def _example(verb: str, sort: Sort) -> str:

@@ -24,6 +24,7 @@ from sengu.models.application.application import Application
 from sengu.models.application.call import Call
 from sengu.models.application.pool import Pool
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.assembly.faults.kinds import resolve_target
 from sengu.models.assembly.faults.targets import TargetNames
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.store import Store
@@ -37,6 +38,8 @@ REST_NS: Final = 60 * NS_PER_S
 
 _RESTART_NS: Final = 600 * NS_PER_S
 """Chosen: the time allowed for a server to stop, start and catch up."""
+
+_ELECTION_POLL_NS: Final = NS_PER_S // 10
 
 
 @dataclass(frozen=True)
@@ -240,11 +243,47 @@ def _trace_calls(world: World) -> None:
 def inject_faults(trial: Trial) -> Trial:
     """Schedule the trial's faults, and run it to its end."""
     world = trial.world
-    for fault in trial.config.faults:
-        at_ns = trial.start_ns + fault.at_ns
-        replace(fault, at_ns=at_ns).schedule(world.board, world.targets)
+    faults, names = [*trial.config.faults], world.targets.names
+    aliases = [names.leader_alias_in(fault.target) for fault in faults]
+    for fault, alias in zip(faults, aliases, strict=True):
+        if alias is None:
+            _schedule(trial, fault)
+    for index in sorted(range(len(faults)), key=lambda index: faults[index].at_ns):
+        if alias := aliases[index]:
+            faults[index] = _schedule_on_leader(trial, faults[index], alias)
+    if any(aliases):
+        trial = replace(trial, config=replace(trial.config, faults=tuple(faults)))
     world.kernel.run_until(trial.end_ns)
     trial.recorder.close()
     for meter in trial.servers.values():
         meter.close()
     return trial
+
+
+def _schedule(trial: Trial, fault: FaultCommand) -> None:
+    at_ns = trial.start_ns + fault.at_ns
+    replace(fault, at_ns=at_ns).schedule(trial.world.board, trial.world.targets)
+
+
+def _schedule_on_leader(trial: Trial, fault: FaultCommand, alias: str) -> FaultCommand:
+    """Run until a fault is due and the cluster has a leader, and schedule the fault on that host.
+
+    Returns the fault with its actual target and time. It is returned unchanged, and not injected,
+    if no leader is elected or the leader is the other end of the link to cut.
+    """
+    kernel, targets = trial.world.kernel, trial.world.targets
+    due_ns = at_ns = max(trial.start_ns + fault.at_ns, kernel.now)
+    while at_ns < trial.end_ns:
+        kernel.run_until(at_ns)
+        if host := targets.leaders[alias].current():
+            try:
+                target = resolve_target(
+                    fault.kind, fault.target.replace(alias, host), targets.names
+                )
+            except ValueError:
+                break
+            fault = replace(fault, target=target.text, at_ns=at_ns - trial.start_ns)
+            _schedule(trial, fault)
+            break
+        at_ns += max(_ELECTION_POLL_NS, (at_ns - due_ns) // 100)
+    return fault

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import cache, partial
 from itertools import combinations
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 
 from sengu.experiments.simulation.world.applications import build_instances, connect
 from sengu.experiments.simulation.world.callees import Callees
@@ -25,7 +25,8 @@ from sengu.experiments.simulation.world.service_state import ServiceState
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.assembly.faults.targets import PodOperations, Targets
+from sengu.models.assembly.design.links import declared_links
+from sengu.models.assembly.faults.targets import LeaderAlias, PodOperations, Targets
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.hosts.ground import PUBLIC, Infrastructure
 from sengu.models.base.people.on_call import ABOUT_THE_MASTER
@@ -34,6 +35,7 @@ from sengu.models.base.stores.fronts import BuildContext, WrittenAddress
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.base.stores.store import Clusters, Store
 from sengu.models.consul.cluster import ConsulCluster
+from sengu.models.names.manual_entries import build_local_resolvers, write_manual_entries
 from sengu.models.names.names import Names, build_names
 from sengu.models.script.code import function_of, missing
 from sengu.models.script.script import Script
@@ -156,6 +158,12 @@ def _build_directory(ground: Infrastructure, context: BuildContext) -> Directory
     names = _build_names(ground, context.clusters.get("consul"))
     stores = sorted(context.stores.items())
     written = {name: WrittenAddress(ground.kernel, store) for name, store in stores}
+    if (manual := ground.design.hosts_file) is not None:
+        hosts = ground.design.hosts
+        names = names or build_local_resolvers(
+            manual, ground.hosts, lambda host: hosts[host].address
+        )
+        write_manual_entries(manual, names, written)
     for block, start in FRONTS.items():
         if getattr(ground.design, block):
             context.fronts[block] = start(ground, context)
@@ -164,6 +172,8 @@ def _build_directory(ground: Infrastructure, context: BuildContext) -> Directory
 
 def _settle(world: World) -> World:
     """Propagate the initial state, and clear the trace records that this produces."""
+    for link in declared_links(world.service.design):
+        world.network.route(*link)
     world.kernel.settle()
     world.network.prune_unused_paths(shared_hosts=[PUBLIC])
     world.trace.records.clear()
@@ -211,7 +221,25 @@ def _build_targets(
         switchovers=switchovers,
         pods=pods,
         members=members,
+        leaders=_leader_aliases(ground.design, built),
     )
+
+
+def _leader_aliases(design: DesignSpec, built: Sequence[World]) -> dict[str, LeaderAlias]:
+    """Return the aliases ``consul-leader`` and ``etcd-leader``, for the clusters that exist."""
+
+    def find_leader(block: Literal["consul", "etcd"]) -> str | None:
+        leader = built[0].clusters[block].leader
+        return None if leader is None else leader.process.host.name
+
+    aliases = {}
+    if design.consul is not None:
+        hosts = tuple(design.consul.servers)
+        aliases["consul-leader"] = LeaderAlias(hosts, partial(find_leader, "consul"))
+    if design.etcd is not None:
+        hosts = tuple(design.etcd.members)
+        aliases["etcd-leader"] = LeaderAlias(hosts, partial(find_leader, "etcd"))
+    return aliases
 
 
 def _build_names(ground: Infrastructure, consul: ConsulCluster | None) -> Names | None:

@@ -42,6 +42,7 @@ class Answer(NamedTuple):
     hosts: tuple[str, ...] = ()
     shares: tuple[float, ...] = ()
     wait_ns: int = 0
+    is_ordered: bool = False
 
 
 class Directory:
@@ -89,17 +90,21 @@ class Directory:
         proxy: LeadingProxy = proxies.near(store.name, process.host.name)
         return proxy
 
-    def name_of(self, target: str, lookup: str | None) -> str:
+    def name_of(self, target: str, resolver: str, lookup: str | None) -> str:
         """Return the name under which a store or an application is looked up."""
         if lookup is not None:
             return lookup
+        if resolver == "system" and self.design.has_hosts_entry(target):
+            return target
         service = self.design.service_of(target)
         assert service is not None and self.design.consul is not None
         return self.design.consul.dns_name_of(service)
 
     def master_name(self, store: str, use: StoreUseSpec) -> str:
         """Return the name that an instance looks up to find the master of a store."""
-        return store if use.resolver == "endpoint" else self.name_of(store, use.lookup)
+        return (
+            store if use.resolver == "endpoint" else self.name_of(store, use.resolver, use.lookup)
+        )
 
     def look_up(
         self, resolver: str, name: str, process: Process, runtime: Runtime = "libc"
@@ -113,7 +118,7 @@ class Directory:
 
         def by_library() -> Answer:
             answer = cached.answer
-            return Answer(answer.addresses, answer.shares, answer.wait_ns)
+            return Answer(answer.addresses, answer.shares, answer.wait_ns, answer.is_ordered)
 
         return by_library
 
@@ -303,15 +308,17 @@ class Directory:
             return passed_on(
                 self.proxies.near(call.haproxy, process.host.name), self.applications[callee]
             )
-        name = self.name_of(callee, call.lookup)
+        name = self.name_of(callee, call.resolver, call.lookup)
         answer = self.look_up(call.resolver, name, process, call.runtime)
         by_host = {instance.process.host.name: instance for instance in self.applications[callee]}
 
         def resolve() -> tuple[Addressed, ...]:
-            hosts, shares, _ = answer()
+            hosts, shares, _, is_ordered = answer()
             pairs = zip(hosts, shares, strict=True)
             return tuple(
-                Addressed(by_host[host], share) for host, share in pairs if host in by_host
+                Addressed(by_host[host], share, None, is_ordered)
+                for host, share in pairs
+                if host in by_host
             )
 
         return resolve
@@ -418,6 +425,8 @@ def published_names(
                 if use.resolver not in ("consul", "system", "endpoint"):
                     continue
                 dns_name = directory.master_name(store, use)
+                if use.resolver == "system" and design.has_hosts_entry(dns_name):
+                    continue  # nothing publishes a hand-written entry
                 lookup = directory.look_up(use.resolver, dns_name, instance.process)
                 clients.setdefault(dns_name, []).append((instance, lookup))
                 store_of[dns_name] = stores[store]

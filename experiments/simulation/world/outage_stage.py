@@ -144,7 +144,7 @@ class OutageStage(Entity):
         targets = [target for target in call.shares if target.share > 0.0]
         if sum(target.share for target in targets) < _ALL:
             yield Blocker("publish", caller)
-        for backend, _, proxy in targets:
+        for backend, _, proxy, _ in targets:
             hops = [hop for hop in (call.process, proxy, backend.process) if hop is not None]
             broken = [
                 Blocker(stage, caller, receiver)

@@ -73,9 +73,7 @@ class ServiceState(Entity):
     def shares(self) -> Mapping[str, float]:
         """The share of successful requests of each application; 0 if no instance can serve.
 
-        Requests are spread evenly over the instances. The implicit load balancer removes an
-        instance that is dead, or unreachable for public traffic. A hung instance still gets
-        requests, which fail.
+        Instances count by their :attr:`Application.request_weight`.
         """
         shares = {name: _share_of(group) for name, group in self.applications.items()}
         return MappingProxyType(shares)
@@ -128,8 +126,9 @@ class ServiceState(Entity):
 
 
 def _share_of(group: tuple[Application, ...]) -> float:
-    shares = [instance.success_share for instance in group if instance.is_asked]
-    return sum(shares) / len(shares) if shares else 0.0
+    in_rotation = [instance for instance in group if instance.is_asked]
+    served = sum(instance.request_weight * instance.success_share for instance in in_rotation)
+    return served / sum(instance.request_weight for instance in in_rotation) if served else 0.0
 
 
 def _written_servers(pools: tuple[Pool, ...]) -> set[Server]:

@@ -34,6 +34,7 @@ from sengu.models.postgresql.spec import PostgresqlSpec
 from sengu.models.proxysql.spec import ProxySqlSpec
 from sengu.models.redis.spec import RedisGroupSpec
 from sengu.models.redis_cluster.spec import RedisClusterSpec
+from sengu.models.resolver.spec import HostsFileSpec
 from sengu.models.script.blocks import AddressSpec, Scripts
 from sengu.models.sentinel.spec import SentinelSpec
 from sengu.models.vip_manager.spec import VipManagerSpec
@@ -58,6 +59,11 @@ class DesignSpec(StrictModel):
         "postgres": "postgresql",
         "valkey": "Valkey is not simulated; redis comes nearest",
     }
+    unknown_key_hint: ClassVar[str] = (
+        "the supported systems are redis, sentinel, redis-cluster, mysql, mysqlfailover, "
+        "orchestrator, group-replication, galera, postgresql, patroni, cloudnative-pg, etcd, "
+        "kubernetes, consul, haproxy, mysql-router, proxysql, keepalived, endpoint and vip-manager"
+    )
     title: str
     """One line; `sengu list` shows it."""
     description: str = ""
@@ -100,6 +106,8 @@ class DesignSpec(StrictModel):
     """One Consul cluster, with an agent on every host."""
     names: NamesSpec | None = None
     """How names get from Consul to the programs; needs `consul`."""
+    hosts_file: HostsFileSpec | None = None
+    """Hand-written lines of `/etc/hosts`."""
     haproxy: dict[Name, HaproxySpec] = Field(default={})
     """HAProxy between the applications and what they use."""
     mysql_router: dict[Name, MySqlRouterSpec] = Field(default={})
@@ -199,6 +207,10 @@ class DesignSpec(StrictModel):
         """Return the processes of some systems, such as ``redis@a01``, sorted."""
         found = (one for one in self.programs() if one.system in systems)
         return tuple(sorted(f"{one.process}@{one.host}" for one in found))
+
+    def has_hosts_entry(self, name: str) -> bool:
+        """Return whether the hand-written hosts file has a line for this name."""
+        return self.hosts_file is not None and name in self.hosts_file.entries
 
     def service_of(self, name: str) -> str | None:
         """Return the Consul service under which a store or application is registered, if any."""

@@ -111,6 +111,9 @@ FAULT_KINDS: Final[dict[str, FaultKind]] = {kind.name: kind for kind in _KINDS}
 POD_KINDS: Final = ("drain", "evict")
 """The kinds that apply only to hosts that are Kubernetes pods."""
 
+_HOST_EQUIVALENTS: Final = {"kill": "down", "restart": "reboot"}
+"""The kinds that apply only to a process, each with its equivalent for a host."""
+
 
 def check_options(kind: str, options: FaultOptions) -> None:
     """Raise ValueError if an option does not apply to this kind, or a required one is missing."""
@@ -135,6 +138,8 @@ def resolve_target(kind: str, text: str, names: TargetNames) -> Target:
         examples = [f", or cut {text}-{peer}" for peer in sorted(peers) if peer != text]
         advice = f"isolate {text} to cut it off from all others{''.join(examples[:1])}"
         raise ValueError(f"'{text}' is only one end of a link; write {advice}")
+    if kind in _HOST_EQUIVALENTS and (host := names.also.get(text, text)) in names.site_of:
+        _require_process(kind, host, names)
     target = names.resolve(text, tuple(fault_kind.rows))
     if fault_kind.programs and names.program_of(target.text) not in fault_kind.programs:
         programs = " or ".join(dict.fromkeys(fault_kind.programs))
@@ -152,6 +157,16 @@ def resolve_target(kind: str, text: str, names: TargetNames) -> Target:
             f"for a single switchover, write switchover {target.text}"
         )
     return target
+
+
+def _require_process(kind: str, host: str, names: TargetNames) -> None:
+    """Raise ValueError with the command for the whole host, unless a process has its name too."""
+    if any(process.partition("@")[0] == host for process in names.processes):
+        return
+    local = [process for process in names.processes if process.endswith(f"@{host}")]
+    example = f", or name a process, as in {kind} {local[0]}" if local else ""
+    advice = f"write {_HOST_EQUIVALENTS[kind]} {host}{example}"
+    raise ValueError(f"'{host}' is a host, not a process; {advice}")
 
 
 def target_host(kind: str, text: str, targets: Targets) -> Host:

@@ -56,6 +56,7 @@ class TargetNames:
         runs: The program of each process.
         pods: The hosts that are Kubernetes pods.
         members: The hosts of each data store.
+        leaders: The hosts that each leader alias, such as ``consul-leader``, can refer to.
     """
 
     site_of: Mapping[str, str]
@@ -66,6 +67,13 @@ class TargetNames:
     runs: Mapping[str, str] = field(default_factory=dict)
     pods: tuple[str, ...] = ()
     members: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    leaders: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+
+    def leader_alias_in(self, text: str) -> str | None:
+        """Return the leader alias that a target uses, unless a host or process has that name."""
+        names = (*self.ends, *self.also, *self.processes, *self.stores)
+        aliases = (alias for alias in self.leaders if alias in text)
+        return next((alias for alias in aliases if all(alias not in name for name in names)), None)
 
     def runs_in_pods(self, store: str) -> bool:
         """Return whether all servers of a data store run in pods."""
@@ -109,6 +117,10 @@ class TargetNames:
         for sort, label in _LABELS.items():
             if sort not in sorts and self._find(text, sort) is not None:
                 raise ValueError(f"'{text}' is a {label}, not a {wanted}")
+        if "leader" in text and self.leaders:
+            aliases = " or ".join(self.leaders)
+            hint = f"in --fault, the host of the leader is {aliases}"
+            raise ValueError(f"unknown {wanted} '{text}'; {hint}")
         known = self._known_names(sorts)
         # List hosts and sites first: they are the likeliest targets.
         places = tuple(sort for sort in sorts if sort in ("host", "site"))
@@ -190,6 +202,13 @@ class TargetNames:
         return known
 
 
+class LeaderAlias(NamedTuple):
+    """The hosts that can lead a cluster, and a function that returns the current leader, if any."""
+
+    candidates: tuple[str, ...]
+    current: Callable[[], str | None]
+
+
 class PodOperations(NamedTuple):
     """The pods of a world, and the operations on them that depend on its data stores.
 
@@ -229,6 +248,7 @@ class Targets:
     switchovers: Mapping[str, Callable[[bool], object]] = field(default_factory=dict)
     pods: PodOperations = field(default_factory=PodOperations)
     members: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    leaders: Mapping[str, LeaderAlias] = field(default_factory=dict)
 
     @property
     def names(self) -> TargetNames:
@@ -237,7 +257,10 @@ class Targets:
         stores = tuple(sorted({*self.switchovers, *swapped}))
         runs = {name: process.runs for name, process in self.processes.items()}
         site_of, pods = self.network.site_of, self.pods.names
-        return TargetNames(site_of, processes, stores, self.also, swapped, runs, pods, self.members)
+        leaders = {alias: leader.candidates for alias, leader in self.leaders.items()}
+        return TargetNames(
+            site_of, processes, stores, self.also, swapped, runs, pods, self.members, leaders
+        )
 
     def processes_on(self, host: Host) -> list[Process]:
         """Return the processes of a host, sorted by name."""

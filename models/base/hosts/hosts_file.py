@@ -22,6 +22,8 @@ class HostsFile(Entity):
     """
 
     lines: tuple[tuple[str, tuple[str, ...]], ...] = state(())
+    manual_lines: tuple[tuple[str, tuple[str, ...]], ...] = state(())
+    """Hand-written lines, which come before the generated ``lines``."""
     _entries: Final[dict[str, HostsEntry]]
 
     def __init__(self, kernel: Kernel, host: str) -> None:
@@ -34,10 +36,14 @@ class HostsFile(Entity):
         self.lines = lines
         return changed
 
+    def write_manual(self, lines: tuple[tuple[str, tuple[str, ...]], ...]) -> None:
+        """Replace the hand-written lines."""
+        self.manual_lines = lines
+
     @computed
     def by_name(self) -> Mapping[str, tuple[str, ...]]:
         """The addresses of each name (in small letters), in the order of the file."""
-        return addresses_by_name(self.lines)
+        return addresses_by_name(self.manual_lines + self.lines)
 
     def addresses(self, name: str) -> tuple[str, ...]:
         """Return the addresses of a name on all its lines, from the top; () if it has none."""

@@ -71,6 +71,8 @@ class StrictModel(BaseModel):
     kind: ClassVar[str] = ""
     other_names: ClassVar[Mapping[str, str]] = {}
     """What people may write for a key, and the key that they mean, or a sentence about it."""
+    unknown_key_hint: ClassVar[str] = ""
+    """The hint for an unknown key that resembles no known one, instead of a list of all keys."""
     units: ClassVar[Mapping[str, str]] = {}
     """The keys whose number needs no unit, and the one in which their program counts."""
     short_form: ClassVar[tuple[str, ...] | None] = None

@@ -207,6 +207,7 @@ vrrp_instance one {
   virtual_router_id 51
   priority 150
   advert_int 2
+  higher_prio_send_advert
   nopreempt
   virtual_ipaddress { 192.0.2.9 }
   track_script { alive }

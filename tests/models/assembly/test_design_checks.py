@@ -179,7 +179,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("a data store is called 'jobs' too", ("redis.jobs={master: web01, replicas: []}",)),
     ("it depends on nothing", ("applications.x={instances: {x1: db01}, stores: {}}",)),
     ("unknown data store 'x'; there is", (f"{STORES}.x={USE}fixed}}",)),
-    ("resolver 'system' needs a names block", ("names=null",)),
+    ("resolver 'system' needs a hosts-file entry", ("names=null",)),
     ("resolver 'sentinel' needs a sentinel block", (f"{STORES}.shop-db={USE}sentinel}}",)),
     ("no HAProxy listens as 'x'", (f"{STORES}.shop-db={USE}fixed, haproxy: x}}",)),
     (
@@ -199,9 +199,14 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
         "'shop-db-writes' does not run on",
         (f"{STORES}.shop-db={USE}keepalived, haproxy: shop-db-writes}}",),
     ),
+    ("set names.resolver.multi", ("hosts-file.multi=yes",)),
+    ("unknown application or data store 'x'", ("hosts-file.entries.x=[web01]",)),
+    ("'api' does not run on 'db01'", ("hosts-file.entries.api=[api01, db01]",)),
+    ("must be its master, web01", ("hosts-file.entries.sessions=[web02, web01]",)),
+    ("'jobs' is another service than 'api'", ("applications.shop.calls.api.lookup=jobs",)),
     ("no application 'x' to call", ("applications.shop.calls.x={resolver: consul}",)),
     (
-        "resolver 'system' needs a names block",
+        "resolver 'system' needs a hosts-file entry",
         (
             "names=null",
             f"{STORES}={{sessions: {USE}hosts}}}}",
@@ -341,3 +346,14 @@ def test_a_system_beside_it_breaks_no_design(design: str) -> None:
             programs = (one for one in both.programs() if one.system.selector)
             placed = {f"{one.process}@{one.host}" for one in programs}
             assert placed <= {*world.processes}, "kinds.py builds no such system"
+
+
+def test_an_unknown_system_lists_the_supported_ones() -> None:
+    """If this fails, `mongodb:` is refused without saying what can be simulated."""
+    text = "hosts: [a]\nmongodb: {shop: [a]}\napplications: {app: [a]}\n"
+    with pytest.raises(SpecError, match="the supported systems are redis, sentinel") as error:
+        parse_spec(text, "x.yaml", DesignSpec)
+    general = {"title", "description", "provenance", "hosts", "network", "names", "hosts_file"}
+    general |= {"applications", "address", "scripts", "operator"}
+    for block in DesignSpec.model_fields.keys() - general:
+        assert block.replace("_", "-") in str(error.value)

@@ -194,7 +194,7 @@ applications:
   shop:
     instances: {shop: web}
     calls: {api: {resolver: fixed, haproxy: api, request-rate: 10/s}}
-  api: {instances: {a1: api1, a2: api2}, traffic: internal, down-below: 0.1}
+  api: {instances: {a1: api1, a2: api2}, traffic: internal}
 """
 
 

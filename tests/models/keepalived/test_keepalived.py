@@ -198,3 +198,32 @@ def test_a_script_without_an_answer_fails_when_its_time_is_up() -> None:
         trial = tried("hang redis@db1 at 10s for 1min", until_s=40.0, sets=sets)
         taken_s.append(entered(trial, "MASTER")[0][0])
     assert 8.9 < taken_s[1] - taken_s[0] < 10.1
+
+
+@pytest.mark.parametrize(
+    ("target", "option", "is_stale"),
+    [("lb1", "no", True), ("keepalived@lb1", "no", False), ("lb1", "yes", False)],
+)
+def test_only_a_paused_machine_leaves_stale_arp_entries(
+    target: str, option: str, is_stale: bool
+) -> None:
+    """If this fails, a paused machine reads advertisements that it never received.
+
+    Measured on 2.2.7 with the master stopped for 5 to 6 s, four trials of each case.
+    """
+    sets = (f"keepalived.shop-address.higher-prio-send-advert={option}",)
+    for number in range(4):
+        trial = tried(f"hang {target} at 10s for 5s", until_s=25.0, replication=number, sets=sets)
+        (address,) = trial.world.fronts["keepalived"].values()
+        assert holders(trial) == ["lb1"]
+        assert {entry.known.host for entry in address.entries.values()} == {
+            "lb2" if is_stale else "lb1"
+        }
+
+
+@pytest.mark.parametrize(("target", "takeovers"), [("lb2", 1), ("keepalived@lb2", 0)])
+def test_a_paused_backup_machine_claims_the_address(target: str, takeovers: int) -> None:
+    """If this fails, a paused backup hears the master, or keeps the address afterwards."""
+    trial = tried(f"hang {target} at 10s for 5s", until_s=30.0)
+    assert len(entered(trial, "MASTER")) == takeovers
+    assert holders(trial) == ["lb1"]

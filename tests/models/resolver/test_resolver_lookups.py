@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from sengu.models.resolver.runtimes import Runtime
+from sengu.models.resolver.system_resolver import NameAnswer
 from sengu.sim.clock import from_seconds
 from sengu.sim.distributions import Fixed
 from tests.support.names_worlds import NamesWorld
@@ -39,7 +40,7 @@ def test_a_closed_port_is_told_at_once_and_silence_costs_10_s() -> None:
     world = _world()
     resolver = world.names.resolver("d")
     world.process("dnsmasq@d").stop()
-    assert resolver.answer(REDIS) == ("try-again", (), (), 0)
+    assert resolver.answer(REDIS) == NameAnswer("try-again", wait_ns=0)
     world = _world()
     world.process("dnsmasq@d").hang()
     assert world.names.resolver("d").answer(REDIS).wait_ns == from_seconds(10)
@@ -54,7 +55,7 @@ def test_servfail_is_told_at_once() -> None:
     for host in "ab":
         world.process(f"consul@{host}").stop()
     world.run(60.0)
-    assert world.names.resolver("d").answer(REDIS) == ("try-again", (), (), 0)
+    assert world.names.resolver("d").answer(REDIS) == NameAnswer("try-again", wait_ns=0)
 
 
 def test_an_agent_that_is_gone_is_silence_behind_dnsmasq() -> None:
