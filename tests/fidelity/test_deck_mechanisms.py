@@ -92,7 +92,7 @@ def _answers(replication: int) -> Counter[tuple[str, ...]]:
     held: Counter[tuple[str, ...]] = Counter()
 
     def attach(begun: Trial) -> None:
-        consul, designed = begun.world.consul, begun.order.design.consul
+        consul, designed = begun.world.consul, begun.config.design.consul
         assert consul is not None and designed is not None
         name = designed.dns_name_of("foo-redis")
         meter = StateMeter(

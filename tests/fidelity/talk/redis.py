@@ -88,7 +88,7 @@ def answers(command: Command, n: int) -> Held[tuple[str, ...]]:
 
 def _run(command: Command, replication: int, held: list[Held[tuple[str, ...]]]) -> None:
     def attach(begun: Trial) -> None:
-        consul, designed = begun.world.consul, begun.order.design.consul
+        consul, designed = begun.world.consul, begun.config.design.consul
         assert consul is not None and designed is not None
         name = designed.dns_name_of("foo-redis")
 
