@@ -104,7 +104,10 @@ BAD = [
     ("kill redis@a01 at -5s", "'at': \"-5s\" is negative; a duration is 0s or longer"),
     ("kill redsi@a01 at 60s", "unknown process 'redsi@a01'; did you mean 'redis@a01'?"),
     ("kill redis at 60s", "'redis' could be redis@a01 or redis@a02; write which one"),
-    ("kill a01 at 60s", "'a01' is a host, not a process"),
+    (
+        "kill a01 at 60s",
+        "'a01' is a host, not a process; write down a01, or name a process, as in kill mysql@a01",
+    ),
     ("kill a01-a02 at 60s", "'a01-a02' is a pair of hosts or sites, not a process"),
     ("down a03 at 60s", "unknown process, host or site 'a03'; did you mean 'a02'?"),
     ("hang east at 60s", "'east' is a site, not a process or host"),
