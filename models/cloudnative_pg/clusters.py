@@ -163,7 +163,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
             return "fail over" if unready and self._is_certain and not self._holds_back else ""
         if not self.target:
             # They must have ended, or the old primary could still be heard.
-            return "" if any(one.receiver.life for one in self.heirs) else "choose"
+            return "" if any(one.receiver.primary_incarnation for one in self.heirs) else "choose"
         target = self.pods[self.target]
         if target.ready:
             return ""

@@ -172,7 +172,7 @@ class Instance(Entity):
         """Wait for the lease; older versions wait only for ``waitForWalReceiverDown``."""
         holder = self.cluster.holder
         if not HAS_PRIMARY_LEASE.holds(self.cluster.spec.version):
-            return "" if self.server.receiver.life else "take over"
+            return "" if self.server.receiver.primary_incarnation else "take over"
         if holder in (None, self):
             return "take over"
         return "wait for lease" if holder.renews else "claim"

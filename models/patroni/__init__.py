@@ -1,1 +1,1 @@
-"""Patroni: who is the primary of a PostgreSQL cluster, decided by a key in a DCS."""
+"""Patroni: elects the primary of a PostgreSQL cluster with a leader key in a DCS."""

@@ -1,7 +1,7 @@
-"""The second thread of Patroni, for what takes long: starts, promotions, ``pg_rewind``.
+"""Patroni's background thread for long actions: starts, promotions and ``pg_rewind``.
 
-Source: ``async_executor.py``. The loop holds a lock during each cycle. So what runs here begins
-when that cycle is over, and counts as finished only when the cycle at that moment is over too.
+Source: ``async_executor.py``. The HA loop holds a lock during each cycle. An action therefore
+starts only after the current cycle, and is marked finished only after the cycle in which it ends.
 """
 
 from __future__ import annotations
@@ -15,9 +15,9 @@ from sengu.sim.state import Entity, state
 
 
 class AsyncExecutor(Entity):
-    """Patroni's executor of one long action in the background.
+    """Runs one long action at a time in the background.
 
-    ``action`` is what it does now, empty while it is idle. ``wake_up`` begins a cycle.
+    ``action`` names the current action, and is empty while idle. ``wake_up`` starts a cycle.
     """
 
     thread: Final[Thread]
@@ -37,11 +37,11 @@ class AsyncExecutor(Entity):
         self.locked = True
 
     def release(self) -> None:
-        """Give the lock back."""
+        """Release the lock."""
         self.locked = False
 
     def try_run(self, action: str, work: Work[bool | None]) -> bool:
-        """Begin ``work``, unless something runs; if it returns a yes or no, a cycle follows."""
+        """Start ``work`` unless busy. A result other than None wakes the HA loop afterwards."""
         if self.action:
             work.close()
             return False
@@ -60,11 +60,11 @@ class AsyncExecutor(Entity):
             self.wake_up()
 
     def cancel(self) -> None:
-        """Give up what runs."""
+        """Cancel the current action."""
         self.thread.stop()
         self.action = ""
 
     def stop(self) -> None:
-        """Forget everything: the process is gone."""
+        """Reset all state after the process has died."""
         self.thread.stop()
         self.action, self.locked = "", False

@@ -13,36 +13,37 @@ from sengu.models.base.stores.dcs import Items, find
 
 
 class Sync(NamedTuple):
-    """The key ``sync``: who may take over without a loss. An empty ``leader``: not in force.
+    """The ``sync`` key: the members that can be promoted without data loss.
 
-    ``quorum``: so many others of them must agree that one has everything.
+    An empty ``leader`` means that synchronous mode is inactive. ``quorum`` is the number of other
+    listed members that must confirm that a candidate is up to date.
     """
 
     leader: str = ""
     standbys: tuple[str, ...] = ()
     quorum: int = 0
 
-    def names(self, member: str) -> bool:
-        """Whether that member is the leader it names, or one of the synchronous standbys."""
+    def includes(self, member: str) -> bool:
+        """Return whether the member is the leader or one of the synchronous standbys."""
         return member == self.leader or member in self.standbys
 
 
 class Status(NamedTuple):
-    """The key ``status``, which the leader writes in each cycle: how far its log was."""
+    """The ``status`` key: the leader's WAL position, written in each cycle."""
 
     position: float = 0.0
     timeline: int = 0
 
 
 class Switchover(NamedTuple):
-    """The key ``failover``: somebody wants another leader. Both names may be empty."""
+    """The ``failover`` key: a request to change the leader. Either name may be empty."""
 
     leader: str = ""
     candidate: str = ""
 
 
 class Member(NamedTuple):
-    """The key of a member, which goes with its session."""
+    """A member's key, which expires with its session."""
 
     phase: str
     role: str
@@ -51,7 +52,7 @@ class Member(NamedTuple):
 
 
 class Cluster(NamedTuple):
-    """One reading of all keys. ``leader`` is empty if nobody holds the key."""
+    """A snapshot of all keys. ``leader`` is empty if nobody holds the leader key."""
 
     leader: str = ""
     members: Mapping[str, Member] = {}
@@ -64,8 +65,8 @@ class Cluster(NamedTuple):
 _MEMBERS: Final = "members/"
 
 
-class _Told:
-    """Items by which tuple they are, whatever it holds."""
+class _ByIdentity:
+    """A cache key that compares items by identity instead of by value."""
 
     __slots__ = ("items",)
 
@@ -73,7 +74,7 @@ class _Told:
         self.items = items
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, _Told) and other.items is self.items
+        return isinstance(other, _ByIdentity) and other.items is self.items
 
     def __hash__(self) -> int:
         return id(self.items)
@@ -81,20 +82,20 @@ class _Told:
 
 def read_cluster(items: Items) -> Cluster:
     """Parse the DCS keys. All members see the same ones, so the result is cached."""
-    return _read(_Told(items))
+    return _read(_ByIdentity(items))
 
 
 @lru_cache(maxsize=16)
-def _read(told: _Told) -> Cluster:
-    items = told.items
-    held = {item.key: item.value for item in items}
-    leader, sync = held.get("leader", ""), held.get("sync", Sync())
-    status, switchover = held.get("status", Status()), held.get("failover")
+def _read(snapshot: _ByIdentity) -> Cluster:
+    items = snapshot.items
+    values = {item.key: item.value for item in items}
+    leader, sync = values.get("leader", ""), values.get("sync", Sync())
+    status, switchover = values.get("status", Status()), values.get("failover")
     assert isinstance(leader, str) and isinstance(sync, Sync) and isinstance(status, Status)
     assert switchover is None or isinstance(switchover, Switchover)
     members = {
         key.removeprefix(_MEMBERS): value
-        for key, value in held.items()
+        for key, value in values.items()
         if key.startswith(_MEMBERS) and isinstance(value, Member)
     }
     sync_item = find(items, "sync")

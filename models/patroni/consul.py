@@ -1,15 +1,15 @@
-"""Consul as Patroni keeps its cluster in it: a session, the leader's key, and what they cost.
+"""Patroni's Consul backend: the session, the leader key, and the time of each request.
 
-Source: ``dcs/consul.py`` of Patroni 3.0.2 and 4.1.5, which do not differ here. Patroni asks the
-agent on its own host:
+Source: ``dcs/consul.py`` of Patroni 3.0.2 and 4.1.5, which do not differ here. Patroni talks to the
+agent on its own host.
 
-* **A session has half the ttl, and Consul ends it after twice that time**, so it lives for the ttl.
-* No health check ends a session: Patroni's ``checks`` is empty by default.
-* The lock delay, for which nobody can take the key of a session that has ended, is 1 ms.
-* One request may take a third of ``retry_timeout``, and is then tried again.
+- **The session TTL is half the ttl, and Consul expires it after twice that**, so it lasts one ttl.
+- Health checks never invalidate a session: Patroni's ``checks`` is empty by default.
+- The lock delay, during which the key of an expired session cannot be acquired, is 1 ms.
+- Each request times out after a third of ``retry_timeout``, and is then retried.
 
-Simplified: a read and a renewal take as long as a write. Patroni hears of every change at once,
-where the real one waits for changes of the leader's key only.
+Simplifications: reads and renewals take as long as writes. Patroni sees every change immediately,
+whereas the real one watches only the leader key.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Wait, Work
 from sengu.models.base.stores.dcs import ConsulApi, Items, find
 from sengu.models.base.stores.leased_keys import LeasedKeys
-from sengu.models.patroni.dcs import LEADER, AskAgain, Dcs, DcsError, Retry
+from sengu.models.patroni.dcs import LEADER, Dcs, DcsError, Retry, RetryableError
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.state import hidden, state
 from sengu.sim.watch import Watch
@@ -30,13 +30,13 @@ T = TypeVar("T")
 
 
 class ConsulDcs(Dcs):
-    """The store as the Patroni of ``process`` has it."""
+    """The Consul client of one Patroni."""
 
     api: Final[ConsulApi]
     retry_timeout_ns: Final[int]
-    answer: tuple[int, int | None] = state((0, None))
-    last_heard: Items | None = state(None)
-    asked: int = hidden(0)
+    response: tuple[int, int | None] = state((0, None))
+    stale_items: Items | None = state(None)
+    request_count: int = hidden(0)
 
     def __init__(
         self,
@@ -53,101 +53,101 @@ class ConsulDcs(Dcs):
         self.api = api
         self.retry_timeout_ns = retry_timeout_ns
         path = f"{self.path}/hears"
-        Watch(self.kernel, path, lambda: self.api.works, self._hears_changed, initial=True)
+        Watch(self.kernel, path, lambda: self.api.works, self._on_connectivity_change, initial=True)
 
-    # Without asking ----------------------------------------------------------------------------
+    # Cached state ------------------------------------------------------------------------------
 
     @property
     def items(self) -> Items:
         """Its cached view of the DCS keys."""
-        return self.keys.items if self.last_heard is None else self.last_heard
+        return self.keys.items if self.stale_items is None else self.stale_items
 
-    def _hears_changed(self, hears: bool) -> None:
-        self.last_heard = None if hears else self.keys.items
+    def _on_connectivity_change(self, is_connected: bool) -> None:
+        self.stale_items = None if is_connected else self.keys.items
 
-    def _is_well(self) -> bool:
+    def _is_healthy(self) -> bool:
         return self.api.works
 
     @property
-    def outlook(self) -> Hashable:
+    def conditions(self) -> Hashable:
         """The state that decides whether a call succeeds."""
         return self.api.works
 
     # Requests ----------------------------------------------------------------------------------
 
-    def _ask(self, apply: Callable[[], T]) -> Work[T]:
-        """Return what Consul answers to one request; raises AskAgain if there is no answer."""
-        self.asked += 1
-        number, answers = self.asked, list[T]()
+    def _request(self, apply: Callable[[], T]) -> Work[T]:
+        """Send one request and return its result; raise RetryableError if there is no response."""
+        self.request_count += 1
+        number, results = self.request_count, list[T]()
 
         def done(status: int | None) -> None:
-            self.answer = number, status
+            self.response = number, status
 
-        self.api.write(lambda: answers.append(apply()), done)
+        self.api.write(lambda: results.append(apply()), done)
         limit_ns = self.kernel.now + self.retry_timeout_ns // 3
-        yield Wait(limit_ns, lambda: self.answer[0] == number)
-        if self.answer != (number, 200):
-            raise AskAgain
-        return answers[-1]
+        yield Wait(limit_ns, lambda: self.response[0] == number)
+        if self.response != (number, 200):
+            raise RetryableError
+        return results[-1]
 
-    def _persist(self, apply: Callable[[], T], retry: Retry | None = None) -> Work[T]:
-        """Ask until there is an answer; raises DcsError when the time is over."""
+    def _request_with_retry(self, apply: Callable[[], T], retry: Retry | None = None) -> Work[T]:
+        """Retry a request until it succeeds; raise DcsError at the deadline."""
         limits = retry or self._retry()
-        return (yield from limits.repeat(self.kernel, lambda: self._ask(apply)))
+        return (yield from limits.repeat(self.kernel, lambda: self._request(apply)))
 
     def _retry(self) -> Retry:
         draws = self.kernel.stream(self.path, "retry")
         return Retry(self.kernel.now, self.retry_timeout_ns, draws)
 
     def _write(self, key: str, apply: Callable[[], bool]) -> Work[bool]:
-        """Ask once; no answer is a no (``catch_consul_errors``)."""
+        """Send one request; return False if there is no response (``catch_consul_errors``)."""
         try:
-            return (yield from self._ask(apply))
-        except AskAgain:
+            return (yield from self._request(apply))
+        except RetryableError:
             return False
 
     # The session -------------------------------------------------------------------------------
 
     def _refresh(self, retry: Retry | None = None, *, force: bool = False) -> Work[None]:
-        """Renew the session, or get another if it is gone."""
+        """Renew the session, or create a new one if it has expired."""
         if not force and self.session and self.refreshed_ns + self.loop_wait_ns > self.kernel.now:
             return
 
         def renew() -> int:
-            kept = self.session and self.keys.renew(self.session)
-            return self.session if kept else self.keys.grant(self.ttl_ns, self.name)
+            renewed = self.session and self.keys.renew(self.session)
+            return self.session if renewed else self.keys.grant(self.ttl_ns, self.name)
 
-        self.session = yield from self._persist(renew, retry)
+        self.session = yield from self._request_with_retry(renew, retry)
         self.refreshed_ns = self.kernel.now
 
     # Keys --------------------------------------------------------------------------------------
 
     def get_cluster(self) -> Work[Items]:
-        """Return all keys; raises DcsError. Until then it goes by those that it knows."""
+        """Read all keys, or raise DcsError. ``seen`` keeps its old value during the request."""
         self.refreshed_ns = -1
         try:
-            self.seen = yield from self._persist(lambda: self.keys.items)
+            self.seen = yield from self._request_with_retry(lambda: self.keys.items)
         except DcsError:
             self.seen = ()
             raise
         return self.seen
 
     def attempt_to_acquire_leader(self) -> Work[bool]:
-        """Write the leader's key if there is none; raises DcsError."""
+        """Acquire the leader key if it is free; raise DcsError if Consul is unreachable."""
         retry = self._retry()
         yield from self._refresh(retry)
         if retry.stop_ns - self.kernel.now < NS_PER_S:
             raise DcsError
-        return (yield from self._persist(self._acquire, retry))
+        return (yield from self._request_with_retry(self._acquire, retry))
 
     def _acquire(self) -> bool:
-        """``PUT ?acquire=``: only for who has the key already, or if nobody has it."""
-        held = self.keys.get(LEADER)
-        free = held is None or held.session in (0, self.session)
+        """Apply ``PUT ?acquire=``, which succeeds if the key is free or held by this session."""
+        item = self.keys.get(LEADER)
+        free = item is None or item.session in (0, self.session)
         return free and self.keys.put(LEADER, self.name, self.session) is not None
 
     def update_leader(self) -> Work[bool]:
-        """Renew the session of the leader's key; raises DcsError."""
+        """Renew the session of the leader key; raise DcsError if Consul is unreachable."""
         retry = self._retry()
         yield from self._refresh(retry, force=True)
         leader = find(self.seen, LEADER)
@@ -158,11 +158,11 @@ class ConsulDcs(Dcs):
                     self.keys.delete(LEADER)
                 return self._acquire()
 
-            yield from self._persist(take_over, retry)
+            yield from self._request_with_retry(take_over, retry)
         return True
 
     def delete_leader(self) -> Work[bool]:
-        """Release the leader's key, if it is its own."""
+        """Release the leader key if this member holds it."""
         leader = find(self.seen, LEADER)
         if leader is None or leader.value != self.name:
             return False

@@ -1,10 +1,10 @@
-"""Patroni's interface to its distributed configuration store (DCS): etcd or Consul.
+"""Patroni's interface to its distributed configuration store (DCS).
 
-Patroni calls it a DCS, a distributed configuration store (``patroni/dcs/__init__.py``,
-``AbstractDCS``). Its client of each store, ``etcd3.py`` and ``consul.py``, has what differs.
+Source: ``AbstractDCS`` in ``patroni/dcs/__init__.py``. The backends are in ``etcd3.py``,
+``consul.py`` and ``kubernetes.py``.
 
-The calls that take time are work for Patroni's thread (``thread.py``). They last as long as the
-real client needs: a silent server costs its time-outs.
+Blocking calls are generators that run on Patroni's thread (``thread.py``). They take as long as in
+the real client, so an unresponsive server costs the full timeouts.
 """
 
 from __future__ import annotations
@@ -29,15 +29,15 @@ LEADER: Final = "leader"
 
 
 class DcsError(Exception):
-    """The store could not be asked in the time that there was (Patroni's ``DCSError``)."""
+    """The DCS did not respond before the deadline (Patroni's ``DCSError``)."""
 
 
-class AskAgain(Exception):
-    """The store has given up on a request; it may be asked again."""
+class RetryableError(Exception):
+    """A request failed, and may be retried."""
 
 
 class Retry:
-    """Until when Patroni tries a call again, and how long it waits in between.
+    """The deadline and backoff of a retried call.
 
     Source: ``Retry`` in Patroni's ``utils.py``, as ``dcs/etcd.py`` and ``dcs/consul.py`` use it.
     """
@@ -48,29 +48,29 @@ class Retry:
         self._delay_s = 0.1
 
     def next_wait_ns(self) -> int:
-        """Return the wait before the next try; the one after it is longer."""
+        """Return the delay before the next attempt, and increase the backoff."""
         wait_s = self._delay_s + self.draws.between(0, 81) / 100
         self._delay_s = min(2 * self._delay_s, 1.0)
         return from_seconds(wait_s)
 
     def repeat(self, kernel: Kernel, call: Callable[[], Work[T]]) -> Work[T]:
-        """Repeat a call while it raises AskAgain; raises DcsError when the time is over."""
+        """Repeat a call while it raises RetryableError; raise DcsError at the deadline."""
         while True:
             try:
                 return (yield from call())
-            except AskAgain:
-                again_ns = kernel.now + self.next_wait_ns()
-            if again_ns >= self.stop_ns:
+            except RetryableError:
+                next_attempt_ns = kernel.now + self.next_wait_ns()
+            if next_attempt_ns >= self.stop_ns:
                 raise DcsError
-            yield Wait(again_ns)
+            yield Wait(next_attempt_ns)
 
 
 class Dcs(Entity):
-    """The store as one Patroni has it. ``leader`` is the key of the leader, with its name as value.
+    """The DCS client of one Patroni. The value of the ``leader`` key is the leader's name.
 
-    A call returns False if the store refused: the key is taken, or has changed. ``session`` is the
-    number of its lease, 0 if it has none. ``seen`` are the keys as the last cycle has read them:
-    who wants to change one goes by these.
+    A call returns False if the DCS rejects it, because the key is taken or has changed. ``session``
+    is the ID of the lease, or 0. ``seen`` has the keys as the last cycle read them; updates are
+    conditional on these.
     """
 
     process: Final[Process]
@@ -92,7 +92,7 @@ class Dcs(Entity):
         self.ttl_ns = ttl_ns
         self.loop_wait_ns = loop_wait_ns
 
-    # Without asking ----------------------------------------------------------------------------
+    # Cached state ------------------------------------------------------------------------------
 
     @property
     def items(self) -> Items:
@@ -101,26 +101,26 @@ class Dcs(Entity):
 
     @computed
     def works(self) -> bool:
-        """Whether every call would succeed at once now, and ``items`` are up to date."""
-        return self.session > 0 and self.process.running and self._is_well()
+        """Whether every call would succeed immediately, and ``items`` is up to date."""
+        return self.session > 0 and self.process.running and self._is_healthy()
 
-    def _is_well(self) -> bool:
-        """Whether the DCS answers, and the cache has all keys."""
+    def _is_healthy(self) -> bool:
+        """Return whether the DCS responds and the cache is complete."""
         raise NotImplementedError
 
     @property
-    def outlook(self) -> Hashable:
+    def conditions(self) -> Hashable:
         """The state that decides whether a call succeeds, such as which servers answer."""
         raise NotImplementedError
 
-    # The life of Patroni -----------------------------------------------------------------------
+    # Process lifecycle -------------------------------------------------------------------------
 
     def settle(
         self, member: object, others: Mapping[str, object] | None = None, *, leads: bool
     ) -> None:
-        """Begin in the steady state: connected, with a lease and the keys of this Patroni.
+        """Start in the steady state: connected, with a lease and this member's keys.
 
-        ``others`` are keys without a lease.
+        ``others`` are additional keys without a lease.
         """
         self.session = self.keys.grant(self.ttl_ns, self.name)
         self.keys.put(f"members/{self.name}", member, self.session)
@@ -130,22 +130,22 @@ class Dcs(Entity):
             self.keys.put(key, value)
 
     def started(self) -> None:
-        """Patroni has started, and connects."""
+        """Connect after Patroni has started."""
 
     def stopped(self) -> None:
-        """Patroni is gone; its lease runs out."""
+        """Stop renewing the lease after Patroni has died."""
         self.stop_renewing()
         self.session, self.refreshed_ns, self.seen = 0, -1, ()
 
     def resumed(self) -> None:
-        """Patroni goes on after it stood still."""
+        """Continue after Patroni was suspended."""
 
     # The lease ---------------------------------------------------------------------------------
 
     def connect(self) -> Work[None]:
-        """Wait until there is a lease, for as long as it takes."""
+        """Wait indefinitely until a lease is granted."""
         draws = self.kernel.stream(self.path, "connect")
-        attempts = EndlessAttempts(self.kernel, draws, lambda: self.outlook)
+        attempts = EndlessAttempts(self.kernel, draws, lambda: self.conditions)
         while not self.session:
             try:
                 yield from self._refresh()
@@ -154,37 +154,36 @@ class Dcs(Entity):
                 yield from attempts.pass_over()
 
     def _refresh(self) -> Work[object]:
-        """Renew the lease when it is time, or get another if it is gone; raises DcsError."""
+        """Renew the lease if due, or get a new one if it has expired; raise DcsError on failure."""
         raise NotImplementedError
 
     def renew_at(self, ticks: Regular) -> None:
-        """From now on the lease is renewed at each of the ticks, without a call.
+        """Renew the lease implicitly at each tick, while idle cycles are skipped.
 
-        For loops that are skipped because they change nothing. It lasts until ``stop_renewing``, or
-        until a call renews the lease.
+        This continues until ``stop_renewing``, or until an explicit renewal.
         """
         self.keys.renew_at(self.session, ticks)
 
     def stop_renewing(self) -> None:
-        """The loop is not skipped any more, or has ended; the last tick up to now counted."""
+        """End implicit renewal; the most recent tick is the last renewal."""
         self.keys.stop_renewing(self.session)
 
-    # The leader's key --------------------------------------------------------------------------
+    # The leader key ----------------------------------------------------------------------------
 
     def get_cluster(self) -> Work[Items]:
-        """Return all keys; raises DcsError."""
+        """Read all keys; raise DcsError if the DCS is unreachable."""
         raise NotImplementedError
 
     def attempt_to_acquire_leader(self) -> Work[bool]:
-        """Write the leader's key if there is none; raises DcsError."""
+        """Create the leader key if it is absent; raise DcsError if the DCS is unreachable."""
         raise NotImplementedError
 
     def update_leader(self) -> Work[bool]:
-        """Renew the lease of the leader's key; raises DcsError."""
+        """Renew the lease of the leader key; raise DcsError if the DCS is unreachable."""
         raise NotImplementedError
 
     def delete_leader(self) -> Work[bool]:
-        """Release the leader's key, if it is its own."""
+        """Release the leader key if this member holds it."""
         raise NotImplementedError
 
     # Other keys --------------------------------------------------------------------------------
@@ -196,21 +195,21 @@ class Dcs(Entity):
             yield from self._refresh()
         except DcsError:
             return False
-        held = find(self.seen, key)
-        if held is not None and (held.session, held.value) == (self.session, value):
+        item = find(self.seen, key)
+        if item is not None and (item.session, item.value) == (self.session, value):
             return True
         written = yield from self._write(
             key, lambda: self.keys.put(key, value, self.session) is not None
         )
         if not written:
-            self._member_refused()
+            self._on_member_write_failed()
         return written
 
-    def _member_refused(self) -> None:
-        """Its own key could not be written."""
+    def _on_member_write_failed(self) -> None:
+        """Handle a failed write of the member key."""
 
     def put(self, key: str, value: object, revision: int | None = None) -> Work[bool]:
-        """Write a key without a lease. With ``revision``: only if that was its last change."""
+        """Write a key without a lease; with ``revision``, as a compare-and-swap."""
 
         def write() -> bool:
             return self._unchanged(key, revision) and self.keys.put(key, value) is not None
@@ -218,7 +217,7 @@ class Dcs(Entity):
         return (yield from self._write(key, write))
 
     def delete(self, key: str, revision: int | None = None) -> Work[bool]:
-        """Delete a key, likewise."""
+        """Delete a key; with ``revision``, only if it is unchanged."""
 
         def delete() -> bool:
             unchanged = self._unchanged(key, revision)
@@ -229,9 +228,9 @@ class Dcs(Entity):
         return (yield from self._write(key, delete))
 
     def _write(self, key: str, apply: Callable[[], bool]) -> Work[bool]:
-        """Have the store change a key; no answer is a no."""
+        """Apply a change to a key; return False if it is rejected or there is no response."""
         raise NotImplementedError
 
     def _unchanged(self, key: str, revision: int | None) -> bool:
-        held = self.keys.get(key)
-        return revision is None or revision == (0 if held is None else held.revision)
+        item = self.keys.get(key)
+        return revision is None or revision == (0 if item is None else item.revision)

@@ -1,8 +1,8 @@
 """Patroni's etcd backend: the lease, the leader key, and the time of each request.
 
-Source: ``dcs/etcd3.py`` of Patroni 3.0.2 to 4.1.5 (``Etcd3``); what changed between them stands in
-``models/patroni/versions.py``. **3.0.2 writes the leader's key with its lease whoever has it**
-(``_update_leader``), if the lease is a new one. Later ones do so only if it is their own or free.
+Source: ``Etcd3`` in ``dcs/etcd3.py`` of Patroni 3.0.2 to 4.1.5; the differences are in
+``models/patroni/versions.py``. **With a new lease, 3.0.2 overwrites the leader key even if another
+member holds it** (``_update_leader``). Later versions write it only if it is free or their own.
 """
 
 from __future__ import annotations
@@ -14,12 +14,12 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Wait, Work
 from sengu.models.base.stores.dcs import EtcdConnection, Items, Kind, find
 from sengu.models.base.stores.leased_keys import LeasedKeys
-from sengu.models.patroni.dcs import LEADER, AskAgain, Dcs, DcsError, Retry
-from sengu.models.patroni.etcd_client import EtcdClient, NoMember, RequestFailed
+from sengu.models.patroni.dcs import LEADER, Dcs, DcsError, Retry, RetryableError
+from sengu.models.patroni.etcd_client import AllMembersFailed, EtcdClient, RequestFailed
 from sengu.models.patroni.key_cache import KeyCache
 from sengu.models.patroni.versions import (
+    CHECKS_KEY_OWNER,
     DELETES_KEY_BY_NAME,
-    LEAVES_KEY_OF_OTHERS,
     RENEWS_IN_EACH_CYCLE,
 )
 from sengu.sim.clock import NS_PER_S
@@ -27,14 +27,14 @@ from sengu.sim.grid import Regular
 
 T = TypeVar("T")
 
-_TRIED_AGAIN: Final = ("sync",)
-"""Of the keys without a lease, Patroni repeats a failed write of this one only."""
+_RETRIED_KEYS: Final = ("sync",)
+"""The keys without a lease whose failed writes Patroni retries."""
 
 
 class Etcd3(Dcs):
-    """The store as the Patroni of ``process`` has it."""
+    """The etcd backend of one Patroni."""
 
-    client_of: ClassVar[type[EtcdClient]] = EtcdClient
+    client_class: ClassVar[type[EtcdClient]] = EtcdClient
     client: Final[EtcdClient]
     cache: Final[KeyCache]
 
@@ -51,69 +51,69 @@ class Etcd3(Dcs):
         version: str = "4.1",
     ) -> None:
         super().__init__(process, keys, name, ttl_ns, loop_wait_ns)
-        self.client = self.client_of(process, members, retry_timeout_ns, version)
+        self.client = self.client_class(process, members, retry_timeout_ns, version)
         self.cache = KeyCache(self.client, ttl_ns)
 
-    # Without asking ----------------------------------------------------------------------------
+    # Cached state ------------------------------------------------------------------------------
 
     @property
     def items(self) -> Items:
         """Its cached view of the DCS keys."""
         return self.cache.items
 
-    def _is_well(self) -> bool:
+    def _is_healthy(self) -> bool:
         member = self.client.endpoint
         return (
             member.answers
             and member.process.running
             and member.serves("write")
             and self.cache.watched is member
-            and self.cache.last_heard is None
+            and self.cache.stale_items is None
         )
 
     @property
-    def outlook(self) -> Hashable:
+    def conditions(self) -> Hashable:
         """The state that decides whether a call succeeds."""
-        return self.client.outlook
+        return self.client.conditions
 
-    # The life of Patroni -----------------------------------------------------------------------
+    # Process lifecycle -------------------------------------------------------------------------
 
     def started(self) -> None:
-        """Patroni has started."""
+        """Start the client and the key cache."""
         self.client.started()
         self.cache.started()
 
     def settle(
         self, member: object, others: Mapping[str, object] | None = None, *, leads: bool
     ) -> None:
-        """Begin in the steady state, with a copy of the keys."""
+        """Start in the steady state, with a filled key cache."""
         self.client.endpoint.open()
         super().settle(member, others, leads=leads)
         self.cache.settle()
 
     def stopped(self) -> None:
-        """Patroni is gone; its lease runs out."""
+        """Stop renewing the lease, and clear the key cache."""
         super().stopped()
         self.cache.stopped()
 
     def resumed(self) -> None:
-        """Patroni goes on after it stood still."""
+        """Continue after Patroni was suspended."""
         self.cache.thread.resumed()
 
     # Errors ------------------------------------------------------------------------------------
 
     def _call(self, call: Callable[[Retry], Work[T]], retry: Retry) -> Work[T]:
-        """Repeat a call until the time is over; raises DcsError, or RequestFailed for a no."""
+        """Retry a call; raise DcsError at the deadline, or RequestFailed if it is rejected."""
         try:
             return (yield from retry.repeat(self.kernel, lambda: call(retry)))
-        except NoMember as error:
+        except AllMembersFailed as error:
             raise DcsError from error
 
-    def _succeeds(self, work: Work[T]) -> Work[bool]:
-        """Whether it ends without an error (``catch_etcd_errors``)."""
+    def _catch_errors(self, work: Work[T]) -> Work[bool]:
+        """Run a call, and return False instead of raising (``catch_etcd_errors``)."""
         try:
             return bool((yield from work))
-        except (DcsError, RequestFailed, AskAgain):
+        except (DcsError, RequestFailed, RetryableError):
             return False
 
     # The lease ---------------------------------------------------------------------------------
@@ -125,31 +125,33 @@ class Etcd3(Dcs):
             raise DcsError from error
 
     def _refresh_lease(self, retry: Retry, *, force: bool = False) -> Work[bool]:
-        """Renew the lease, or get another if it is gone."""
+        """Renew the lease, or get a new one if it has expired; return whether it is new."""
         if not force and self.session and self.refreshed_ns + self.loop_wait_ns > self.kernel.now:
             return False
         if self.session:
-            renewed = yield from self._ask("renew", lambda: self.keys.renew(self.session), retry)
+            renewed = yield from self._request(
+                "renew", lambda: self.keys.renew(self.session), retry
+            )
             self.session = self.session if renewed else 0
         is_new = not self.session
         if is_new:
-            self.session = yield from self._ask(
+            self.session = yield from self._request(
                 "write", lambda: self.keys.grant(self.ttl_ns), retry
             )
         self.refreshed_ns = self.kernel.now
         return is_new
 
-    def _ask(self, kind: Kind, apply: Callable[[], T], retry: Retry | None) -> Work[T]:
-        """Return what the cluster answers."""
+    def _request(self, kind: Kind, apply: Callable[[], T], retry: Retry | None) -> Work[T]:
+        """Send one request and return its result."""
         answers: list[T] = []
         yield from self.client.execute(kind, lambda: answers.append(apply()), retry)
         return answers[-1]
 
     def renew_at(self, ticks: Regular) -> None:
-        """From now on the lease is renewed at each of the ticks, without a call.
+        """Renew the lease implicitly at each tick, while idle cycles are skipped.
 
-        A replica of 3.0 renews it at every other tick: the one in between comes less than
-        ``loop_wait`` after the last renewal was answered (``_do_refresh_lease``).
+        A 3.0 replica renews only at every other tick, because the tick in between comes less than
+        ``loop_wait`` after the last renewal's response (``_do_refresh_lease``).
         """
         leader = find(self.items, LEADER)
         follows = leader is None or leader.value != self.name
@@ -159,10 +161,10 @@ class Etcd3(Dcs):
             ticks = Regular(first_ns, 2 * ticks.period_ns)
         super().renew_at(ticks)
 
-    # The leader's key --------------------------------------------------------------------------
+    # The leader key ----------------------------------------------------------------------------
 
     def get_cluster(self) -> Work[Items]:
-        """Return all keys, once the copy of them is there; raises DcsError."""
+        """Return all keys once the cache is filled; raise DcsError on timeout."""
         limit_ns = self.kernel.now + self.client.retry_timeout_ns
         yield Wait(limit_ns, lambda: self.cache.watched is not None)
         if self.cache.watched is None:
@@ -172,22 +174,22 @@ class Etcd3(Dcs):
         return self.seen
 
     def attempt_to_acquire_leader(self) -> Work[bool]:
-        """Write the leader's key if there is none; raises DcsError."""
+        """Create the leader key if it is absent; raise DcsError if etcd is unreachable."""
         retry = self.client.retry()
         try:
             yield from self._call(self._refresh_lease, retry)
-            self._need_a_second(retry)
+            self._require_one_second_left(retry)
             taken = yield from self._call(self._take_free_key, retry)
             if not taken and self.session not in self.keys.leases:
                 self.session = 0
                 yield from self._call(self._refresh_lease, retry)
-                self._need_a_second(retry)
+                self._require_one_second_left(retry)
                 taken = yield from self._call(self._take_free_key, retry)
         except RequestFailed:
             return False
         return taken
 
-    def _need_a_second(self, retry: Retry) -> None:
+    def _require_one_second_left(self, retry: Retry) -> None:
         if retry.stop_ns - self.kernel.now < NS_PER_S:
             raise DcsError
 
@@ -196,43 +198,43 @@ class Etcd3(Dcs):
             free = self.keys.get(LEADER) is None
             return free and self.keys.put(LEADER, self.name, self.session) is not None
 
-        return (yield from self._ask("write", take, retry))
+        return (yield from self._request("write", take, retry))
 
     def update_leader(self) -> Work[bool]:
-        """Renew the lease of the leader's key; raises DcsError."""
+        """Renew the lease of the leader key; raise DcsError if etcd is unreachable."""
         retry = self.client.retry()
         try:
-            yield from self._call(lambda again: self._refresh_lease(again, force=True), retry)
+            yield from self._call(lambda limits: self._refresh_lease(limits, force=True), retry)
             leader = find(self.seen, LEADER)
             if leader is not None and leader.session == self.session:
                 return True
-            self._need_a_second(retry)
-            kept = yield from self._call(self._write_own_key, retry)
+            self._require_one_second_left(retry)
+            written = yield from self._call(self._write_own_key, retry)
         except RequestFailed:
             return False
-        return kept or not LEAVES_KEY_OF_OTHERS.holds(self.client.version)
+        return written or not CHECKS_KEY_OWNER.holds(self.client.version)
 
     def _write_own_key(self, retry: Retry) -> Work[bool]:
-        """Give the key a new lease; 3.0 does not look whose it is."""
+        """Attach the leader key to the new lease; 3.0.2 does not check who holds it."""
 
         def write() -> bool:
-            held = self.keys.get(LEADER)
-            takes_any = not LEAVES_KEY_OF_OTHERS.holds(self.client.version)
-            mine = held is None or held.value == self.name or takes_any
-            return mine and self.keys.put(LEADER, self.name, self.session) is not None
+            item = self.keys.get(LEADER)
+            takes_any = not CHECKS_KEY_OWNER.holds(self.client.version)
+            may_write = item is None or item.value == self.name or takes_any
+            return may_write and self.keys.put(LEADER, self.name, self.session) is not None
 
-        return (yield from self._ask("write", write, retry))
+        return (yield from self._request("write", write, retry))
 
     def delete_leader(self) -> Work[bool]:
-        """Release the leader's key, if it is its own."""
+        """Release the leader key if this member holds it."""
         leader = find(self.seen, LEADER)
         by_name = DELETES_KEY_BY_NAME.holds(self.client.version)
         if not by_name and (leader is None or leader.value != self.name):
             return False
 
         def delete() -> bool:
-            held = self.keys.get(LEADER)
-            if held is None or held.value != self.name:
+            item = self.keys.get(LEADER)
+            if item is None or item.value != self.name:
                 return False
             self.keys.delete(LEADER)
             return True
@@ -241,12 +243,12 @@ class Etcd3(Dcs):
 
     # Other keys --------------------------------------------------------------------------------
 
-    def _member_refused(self) -> None:
+    def _on_member_write_failed(self) -> None:
         if self.session not in self.keys.leases:
             self.session = 0
 
     def _write(self, key: str, apply: Callable[[], bool]) -> Work[bool]:
-        if key not in _TRIED_AGAIN:
-            return (yield from self._succeeds(self._ask("write", apply, None)))
-        work = self._call(lambda retry: self._ask("write", apply, retry), self.client.retry())
-        return (yield from self._succeeds(work))
+        if key not in _RETRIED_KEYS:
+            return (yield from self._catch_errors(self._request("write", apply, None)))
+        work = self._call(lambda retry: self._request("write", apply, retry), self.client.retry())
+        return (yield from self._catch_errors(work))

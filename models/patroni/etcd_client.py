@@ -1,12 +1,11 @@
-"""A client with a list of members: which one it asks, for how long, and when it takes the next.
+"""Patroni's etcd client: member selection, per-member timeouts and failover.
 
-Source: Patroni's ``dcs/etcd.py`` (``AbstractEtcdClientWithFailover``), versions 3.0.2 and 4.1.5,
-and ``utils.py`` (``Retry``). A request has ``retry_timeout`` for all members together, in equal
-parts. One that is silent costs its part, or half of it if there is no open connection. **After such
-a failure the client asks around for the list of members**, which may cost the same once more, and
-which no deadline limits.
+Source: ``AbstractEtcdClientWithFailover`` in ``dcs/etcd.py`` and ``Retry`` in ``utils.py`` of
+Patroni 3.0.2 and 4.1.5. ``retry_timeout`` is split equally among the members. An unresponsive
+member costs its share, or half of it if no connection is open. **After such a failure the client
+refreshes the member list**, which has no deadline and may cost the same again.
 
-Simplified: the regular look for new members, every ten ttl, costs nothing.
+Simplification: the periodic refresh of the member list, every ten ttl, takes no time.
 """
 
 from __future__ import annotations
@@ -18,49 +17,48 @@ from typing import Final
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Wait, Work
 from sengu.models.base.stores.dcs import EtcdConnection, Kind, Limits, Outcome
-from sengu.models.patroni.dcs import AskAgain, Retry
-from sengu.models.patroni.versions import ASKS_NEXT_MEMBER, FAILSAFE_OUTLIVES_CACHE
+from sengu.models.patroni.dcs import Retry, RetryableError
+from sengu.models.patroni.versions import FAILSAFE_OUTLIVES_CACHE, TRIES_NEXT_MEMBER
 from sengu.sim.clock import NS_PER_S, from_seconds
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.streams import Stream
 
-# Header and body are sent apart and with Nagle's algorithm, as Patroni's ``Etcd3`` leaves
-# TCP_NODELAY out (``set_socket_options``). So the body waits for the ACK of the header, which Linux
-# delays by 40 ms on a connection that has been used. Measured: 43 to 50 ms for a request, 3 ms on a
-# new connection (tests/fidelity/data/own/etcd_client.csv).
+# Header and body are sent separately, and Patroni's ``Etcd3`` does not set TCP_NODELAY
+# (``set_socket_options``). With Nagle's algorithm the body waits for the header's ACK, which Linux
+# delays by 40 ms on a reused connection. Measured: 43 to 50 ms per request, and 3 ms on a new
+# connection (tests/fidelity/data/own/etcd_client.csv).
 _DELAYED_ACK_NS: Final = from_seconds(0.043)
 
 
 class RequestFailed(Exception):
-    """A request without a second try has failed, or was refused (``EtcdException``)."""
+    """A request was rejected, or failed without a retry (``EtcdException``)."""
 
 
-class NoMember(RequestFailed):
-    """All members have been asked in vain (``EtcdConnectionFailed``)."""
+class AllMembersFailed(RequestFailed):
+    """No member responded (``EtcdConnectionFailed``)."""
 
 
-def shares(members: int, timeout_ns: int) -> tuple[int, int, int]:
-    """Return (how many members are asked, the time for each, how often it is connected to).
+def split_timeout(members: int, timeout_ns: int) -> tuple[int, int, int]:
+    """Return the number of members to try, the timeout for each, and its connection attempts.
 
-    Nobody gets less than a second; with too little time, fewer are asked, 0 at the worst
+    Each member gets at least a second. If time is short, fewer members are tried, possibly none
     (``_calculate_timeouts``).
     """
-    tries, most = 1, 4 - min(members, 3)
+    tries, max_tries = 1, 4 - min(members, 3)
     while members > 0:
         each_ns = timeout_ns // members
         if each_ns >= NS_PER_S:
-            while tries < most and each_ns // (tries + 1) >= NS_PER_S:
+            while tries < max_tries and each_ns // (tries + 1) >= NS_PER_S:
                 tries += 1
             return members, each_ns // tries, tries
-        members, most = members - 1, 1
+        members, max_tries = members - 1, 1
     return 0, 0, 1
 
 
 class EtcdClient(Entity):
     """Patroni's etcd client, which fails over between members.
 
-    ``changes`` counts how often it chose whom to ask first: what watches the keys then starts
-    again.
+    ``changes`` counts the endpoint selections; each one restarts the key cache's watch.
     """
 
     process: Final[Process]
@@ -68,10 +66,10 @@ class EtcdClient(Entity):
     version: Final[str]
     retry_timeout_ns: Final[int]
     draws: Final[Stream]
-    place: int = state(0)
+    endpoint_index: int = state(0)
     changes: int = state(0)
-    known: tuple[EtcdConnection, ...] = hidden(())
-    as_hashed: tuple[EtcdConnection, ...] = hidden(())
+    shuffled: tuple[EtcdConnection, ...] = hidden(())
+    in_set_order: tuple[EtcdConnection, ...] = hidden(())
     must_reload: bool = hidden(False)
 
     def __init__(
@@ -91,28 +89,28 @@ class EtcdClient(Entity):
 
     @property
     def endpoint(self) -> EtcdConnection:
-        """The member that is asked first: the one that answered last."""
-        return self.members[self.place]
+        """The member that is tried first: the last one that responded."""
+        return self.members[self.endpoint_index]
 
     @property
-    def outlook(self) -> tuple[object, ...]:
+    def conditions(self) -> tuple[object, ...]:
         """The state that decides whether a request is served. Observable."""
         return tuple(
-            (one.answers, one.refused, one.process.running, one.serves("write"))
-            for one in self.members
+            (member.answers, member.refused, member.process.running, member.serves("write"))
+            for member in self.members
         )
 
     def started(self) -> None:
-        """Begin with any member: the list is shuffled, and sets of Python have any order."""
+        """Start with a random member: Patroni shuffles the list, and its set order is arbitrary."""
         self._close()
-        self.known = self.draws.shuffled(self.members)
-        self.as_hashed = self.draws.shuffled(self.members)
+        self.shuffled = self.draws.shuffled(self.members)
+        self.in_set_order = self.draws.shuffled(self.members)
         self.must_reload = False
-        self.choose(self.known[0])
+        self.choose(self.shuffled[0])
 
     def choose(self, member: EtcdConnection) -> None:
-        """Ask that member first from now on."""
-        self.place = self.members.index(member)
+        """Make this member the endpoint."""
+        self.endpoint_index = self.members.index(member)
         self.changes += 1
 
     def _close(self) -> None:
@@ -121,69 +119,69 @@ class EtcdClient(Entity):
             member.close()
 
     def retry(self) -> Retry:
-        """Return the limits of a call that begins now."""
+        """Return the deadline and backoff for a call that starts now."""
         return Retry(self.kernel.now, self.retry_timeout_ns, self.draws)
 
     # One request -------------------------------------------------------------------------------
 
     def execute(self, kind: Kind, apply: Callable[[], object], retry: Retry | None) -> Work[None]:
-        """Have a request served by any member; raises RequestFailed (``api_execute``)."""
+        """Send a request to any member, or raise RequestFailed (``api_execute``)."""
         if self.must_reload:
             try:
-                yield from self._ask_for_members(required=True)
+                yield from self._refresh_members(required=True)
             except RequestFailed:
                 if not FAILSAFE_OUTLIVES_CACHE.holds(self.version):
                     raise
-                raise NoMember from None
+                raise AllMembersFailed from None
             self.must_reload = False
-        asked = (self.endpoint, *(one for one in self.known if one is not self.endpoint))
-        _, each_ns, tries = shares(len(asked), self.retry_timeout_ns)
+        candidates = (
+            self.endpoint,
+            *(member for member in self.shuffled if member is not self.endpoint),
+        )
+        _, each_ns, tries = split_timeout(len(candidates), self.retry_timeout_ns)
         while True:
             try:
-                yield from self._ask_each(asked, kind, apply, retry, each_ns, tries)
+                yield from self._try_members(candidates, kind, apply, retry, each_ns, tries)
                 return
-            except NoMember:
+            except AllMembersFailed:
                 assert retry is not None
                 yield from self._reload()
                 wait_ns = retry.next_wait_ns()
                 left_ns = retry.stop_ns - wait_ns - self.kernel.now
-                count, each_ns, tries = shares(len(self.members), left_ns)
+                count, each_ns, tries = split_timeout(len(self.members), left_ns)
                 if count == 0:
                     self.must_reload = True
                     self.choose(self.endpoint)
                     raise
                 yield Wait(self.kernel.now + wait_ns)
-                asked = asked[:count]
+                candidates = candidates[:count]
 
-    def _ask_each(
+    def _try_members(
         self,
-        asked: tuple[EtcdConnection, ...],
+        candidates: tuple[EtcdConnection, ...],
         kind: Kind,
         apply: Callable[[], object],
         retry: Retry | None,
         each_ns: int,
         tries: int,
     ) -> Work[None]:
-        """Ask one member after the other; without a ``retry`` only the first.
-
-        ``_do_http_request``
-        """
-        for place, member in enumerate(asked):
-            outcome = yield from self._ask(member, kind, apply, each_ns, tries)
-            if outcome == "unavailable" and not ASKS_NEXT_MEMBER.holds(self.version):
-                raise AskAgain
+        """Try each member in turn, or only the first without ``retry`` (``_do_http_request``)."""
+        for index, member in enumerate(candidates):
+            outcome = yield from self._try_member(member, kind, apply, each_ns, tries)
+            if outcome == "unavailable" and not TRIES_NEXT_MEMBER.holds(self.version):
+                raise RetryableError
             if outcome == "answered":
-                if place > 0:
+                if index > 0:
                     self.choose(member)
-                    yield from self._ask_for_members(required=False)
+                    yield from self._refresh_members(required=False)
                 return
             self._close()
             if retry is None:
-                self.choose(asked[min(place + 1, len(asked) - 1)])
+                self.choose(candidates[min(index + 1, len(candidates) - 1)])
                 raise RequestFailed
-        raise NoMember
+        raise AllMembersFailed
 
-    def _ask(
+    def _try_member(
         self,
         member: EtcdConnection,
         kind: Kind,
@@ -196,26 +194,26 @@ class EtcdClient(Entity):
         for _ in range(tries):
             outcome = yield from member.ask(kind, limits, apply)
             if outcome == "answered" or member.is_open:
-                # urllib3 repeats the attempt to connect, and never a POST.
+                # urllib3 retries a connection attempt, but never a POST.
                 break
         return outcome
 
     # The list of members -----------------------------------------------------------------------
 
     def _reload(self) -> Work[None]:
-        """Ask for the members after all have failed; if that fails too, the next call begins so."""
+        """Refresh the member list after all have failed, or else flag it for the next call."""
         self.must_reload = True
         with suppress(RequestFailed):
-            yield from self._ask_for_members(required=True)
+            yield from self._refresh_members(required=True)
             self.must_reload = False
 
-    def _ask_for_members(self, *, required: bool) -> Work[None]:
-        """Ask one member after the other for the list of all (``_refresh_machines_cache``)."""
-        _, each_ns, tries = shares(len(self.as_hashed), self.retry_timeout_ns)
-        for member in self.as_hashed:
-            outcome = yield from self._ask(member, "read", lambda: None, each_ns, tries)
+    def _refresh_members(self, *, required: bool) -> Work[None]:
+        """Request the member list from each member in turn (``_refresh_machines_cache``)."""
+        _, each_ns, tries = split_timeout(len(self.in_set_order), self.retry_timeout_ns)
+        for member in self.in_set_order:
+            outcome = yield from self._try_member(member, "read", lambda: None, each_ns, tries)
             if outcome == "answered":
-                self.known = self.draws.shuffled(self.members)
+                self.shuffled = self.draws.shuffled(self.members)
                 return
             self._close()
         if required:

@@ -1,13 +1,13 @@
-"""One cycle of Patroni's loop: look at everything, and do what follows from it.
+"""One cycle of Patroni's HA loop: read the cluster state, then act on it.
 
-Source: ``ha.py`` of Patroni 3.0.2 to 4.1.5 (``_run_cycle`` and what it calls). What changed between
-them stands in ``models/patroni/versions.py``.
+Source: ``_run_cycle`` and its callees in ``ha.py`` of Patroni 3.0.2 to 4.1.5. The differences are
+in ``models/patroni/versions.py``.
 
-**In maintenance mode** (``pause``) it promotes and demotes nobody, and starts no server that is
-down. It still follows a new leader, and hands over to a candidate that an operator names.
+**In maintenance mode** (``pause``) Patroni does not promote, demote or restart a server. It still
+follows a new leader, and switches over to a candidate that an operator names.
 
-**A cycle that has something new to do must not be calm.** ``Patroni.calm`` says a second time which
-cycles change something; those that it calls calm are skipped, under every engine.
+**A cycle with new work must not be idle.** ``Patroni.is_idle`` duplicates the conditions under
+which a cycle changes something. Idle cycles are skipped in every engine.
 """
 
 from __future__ import annotations
@@ -20,14 +20,14 @@ from sengu.models.base.network.endless_attempts import EndlessAttempts
 from sengu.models.patroni.cluster import Cluster, Status, Switchover, read_cluster
 from sengu.models.patroni.dcs import DcsError
 from sengu.models.patroni.versions import (
-    ASKS_FOR_ARCHIVE_COMMAND,
     DEMOTES_IN_CYCLE,
-    HAS_ONE_POOL,
     HAS_PRIORITIES,
     KNOWS_LAST_TIMELINE,
-    LOOKS_AT_OLD_TIMELINE,
     ONLY_CANDIDATE_IS_AWAITED,
-    STARTS_PRIMARY_AGAIN,
+    READS_ARCHIVE_COMMAND,
+    RECHECKS_OLD_TIMELINE,
+    RESTARTS_AS_PRIMARY,
+    SHARES_THREAD_POOL,
     WAITS_FOR_REPLICAS,
 )
 from sengu.models.postgresql.server import PostgresqlServer, StopMode
@@ -39,32 +39,32 @@ if TYPE_CHECKING:
 
 Demotion = Literal["offline", "graceful", "immediate", "immediate-nolock"]
 
-_GIVES_OTHERS_TIME_NS: Final = from_seconds(2)
-# It has the program ``postgres`` tell its ``archive_command`` first (``get_archive_command`` in
-# ``postgresql/rewind.py``). Measured: ``old_stopping`` after ``demote_decided`` of host-silent and
-# partition in tests/fidelity/data/patroni-real, 0.07 s with 3.0 and 0.5 s with 4.1.
-_ASKS_FOR_OPTION_NS: Final = from_seconds(0.4)
+_YIELD_TO_OTHERS_NS: Final = from_seconds(2)
+# Patroni first runs ``postgres`` to read ``archive_command`` (``get_archive_command`` in
+# ``postgresql/rewind.py``). Measured as ``old_stopping`` after ``demote_decided`` of host-silent
+# and partition in tests/fidelity/data/patroni-real: 0.07 s with 3.0 and 0.5 s with 4.1.
+_READ_ARCHIVE_COMMAND_NS: Final = from_seconds(0.4)
 
 
 class Ha:
-    """The part of one Patroni that decides. Its attributes matter only while cycles run."""
+    """The decision logic of one Patroni. Its attributes matter only while cycles run."""
 
     def __init__(self, patroni: Patroni) -> None:
         self.patroni = patroni
         self.race = Race(patroni)
         self.recovery = Recovery(self)
         draws = patroni.kernel.stream(patroni.path, "attempts")
-        self.attempts = EndlessAttempts(patroni.kernel, draws, self._decides)
-        self.forget()
+        self.attempts = EndlessAttempts(patroni.kernel, draws, self._retry_conditions)
+        self.reset()
 
-    def forget(self) -> None:
-        """Begin as a program does that has just started."""
+    def reset(self) -> None:
+        """Reset the state to that of a newly started process."""
         self.cluster = Cluster()
         self.last_healthy = Cluster()
-        self.recovery.forget()
+        self.recovery.reset()
 
     def note_skipped(self, cluster: Cluster) -> None:
-        """Remember what the cycles that are skipped would have read."""
+        """Record the cluster state that the skipped cycles would have read."""
         if cluster.leader and not self.patroni.busy:
             self.last_healthy = cluster
 
@@ -81,25 +81,25 @@ class Ha:
             message = yield from self._without_dcs()
         else:
             yield from self._touch_member()
-        patroni.say(message)
+        patroni.log_outcome(message)
         patroni.executor.release()
 
     def pass_over(self) -> Work[None]:
-        """Leave out cycles that would go as many before, while it leads nobody and has no DCS."""
+        """Skip repeated, identical cycles of a non-leader that cannot reach the DCS."""
         patroni = self.patroni
         if patroni.dcs.works or patroni.holds_lock or patroni.executor.action:
             self.attempts.succeeded()
         elif (yield from self.attempts.pass_over()):
             patroni.next_run_ns = patroni.kernel.now
 
-    def _decides(self) -> Hashable:
+    def _retry_conditions(self) -> Hashable:
         patroni, server = self.patroni, self.patroni.server
         alive = server.process.alive, server.process.running, server.ready
-        asked = patroni.woken, patroni.executor.action
-        return asked, patroni.dcs.outlook, patroni.known, alive
+        pending = patroni.woken, patroni.executor.action
+        return pending, patroni.dcs.conditions, patroni.known, alive
 
     def load(self) -> Work[None]:
-        """Read all keys; raises DcsError."""
+        """Read all keys; raise DcsError if the DCS is unreachable."""
         try:
             items = yield from self.patroni.dcs.get_cluster()
         except DcsError:
@@ -116,14 +116,14 @@ class Ha:
 
     @property
     def has_lock(self) -> bool:
-        """Whether the leader's key is its own, as it has read it."""
+        """Whether this member held the leader key at the last read."""
         return self.cluster.leader == self.patroni.name
 
     def _touch_member(self) -> Work[bool]:
         return (yield from self.patroni.dcs.touch_member(self.patroni.as_member()))
 
     def update_lock(self, *, status: bool = False) -> Work[bool]:
-        """Renew the leader key; raises DcsError. With ``status``, also write the WAL position."""
+        """Renew the leader key, or raise DcsError. With ``status``, also write the WAL position."""
         patroni = self.patroni
         if status:
             yield from patroni.control.query()
@@ -143,15 +143,15 @@ class Ha:
         if patroni.name not in self.cluster.members:
             yield from self._touch_member()
         if patroni.executor.action:
-            return (yield from self.recovery.go_on_with_action())
+            return (yield from self.recovery.handle_long_action())
         if patroni.control.still_starting() and self.has_lock and not patroni.paused:
             return (yield from self.recovery.wait_for_start())
         if self.recovery.under_way:
-            message = yield from self.recovery.look_back()
+            message = yield from self.recovery.check_start_result()
             if message:
                 return message
         if not patroni.server.process.alive:
-            if patroni.paused and (self.has_lock or not patroni.rewind.brings_back):
+            if patroni.paused and (self.has_lock or not patroni.rewind.starts_server):
                 return (yield from self._leave_down())
             return (yield from self.recovery.recover())
         yield from patroni.control.query()
@@ -160,7 +160,7 @@ class Ha:
         return (yield from self._with_leader())
 
     def _leave_down(self) -> Work[str]:
-        """In maintenance mode, what an operator has stopped, or a crash, stays so."""
+        """Leave a stopped or crashed server down in maintenance mode, and release the lock."""
         self.patroni.control.enter("stopped")
         if not self.has_lock:
             return "postgres is not running"
@@ -174,8 +174,8 @@ class Ha:
         if not self.has_lock:
             return (yield from self._follow("no action. I am a secondary"))
         if patroni.paused and not patroni.control.is_primary:
-            wish = self.cluster.switchover
-            if wish is not None and wish.candidate == patroni.name:
+            request = self.cluster.switchover
+            if request is not None and request.candidate == patroni.name:
                 return "waiting to become primary after promote"
             yield from self.release_lock()
             return "removed leader lock because postgres is not running as primary"
@@ -188,12 +188,14 @@ class Ha:
             message = yield from self.begin_switchover(self.cluster.switchover)
             if message:
                 return message
-        if patroni.rewind.standing == "initial" and patroni.control.is_primary:
+        if patroni.rewind.status == "initial" and patroni.control.is_primary:
             patroni.checkpoint()
-        return (yield from self._be_primary("promoted self to leader because I had the lock"))
+        return (
+            yield from self._enforce_primary_role("promoted self to leader because I had the lock")
+        )
 
-    def _be_primary(self, promoted: str) -> Work[str]:
-        """Promote the server, unless it is the primary already (``enforce_primary_role``)."""
+    def _enforce_primary_role(self, message: str) -> Work[str]:
+        """Promote the server, unless it is already the primary (``enforce_primary_role``)."""
         patroni = self.patroni
         if not patroni.paused and not patroni.watchdog.activate():
             if patroni.control.is_primary:
@@ -210,7 +212,7 @@ class Ha:
         if not (yield from patroni.synchronous.before_promotion(self.cluster)):
             return "Postponing promotion because synchronous replication state was updated"
         patroni.executor.try_run("promote", self._promote())
-        return promoted
+        return message
 
     def _promote(self) -> Work[bool | None]:
         patroni = self.patroni
@@ -218,11 +220,11 @@ class Ha:
         patroni.rewind.reset()
         return result
 
-    def begin_switchover(self, wish: Switchover) -> Work[str]:
-        """Hand over because an operator wants it; nothing is said if that is not possible."""
+    def begin_switchover(self, request: Switchover) -> Work[str]:
+        """Start a requested switchover; return an empty message if it is not possible."""
         patroni = self.patroni
-        if wish.leader in ("", patroni.name) and wish.candidate != patroni.name:
-            to_anybody = not wish.candidate and patroni.paused
+        if request.leader in ("", patroni.name) and request.candidate != patroni.name:
+            to_anybody = not request.candidate and patroni.paused
             if not to_anybody and (yield from self.race.failover_possible()):
                 patroni.executor.try_run("switchover: demote", self.demote("graceful"))
                 return "switchover: demoting myself"
@@ -234,40 +236,42 @@ class Ha:
     def _without_leader(self) -> Work[str]:
         patroni = self.patroni
         known = sorted(set(self.last_healthy.members) | set(self.cluster.members))
-        if (yield from self.race.won(self.cluster, known, self.last_healthy.leader)):
+        if (yield from self.race.is_winner(self.cluster, known, self.last_healthy.leader)):
             taken = yield from patroni.dcs.attempt_to_acquire_leader()
             if not taken:
                 return (yield from self._follow("following new leader: failed to obtain lock"))
             patroni.renew_lock()
             patroni.record("acquired-lock")
-            yield from self._note_switchover(self.cluster.switchover)
+            yield from self._clear_switchover(self.cluster.switchover)
             yield from self.load()
-            return (yield from self._be_primary("promoted self to leader by acquiring lock"))
-        if self._gives_others_time():
-            patroni.rewind.check_later()
-            yield Wait(patroni.kernel.now + _GIVES_OTHERS_TIME_NS)
+            return (
+                yield from self._enforce_primary_role("promoted self to leader by acquiring lock")
+            )
+        if self._should_yield():
+            patroni.rewind.schedule_check()
+            yield Wait(patroni.kernel.now + _YIELD_TO_OTHERS_NS)
         return (yield from self._follow("following a different leader, not the healthiest node"))
 
-    def _note_switchover(self, wish: Switchover | None) -> Work[None]:
-        """Forget the switchover that led here; in maintenance mode once the promotion is over."""
+    def _clear_switchover(self, request: Switchover | None) -> Work[None]:
+        """Delete the switchover request; in maintenance mode, keep its candidate for now."""
         patroni = self.patroni
-        if wish is not None and patroni.paused and wish.candidate:
-            yield from patroni.dcs.put("failover", Switchover(candidate=wish.candidate))
-        elif wish is not None:
+        if request is not None and patroni.paused and request.candidate:
+            yield from patroni.dcs.put("failover", Switchover(candidate=request.candidate))
+        elif request is not None:
             yield from patroni.dcs.delete("failover")
 
-    def _gives_others_time(self) -> bool:
-        """Whether somebody else is to take the free key first."""
-        patroni, wish = self.patroni, self.cluster.switchover
+    def _should_yield(self) -> bool:
+        """Return whether another member should get the first chance at the free key."""
+        patroni, request = self.patroni, self.cluster.switchover
         only_candidate = ONLY_CANDIDATE_IS_AWAITED.holds(patroni.spec.version)
-        awaits = wish is not None and (bool(wish.candidate) or not only_candidate)
+        awaits = request is not None and (bool(request.candidate) or not only_candidate)
         return awaits or (patroni.tags.barred and not patroni.paused)
 
     def _follow(self, message: str) -> Work[str]:
-        """Be a standby of the leader, or of nobody while there is none."""
+        """Follow the leader as a standby, or follow nobody if there is no leader."""
         patroni = self.patroni
         yield from self.load()
-        if patroni.paused and not (patroni.rewind.brings_back and self.cluster.leader):
+        if patroni.paused and not (patroni.rewind.starts_server and self.cluster.leader):
             if patroni.control.is_primary:
                 patroni.control.role = "primary"
                 return "continue to run as primary without lock"
@@ -284,25 +288,29 @@ class Ha:
         leader = self.leader_server()
         if patroni.server.primary is not leader:
             yield from patroni.control.follow(leader)
-            patroni.rewind.check_later()
+            patroni.rewind.schedule_check()
         elif self._lags_a_timeline(leader):
-            patroni.rewind.check_later()
+            patroni.rewind.schedule_check()
             return self.recovery.rewind_or_copy() or message
         return message
 
     def _lags_a_timeline(self, leader: PostgresqlServer | None) -> bool:
-        looks = LOOKS_AT_OLD_TIMELINE.holds(self.patroni.spec.version)
-        return looks and leader is not None and self.patroni.server.timeline < leader.timeline
+        checks_timeline = RECHECKS_OLD_TIMELINE.holds(self.patroni.spec.version)
+        return (
+            checks_timeline
+            and leader is not None
+            and self.patroni.server.timeline < leader.timeline
+        )
 
     def leader_server(self) -> PostgresqlServer | None:
-        """The server to follow."""
+        """Return the server to follow, if any."""
         leader = self.cluster.leader
         return self.patroni.members[leader].server if leader and not self.has_lock else None
 
-    # Trouble -----------------------------------------------------------------------------------
+    # DCS failure, demotion and shutdown --------------------------------------------------------
 
     def _without_dcs(self) -> Work[str]:
-        """Step down, unless all members agree that there is no need (``failsafe_mode``)."""
+        """Demote the primary, unless ``failsafe_mode`` is on and all members acknowledge it."""
         patroni = self.patroni
         yield from patroni.control.query()
         if patroni.paused or not patroni.control.is_primary:
@@ -311,36 +319,36 @@ class Ha:
             patroni.renew_lock()
             return "continue to run as a leader because failsafe mode is enabled"
         message = "demoting self because DCS is not accessible and I was a leader"
-        beside = not DEMOTES_IN_CYCLE.holds(patroni.spec.version)
-        if beside and patroni.executor.try_run(message, self.demote("offline")):
+        in_background = not DEMOTES_IN_CYCLE.holds(patroni.spec.version)
+        if in_background and patroni.executor.try_run(message, self.demote("offline")):
             return message
         yield from self.demote("offline")
         return message
 
-    def demote(self, how: Demotion) -> Work[bool | None]:
-        """Stop the server, and start it as a standby."""
+    def demote(self, demotion: Demotion) -> Work[bool | None]:
+        """Stop the server, and restart it as a standby."""
         patroni = self.patroni
-        mode: StopMode = "immediate" if how.startswith("immediate") else "fast"
-        patroni.record("demoting-self", mode=how)
-        patroni.rewind.check_later()
-        if ASKS_FOR_ARCHIVE_COMMAND.holds(patroni.spec.version):
-            yield patroni.control.work(_ASKS_FOR_OPTION_NS)
-        if how == "graceful":
-            released = yield from self._stop_in_order(checkpoint=True)
+        mode: StopMode = "immediate" if demotion.startswith("immediate") else "fast"
+        patroni.record("demoting-self", mode=demotion)
+        patroni.rewind.schedule_check()
+        if READS_ARCHIVE_COMMAND.holds(patroni.spec.version):
+            yield patroni.control.work(_READ_ARCHIVE_COMMAND_NS)
+        if demotion == "graceful":
+            released = yield from self._stop_gracefully(checkpoint=True)
         else:
             released = False
             yield from patroni.control.stop(mode)
         patroni.watchdog.disable()
         patroni.control.role = "demoted"
         patroni.lose_lock()
-        if how in ("graceful", "immediate"):
+        if demotion in ("graceful", "immediate"):
             if not released:
-                if how == "graceful":
+                if demotion == "graceful":
                     yield from self.race.failover_possible()
                 yield from self.release_lock()
-            yield Wait(patroni.kernel.now + _GIVES_OTHERS_TIME_NS)
+            yield Wait(patroni.kernel.now + _YIELD_TO_OTHERS_NS)
         leader = None
-        if how != "offline":
+        if demotion != "offline":
             try:
                 self.cluster = read_cluster((yield from patroni.dcs.get_cluster()))
                 leader = self.leader_server()
@@ -355,11 +363,11 @@ class Ha:
         started = yield from patroni.control.follow(leader)
         return started if DEMOTES_IN_CYCLE.holds(patroni.spec.version) else None
 
-    def _stop_in_order(self, *, checkpoint: bool) -> Work[bool]:
-        """Stop a primary; whether its key is released already (``on_shutdown``).
+    def _stop_gracefully(self, *, checkpoint: bool) -> Work[bool]:
+        """Stop a primary; return whether its key was released early (``on_shutdown``).
 
-        It is as soon as a replica has everything, although the server still waits for another one
-        that is silent.
+        The key is released as soon as one replica has all the WAL, even if the server is still
+        waiting for an unresponsive one.
         """
         patroni, released = self.patroni, False
 
@@ -376,7 +384,7 @@ class Ha:
         return released
 
     def shut_down(self) -> Work[None]:
-        """End; before that stop the server in order, and hand over if it leads (``shutdown``)."""
+        """Stop the server cleanly, hand over if this is the leader, and exit (``shutdown``)."""
         if not self.patroni.paused:
             yield from self._stop_server()
         self.patroni.watchdog.disable()
@@ -384,11 +392,11 @@ class Ha:
 
     def _stop_server(self) -> Work[None]:
         patroni = self.patroni
-        # As the cycles have read them that were skipped.
+        # Use the state that the skipped cycles would have read.
         leads, self.cluster, patroni.dcs.seen = patroni.is_leader, patroni.known, patroni.dcs.items
         released = False
         if leads:
-            released = yield from self._stop_in_order(checkpoint=False)
+            released = yield from self._stop_gracefully(checkpoint=False)
         else:
             yield from patroni.synchronous.leave()
             yield from patroni.control.stop("fast")
@@ -398,14 +406,14 @@ class Ha:
             yield from self._touch_member()
 
     def release_lock(self) -> Work[None]:
-        """Delete the leader's key on its own accord."""
+        """Delete the leader key voluntarily."""
         self.patroni.lose_lock()
         if (yield from self.patroni.dcs.delete_leader()):
             self.patroni.record("released-lock")
         yield from self._touch_member()
 
 
-# What Patroni does while its server is down, starts, or has too many writes -----------------------
+# Recovery of a server that is down, starting or diverged ------------------------------------------
 #
 # Source: ``recover``, ``handle_starting_instance``, ``handle_long_action_in_progress``,
 # ``_handle_crash_recovery`` and ``_handle_rewind_or_reinitialize`` in ``ha.py``.
@@ -416,28 +424,28 @@ CRASH_RECOVERY: Final = "doing crash recovery in a single user mode"
 
 
 class Recovery:
-    """The part of a cycle that brings a server back."""
+    """The part of a cycle that restarts, rewinds or reinitialises a server."""
 
     def __init__(self, ha: Ha) -> None:
         self.ha = ha
         self.patroni = ha.patroni
-        self.forget()
+        self.reset()
 
-    def forget(self) -> None:
-        """Begin as a program does that has just started."""
+    def reset(self) -> None:
+        """Reset the state to that of a newly started process."""
         self.under_way = False
         self._crash_recovery_ns = -1
 
-    # While the other thread works --------------------------------------------------------------
+    # During a background action ----------------------------------------------------------------
 
-    def go_on_with_action(self) -> Work[str]:
-        """Keep the key while the other thread works, or stop it if the key is lost."""
+    def handle_long_action(self) -> Work[str]:
+        """Renew the key during a background action, or demote if the key is lost."""
         patroni, ha = self.patroni, self.ha
         action = patroni.executor.action
         if ha.has_lock and (yield from ha.update_lock()):
-            late_ns = self._crash_recovery_ns + patroni.spec.primary_start_timeout
-            late = action == CRASH_RECOVERY and late_ns <= patroni.kernel.now
-            if late and (yield from ha.race.failover_possible()):
+            deadline_ns = self._crash_recovery_ns + patroni.spec.primary_start_timeout
+            timed_out = action == CRASH_RECOVERY and deadline_ns <= patroni.kernel.now
+            if timed_out and (yield from ha.race.failover_possible()):
                 patroni.executor.cancel()
                 yield from ha.demote("immediate")
                 return "terminated crash recovery because of startup timeout"
@@ -448,13 +456,13 @@ class Recovery:
         return f"{action} in progress"
 
     def wait_for_start(self) -> Work[str]:
-        """Hold the key while the server starts, for ``primary_start_timeout`` at most."""
+        """Hold the key while the server starts, for at most ``primary_start_timeout``."""
         patroni, ha = self.patroni, self.ha
         if not (yield from ha.update_lock()):
             yield from ha.demote("immediate-nolock")
             return "stopped PostgreSQL while starting up because leader key was lost"
-        late_ns = patroni.control.since_ns + patroni.spec.primary_start_timeout
-        if patroni.kernel.now >= late_ns:
+        deadline_ns = patroni.control.since_ns + patroni.spec.primary_start_timeout
+        if patroni.kernel.now >= deadline_ns:
             if (yield from ha.race.failover_possible()):
                 yield from ha.demote("immediate")
                 return "stopped PostgreSQL because of startup timeout"
@@ -465,8 +473,8 @@ class Recovery:
 
     # A server that is down ---------------------------------------------------------------------
 
-    def look_back(self) -> Work[str]:
-        """See what became of a start; a message if it has failed."""
+    def check_start_result(self) -> Work[str]:
+        """Check the outcome of a start; return a message if it failed."""
         patroni, ha = self.patroni, self.ha
         self.under_way = False
         if not patroni.rewind.is_needed and not patroni.server.process.alive:
@@ -476,12 +484,12 @@ class Recovery:
             yield from ha.release_lock()
             return "removed leader key after trying and failing to start postgres"
         self._crash_recovery_ns = -1
-        if patroni.rewind.standing == "success":
+        if patroni.rewind.status == "success":
             patroni.rewind.reset()
         return ""
 
     def recover(self) -> Work[str]:
-        """Start a server that does not run, in the role that it should have."""
+        """Start a stopped server in the role that it should have."""
         patroni, ha = self.patroni, self.ha
         control, spec = patroni.control, patroni.spec
         if control.phase in ("running", "starting"):
@@ -493,12 +501,16 @@ class Recovery:
                 yield from ha.demote("immediate")
                 return "stopped PostgreSQL to fail over after a crash"
         was_primary = control.phase == "crashed" and control.role == "primary"
-        if timeout_ns and was_primary and STARTS_PRIMARY_AGAIN.holds(spec.version):
+        if timeout_ns and was_primary and RESTARTS_AS_PRIMARY.holds(spec.version):
             start = control.start(standby=False, primary=None, timeout_ns=timeout_ns)
             self.under_way = patroni.executor.try_run("starting primary after failure", start)
             return "starting primary after failure"
         patroni.watchdog.disable()
-        if not patroni.server.clean and not patroni.server.in_recovery and self._recovers_alone():
+        if (
+            not patroni.server.clean
+            and not patroni.server.in_recovery
+            and self._start_crash_recovery()
+        ):
             return CRASH_RECOVERY
         yield from ha.load()
         leader = ha.leader_server()
@@ -506,7 +518,7 @@ class Recovery:
             message = "starting as readonly because i had the session lock"
         else:
             if not patroni.rewind.executed:
-                patroni.rewind.check_later()
+                patroni.rewind.schedule_check()
             action = self.rewind_or_copy()
             if action:
                 return action
@@ -516,8 +528,8 @@ class Recovery:
         self.under_way = patroni.executor.try_run("restarting after failure", follow)
         return message
 
-    def _recovers_alone(self) -> bool:
-        """Have the server replay its log in single-user mode, once, so that it stops in order."""
+    def _start_crash_recovery(self) -> bool:
+        """Start crash recovery in single-user mode, at most once; return whether it started."""
         patroni = self.patroni
         can_rewind = patroni.spec.postgresql.use_pg_rewind
         if self._crash_recovery_ns >= 0 or not (can_rewind or not self.ha.cluster.leader):
@@ -530,13 +542,13 @@ class Recovery:
 
         return patroni.executor.try_run(CRASH_RECOVERY, replay())
 
-    # Too many writes ---------------------------------------------------------------------------
+    # Diverged timelines ------------------------------------------------------------------------
 
     def rewind_or_copy(self) -> str:
-        """Begin to make the data those of the leader, if they are not; a message if so."""
+        """Start a rewind or reinitialisation if the server has diverged; return its message."""
         patroni, ha = self.patroni, self.ha
         leader: PostgresqlServer | None = ha.leader_server()
-        if leader is None or not patroni.rewind.needed(leader) or patroni.rewind.is_in_vain:
+        if leader is None or not patroni.rewind.needed(leader) or patroni.rewind.is_backing_off:
             return ""
         if patroni.spec.postgresql.use_pg_rewind:
             member = ha.cluster.members.get(ha.cluster.leader)
@@ -548,30 +560,30 @@ class Recovery:
         return "reinitializing due to diverged timelines"
 
 
-# Who may take a free leader's key: each replica asks the others, and compares ---------------------
+# The leader race: each replica polls the others and compares WAL positions ------------------------
 #
 # Source: ``is_healthiest_node``, ``_is_healthiest_node``, ``is_failover_possible`` and
-# ``manual_failover_process_no_leader`` in ``ha.py``. **The others are asked with 2 s of
-# patience**, the silent old primary too. A replica leaves the key to one that is ahead of it.
-# While an old primary goes on writing, the others are always a little ahead: what they answer is
-# newer than its own position, which it has read before.
+# ``manual_failover_process_no_leader`` in ``ha.py``. **The poll has a 2 s timeout**, and includes
+# the unresponsive old primary. A replica yields to any member that is ahead of it. While an old
+# primary is still writing, the others always appear slightly ahead, because a replica reads its own
+# position before it polls them.
 
 
-_PATIENCE_NS: Final = from_seconds(2)
+_POLL_TIMEOUT_NS: Final = from_seconds(2)
 
-# Until the answers of members that are well have been read. Measured: from ``key_gone`` to
-# ``key_taken`` of ``patroni-killed`` in tests/fidelity/data/patroni-real (medians 0.17 s with 3.0,
-# 0.145 s with 4.1), less 0.043 s for the write of the key, and less what follows here.
-_ANSWERS_NS: Final = from_seconds(0.09)
+# The time to read the responses of healthy members. Measured from ``key_gone`` to ``key_taken`` of
+# ``patroni-killed`` in tests/fidelity/data/patroni-real (medians 0.17 s with 3.0, 0.145 s with
+# 4.1), minus 0.043 s to write the key and the delay below.
+_READ_RESPONSES_NS: Final = from_seconds(0.09)
 
-# From reading its own position to that of another, ns. Estimated from how often both replicas left
-# the key to each other at 20 writes a second: 19 of 26 trials of 3.0.2, 0 of 12 of 4.1.5
-# (tests/fidelity/data/patroni-real). Older ones start a pool of threads for each race.
-_ASKING_NS: Final = from_seconds(0.002)
-_ASKING_WITHOUT_POOL_NS: Final = from_seconds(0.036)
+# The delay between reading its own position and another member's. Estimated from how often both
+# replicas yielded to each other at 20 writes a second: 19 of 26 trials with 3.0.2, 0 of 12 with
+# 4.1.5 (tests/fidelity/data/patroni-real). Older versions start a thread pool for each race.
+_POLL_DELAY_NS: Final = from_seconds(0.002)
+_POLL_DELAY_WITHOUT_POOL_NS: Final = from_seconds(0.036)
 
 
-class Answer(NamedTuple):
+class MemberStatus(NamedTuple):
     """Another member's response on ``/patroni``."""
 
     name: str
@@ -582,63 +594,63 @@ class Answer(NamedTuple):
 
 
 class Race:
-    """The race as one Patroni runs it."""
+    """One Patroni's part in the leader race."""
 
     def __init__(self, patroni: Patroni) -> None:
         self.patroni = patroni
 
-    # Questions ---------------------------------------------------------------------------------
+    # Polling other members ---------------------------------------------------------------------
 
-    def ask(self, members: Iterable[str]) -> Work[list[Answer]]:
-        """Ask members at once, and return the answers of those that could take part in a race."""
+    def poll(self, members: Iterable[str]) -> Work[list[MemberStatus]]:
+        """Poll members in parallel; return the status of those that can take part in a race."""
         patroni = self.patroni
-        begun_ns = patroni.kernel.now
+        started_ns = patroni.kernel.now
         others = [patroni.members[name] for name in members if name != patroni.name]
         if not others:
             return []
-        has_pool = HAS_ONE_POOL.holds(patroni.spec.version)
-        yield patroni.control.work(_ASKING_NS if has_pool else _ASKING_WITHOUT_POOL_NS)
-        calls = [patroni.calls(other) for other in others]
-        answers = [
-            other.api.about_itself()
-            for other, call in zip(others, calls, strict=True)
-            if call == "answered"
+        has_pool = SHARES_THREAD_POOL.holds(patroni.spec.version)
+        yield patroni.control.work(_POLL_DELAY_NS if has_pool else _POLL_DELAY_WITHOUT_POOL_NS)
+        outcomes = [patroni.call_outcome(other) for other in others]
+        statuses = [
+            other.api.member_status()
+            for other, outcome in zip(others, outcomes, strict=True)
+            if outcome == "answered"
         ]
-        if "silent" in calls or "hung" in calls:
-            yield Wait(begun_ns + _PATIENCE_NS)
-        yield patroni.control.work(_ANSWERS_NS)
-        return [answer for answer in answers if answer is not None]
+        if "silent" in outcomes or "hung" in outcomes:
+            yield Wait(started_ns + _POLL_TIMEOUT_NS)
+        yield patroni.control.work(_READ_RESPONSES_NS)
+        return [status for status in statuses if status is not None]
 
     def failover_possible(
         self, position: float | None = None, *, without_candidate: bool = False
     ) -> Work[bool]:
-        """Whether a member could take over; ``position``: it must have got so far.
+        """Return whether a member could take over; with ``position``, one that has reached it.
 
-        Only the candidate is asked, if an operator has named one (``get_failover_candidates``).
+        If an operator has named a candidate, only it is polled (``get_failover_candidates``).
         """
         cluster = self.patroni.ha.cluster
         candidate = cluster.switchover.candidate if cluster.switchover is not None else ""
-        names = [name for name in cluster.members if self._may_follow(cluster, name)]
+        names = [name for name in cluster.members if self._may_take_over(cluster, name)]
         if without_candidate:
             names = [name for name in names if name != candidate]
         elif candidate:
             names = [name for name in names if name == candidate]
-        return (yield from self.any_fit(names, position))
+        return (yield from self.has_candidate(names, position))
 
-    def _may_follow(self, cluster: Cluster, name: str) -> bool:
-        """Whether synchronous mode lets a member take over; for a failover by hand, any may."""
-        in_force = self.patroni.spec.synchronous_mode and bool(cluster.sync.leader)
-        by_hand = cluster.switchover is not None and not cluster.switchover.leader
-        return by_hand or not in_force or cluster.sync.names(name)
+    def _may_take_over(self, cluster: Cluster, name: str) -> bool:
+        """Return whether synchronous mode lets a member take over; a manual failover allows any."""
+        is_synchronous = self.patroni.spec.synchronous_mode and bool(cluster.sync.leader)
+        is_manual = cluster.switchover is not None and not cluster.switchover.leader
+        return is_manual or not is_synchronous or cluster.sync.includes(name)
 
-    def any_fit(self, names: Iterable[str], position: float | None = None) -> Work[bool]:
-        """Ask these members; whether one of them runs and is near enough to the leader."""
-        answers = yield from self.ask(self._not_barred(names))
+    def has_candidate(self, names: Iterable[str], position: float | None = None) -> Work[bool]:
+        """Poll these members; return whether any is running and within the allowed lag."""
+        statuses = yield from self.poll(self._promotable(names))
         if position is not None:
-            return any(answer.position >= position - 0.5 for answer in answers)
-        return any(not self._lags(answer.position) for answer in answers)
+            return any(status.position >= position - 0.5 for status in statuses)
+        return any(not self._lags(status.position) for status in statuses)
 
-    def _not_barred(self, names: Iterable[str]) -> list[str]:
+    def _promotable(self, names: Iterable[str]) -> list[str]:
         return [name for name in names if not self.patroni.members[name].tags.barred]
 
     def _lags(self, position: float) -> bool:
@@ -648,29 +660,29 @@ class Race:
 
     # The race ----------------------------------------------------------------------------------
 
-    def won(self, cluster: Cluster, known: Iterable[str], last_leader: str) -> Work[bool]:
-        """Whether this member should take the free key (``is_healthiest_node``)."""
+    def is_winner(self, cluster: Cluster, known: Iterable[str], last_leader: str) -> Work[bool]:
+        """Return whether this member should take the free key (``is_healthiest_node``)."""
         patroni = self.patroni
-        wish = cluster.switchover
-        if patroni.paused and wish is not None and not patroni.tags.barred:
-            # An operator has said which one: that holds in maintenance mode, too.
-            return wish.candidate == patroni.name
+        request = cluster.switchover
+        if patroni.paused and request is not None and not patroni.tags.barred:
+            # An operator's choice of candidate applies in maintenance mode too.
+            return request.candidate == patroni.name
         if patroni.control.phase == "starting":
             return False
         if patroni.control.is_primary:
-            looks = KNOWS_LAST_TIMELINE.holds(patroni.spec.version) and not patroni.paused
-            return not looks or self._on_last_timeline(cluster)
+            checks_timeline = KNOWS_LAST_TIMELINE.holds(patroni.spec.version) and not patroni.paused
+            return not checks_timeline or self._on_last_timeline(cluster)
         if patroni.paused or patroni.tags.barred:
             return False
         if cluster.switchover is not None:
-            return (yield from self._switched_to(cluster))
+            return (yield from self._is_switchover_target(cluster))
         if patroni.spec.watchdog.mode == "required" and not patroni.spec.watchdog.usable:
             return False
         names = set(known) | set(cluster.members)
         if patroni.spec.synchronous_mode and cluster.sync.leader:
-            if not (self._by_quorum(cluster) or cluster.sync.names(patroni.name)):
+            if not (self._by_quorum(cluster) or cluster.sync.includes(patroni.name)):
                 return False
-            names = {name for name in names if cluster.sync.names(name)}
+            names = {name for name in names if cluster.sync.includes(name)}
         return (yield from self._is_healthiest(cluster, names, last_leader))
 
     def _on_last_timeline(self, cluster: Cluster) -> bool:
@@ -680,58 +692,58 @@ class Race:
         self, cluster: Cluster, names: Iterable[str], last_leader: str, *, any_lag: bool = False
     ) -> Work[bool]:
         patroni = self.patroni
-        mine = int(patroni.server.position())
-        if not any_lag and self._lags(mine):
+        own_position = int(patroni.server.position())
+        if not any_lag and self._lags(own_position):
             return False
-        answers = yield from self.ask(self._not_barred(sorted(names)))
+        statuses = yield from self.poll(self._promotable(sorted(names)))
         in_sync_mode = patroni.spec.synchronous_mode and bool(cluster.sync.leader)
         by_quorum, sync = self._by_quorum(cluster), cluster.sync
-        votes = 0 if sync.names(patroni.name) else -1
-        for answer in answers:
-            if not answer.in_recovery:
+        votes = 0 if sync.includes(patroni.name) else -1
+        for status in statuses:
+            if not status.in_recovery:
                 return False
-            if int(answer.position) > mine:
-                if not (in_sync_mode and answer.name == cluster.sync.leader):
+            if int(status.position) > own_position:
+                if not (in_sync_mode and status.name == cluster.sync.leader):
                     return False
                 continue
-            votes += sync.names(answer.name)
-            if int(answer.position) == mine and HAS_PRIORITIES.holds(patroni.spec.version):
-                preferred = answer.priority > patroni.tags.failover_priority
-                counts = not by_quorum or sync.names(answer.name)
-                if preferred and counts and answer.name != last_leader:
+            votes += sync.includes(status.name)
+            if int(status.position) == own_position and HAS_PRIORITIES.holds(patroni.spec.version):
+                preferred = status.priority > patroni.tags.failover_priority
+                counts = not by_quorum or sync.includes(status.name)
+                if preferred and counts and status.name != last_leader:
                     return False
         return not by_quorum or votes >= sync.quorum or sync.leader == patroni.name
 
     def _by_quorum(self, cluster: Cluster) -> bool:
-        """Whether quorum commit is active (``quorum_commit_mode_is_active``)."""
+        """Return whether quorum commit is active (``quorum_commit_mode_is_active``)."""
         return self.patroni.spec.synchronous_mode == "quorum" and bool(cluster.sync.leader)
 
-    def _switched_to(self, cluster: Cluster) -> Work[bool]:
-        """Whether a switchover that is under way leads here."""
-        patroni, wish = self.patroni, cluster.switchover
-        assert wish is not None
-        if wish.candidate == patroni.name:
+    def _is_switchover_target(self, cluster: Cluster) -> Work[bool]:
+        """Return whether this member should become the leader in the pending switchover."""
+        patroni, request = self.patroni, cluster.switchover
+        assert request is not None
+        if request.candidate == patroni.name:
             return True
-        in_force = patroni.spec.synchronous_mode and bool(cluster.sync.leader)
-        if in_force and not cluster.sync.names(patroni.name):
+        is_synchronous = patroni.spec.synchronous_mode and bool(cluster.sync.leader)
+        if is_synchronous and not cluster.sync.includes(patroni.name):
             return False
-        if wish.candidate and (yield from self.ask([wish.candidate])):
+        if request.candidate and (yield from self.poll([request.candidate])):
             return False
-        if wish.leader == patroni.name:
+        if request.leader == patroni.name:
             return not (yield from self.failover_possible(without_candidate=True))
-        names = [name for name in cluster.members if name != wish.leader]
+        names = [name for name in cluster.members if name != request.leader]
         if patroni.spec.synchronous_mode and cluster.sync.leader:
-            names = [name for name in names if cluster.sync.names(name)]
+            names = [name for name in names if cluster.sync.includes(name)]
         return (yield from self._is_healthiest(cluster, names, "", any_lag=True))
 
 
-# ``failsafe_mode``: a primary without the DCS goes on if all members that live know of it ---------
+# ``failsafe_mode``: a primary without the DCS stays up if all live members acknowledge it ---------
 #
-# Source: ``Failsafe`` and ``check_failsafe_topology`` in ``ha.py``. A member that has been told
-# takes the primary for the leader for a ttl, although the leader's key may be gone.
+# Source: ``Failsafe`` and ``check_failsafe_topology`` in ``ha.py``. A member that has acknowledged
+# the primary treats it as the leader for one ttl, even if the leader key has expired.
 
 
-# ``call_failsafe_member``: 2 s, and one more try.
+# ``call_failsafe_member`` has a 2 s timeout and one retry.
 _TWO_TRIES_NS: Final = from_seconds(4)
 
 
@@ -740,55 +752,55 @@ class Failsafe:
 
     def __init__(self, patroni: Patroni) -> None:
         self.patroni = patroni
-        self.forget()
+        self.reset()
 
-    def forget(self) -> None:
-        """Begin as a program does that has just started."""
-        self._told_by = ""
-        self._told_ns = 0
+    def reset(self) -> None:
+        """Reset the state to that of a newly started process."""
+        self._claimant = ""
+        self._claimed_ns = 0
 
     @property
     def leader(self) -> str:
         """The member that has claimed leadership within the last ttl; empty if none has."""
-        if not self.patroni.spec.failsafe_mode or not self._told_by:
+        if not self.patroni.spec.failsafe_mode or not self._claimant:
             return ""
-        ends_ns = self._told_ns + self.patroni.spec.timers.ttl_ns
-        return self._told_by if self.patroni.kernel.now < ends_ns else ""
+        ends_ns = self._claimed_ns + self.patroni.spec.timers.ttl_ns
+        return self._claimant if self.patroni.kernel.now < ends_ns else ""
 
-    def hear(self, leader: str) -> bool:
-        """Agree to a primary that goes on, unless this one is a primary itself."""
+    def acknowledge(self, leader: str) -> bool:
+        """Accept a primary's claim to leadership, unless this member is a primary itself."""
         if self.patroni.control.is_primary:
             return False
-        self._told_by, self._told_ns = leader, self.patroni.kernel.now
+        self._claimant, self._claimed_ns = leader, self.patroni.kernel.now
         return True
 
     def all_agree(self) -> Work[bool]:
-        """Call all other members (``POST /failsafe``); whether each of them agrees.
+        """Send ``POST /failsafe`` to all other members; return whether all acknowledge it.
 
-        These are the ones in the key ``failsafe``, which the leader writes in each cycle. One that
-        has been dead for a ttl is not among them (``_failsafe_config``).
+        The members come from the ``failsafe`` key, which the leader writes in each cycle. It omits
+        a member that has been dead for a ttl (``_failsafe_config``).
         """
-        patroni, begun_ns = self.patroni, self.patroni.kernel.now
+        patroni, started_ns = self.patroni, self.patroni.kernel.now
         known = patroni.ha.last_healthy.members
         others = [patroni.members[name] for name in known if name != patroni.name]
-        calls = [patroni.calls(other) for other in others]
+        outcomes = [patroni.call_outcome(other) for other in others]
         agreed = [
-            call == "answered" and other.failsafe.hear(patroni.name)
-            for other, call in zip(others, calls, strict=True)
+            outcome == "answered" and other.failsafe.acknowledge(patroni.name)
+            for other, outcome in zip(others, outcomes, strict=True)
         ]
-        if "silent" in calls or "hung" in calls:
-            yield Wait(begun_ns + _TWO_TRIES_NS)
+        if "silent" in outcomes or "hung" in outcomes:
+            yield Wait(started_ns + _TWO_TRIES_NS)
         return all(agreed)
 
 
-# What operators ask of a Patroni with ``patronictl`` ----------------------------------------------
+# Operator requests through ``patronictl`` ---------------------------------------------------------
 #
 # Source: ``do_POST_failover`` and ``do_POST_reinitialize`` in ``api.py``; ``is_eligible`` in
-# ``ha.py``. A request is refused or written down; the loop acts on it.
+# ``ha.py``. A request is rejected or written to the DCS, and the HA loop acts on it.
 
 
 class Requests:
-    """The requests to one Patroni."""
+    """Handles ``patronictl`` requests to one Patroni."""
 
     def __init__(self, patroni: Patroni) -> None:
         self.patroni: Final = patroni
@@ -799,45 +811,45 @@ class Requests:
     def accepted(self) -> bool:
         """Whether a switchover to this member would be accepted (``is_eligible``)."""
         patroni, sync = self.patroni, self.patroni.known.sync
-        in_force = patroni.spec.synchronous_mode and bool(sync.leader)
-        return not patroni.tags.barred and (not in_force or sync.names(patroni.name))
+        is_synchronous = patroni.spec.synchronous_mode and bool(sync.leader)
+        return not patroni.tags.barred and (not is_synchronous or sync.includes(patroni.name))
 
     @property
     def under_way(self) -> bool:
-        """Whether a switchover goes on, as far as this member knows."""
+        """Whether this member sees a pending switchover."""
         return self.patroni.process.running and self.patroni.known.switchover is not None
 
     def switch_over(self, candidate: str = "") -> None:
-        """``switchover``: have this leader hand over to ``candidate``, or to anybody."""
-        self.thread.run(self._ask_for(Switchover(self.patroni.name, candidate)))
+        """Request a switchover from this leader to ``candidate``, or to any member."""
+        self.thread.run(self._request_switchover(Switchover(self.patroni.name, candidate)))
 
     def fail_over(self) -> None:
-        """``failover`` to this member, for a cluster without a leader."""
-        self.thread.run(self._note(Switchover(candidate=self.patroni.name)))
+        """Request a failover to this member, in a cluster without a leader."""
+        self.thread.run(self._write_request(Switchover(candidate=self.patroni.name)))
 
     def restart(self) -> None:
-        """``restart``: stop its server in order and start it again, in the same role."""
+        """Restart the server cleanly, in the same role."""
         self.patroni.executor.try_run("restart", self._restart())
 
     def _restart(self) -> Work[bool | None]:
-        """As ``restart`` in ``postgresql/__init__.py`` does it: a CHECKPOINT comes first."""
+        """Checkpoint, stop and start, as ``restart`` in ``postgresql/__init__.py`` does."""
         control, server = self.patroni.control, self.patroni.server
         standby, primary = server.in_recovery, server.primary
         yield from control.stop("fast", checkpoint=True)
         return (yield from control.start(standby=standby, primary=primary))
 
     def reinitialize(self) -> None:
-        """``reinit``: replace its server's data by a copy of the leader's."""
+        """Replace the server's data with a copy of the leader's (``reinit``)."""
         patroni = self.patroni
         leader = patroni.members.get(patroni.known.leader)
         if leader is not None and leader is not patroni:
             patroni.executor.try_run("reinitialize", patroni.rewind.copy(leader.server))
 
-    def _ask_for(self, wish: Switchover) -> Work[None]:
-        asked = [wish.candidate] if wish.candidate else list(self.patroni.members)
-        if (yield from self.patroni.ha.race.any_fit(asked)):
-            yield from self._note(wish)
+    def _request_switchover(self, request: Switchover) -> Work[None]:
+        candidates = [request.candidate] if request.candidate else list(self.patroni.members)
+        if (yield from self.patroni.ha.race.has_candidate(candidates)):
+            yield from self._write_request(request)
 
-    def _note(self, wish: Switchover) -> Work[None]:
-        if (yield from self.patroni.dcs.put("failover", wish)):
+    def _write_request(self, request: Switchover) -> Work[None]:
+        if (yield from self.patroni.dcs.put("failover", request)):
             self.patroni.wake_up()

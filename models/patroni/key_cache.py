@@ -1,8 +1,8 @@
-"""The copy of the keys that Patroni keeps, and the thread that watches etcd for changes.
+"""Patroni's cache of the keys, and the thread that watches etcd for changes.
 
-Source: ``KVCache`` in Patroni's ``dcs/etcd3.py``, 3.0.2 and 4.1.5. One request reads all keys, a
-second one stays open and brings each change. While its member is silent, nothing comes and nobody
-notices, until the client takes another member, or TCP gives the connection up after the ttl
+Source: ``KVCache`` in ``dcs/etcd3.py`` of Patroni 3.0.2 and 4.1.5. One request reads all keys, and
+a second stays open to stream changes. If its member stops responding, the cache silently goes stale
+until the client switches members, or TCP keepalive closes the connection after the ttl
 (``enable_keepalive`` in ``utils.py``).
 """
 
@@ -23,9 +23,8 @@ from sengu.sim.state import Entity, computed, state
 class KeyCache(Entity):
     """One Patroni's cached copy of the DCS keys.
 
-    ``watched`` is the member whose changes arrive here, None while the copy is made anew.
-
-    ``last_heard`` is what it knew when it fell silent, None while it is heard.
+    ``watched`` is the member that streams changes; None while the cache is being rebuilt.
+    ``stale_items`` is the content when the stream stalled; None while the stream is live.
     """
 
     client: Final[EtcdClient]
@@ -33,7 +32,7 @@ class KeyCache(Entity):
     thread: Final[Thread]
     attempts: Final[EndlessAttempts]
     watched: EtcdConnection | None = state(None)
-    last_heard: Items | None = state(None)
+    stale_items: Items | None = state(None)
 
     def __init__(self, client: EtcdClient, ttl_ns: int) -> None:
         super().__init__(client.kernel, f"{client.path}/cache")
@@ -41,34 +40,34 @@ class KeyCache(Entity):
         self.ttl_ns = ttl_ns
         self.thread = Thread(f"{self.path}/thread", client.process, lambda reason: None)
         draws = self.kernel.stream(self.path, "attempts")
-        self.attempts = EndlessAttempts(self.kernel, draws, lambda: client.outlook)
+        self.attempts = EndlessAttempts(self.kernel, draws, lambda: client.conditions)
 
     @property
     def items(self) -> Items:
-        """The copy as it is now."""
-        if self.last_heard is not None:
-            return self.last_heard
+        """The current content of the cache."""
+        if self.stale_items is not None:
+            return self.stale_items
         return () if self.watched is None else self.watched.items
 
     @computed
     def flows(self) -> bool:
-        """Whether changes arrive."""
+        """Whether the watch is delivering changes."""
         member = self.watched
         return member is not None and member.process.running and member.answers
 
     def started(self) -> None:
-        """Begin to watch."""
+        """Start the watch."""
         self.thread.run(self._run())
 
     def settle(self) -> None:
-        """Begin in the steady state: all keys are read, and changes arrive."""
-        self.watched, self.last_heard = self.client.endpoint, None
-        self._follow(self._end())
+        """Start in the steady state, with a filled cache and a live watch."""
+        self.watched, self.stale_items = self.client.endpoint, None
+        self._watch(self._make_end_check())
 
     def stopped(self) -> None:
-        """Forget everything."""
+        """Clear the cache."""
         self.thread.stop()
-        self.watched = self.last_heard = None
+        self.watched = self.stale_items = None
 
     def _run(self) -> Work[None]:
         while True:
@@ -79,7 +78,7 @@ class KeyCache(Entity):
                 yield from self.attempts.pass_over()
             else:
                 self.attempts.succeeded()
-                self._follow(self._end())
+                self._watch(self._make_end_check())
                 return
 
     def _read_all(self) -> Work[None]:
@@ -87,35 +86,35 @@ class KeyCache(Entity):
         yield from retry.repeat(
             self.kernel, lambda: self.client.execute("read", lambda: None, retry)
         )
-        self.watched, self.last_heard = self.client.endpoint, None
+        self.watched, self.stale_items = self.client.endpoint, None
 
-    def _end(self) -> Callable[[], bool]:
-        """Return a test of whether the current watch connection has ended."""
+    def _make_end_check(self) -> Callable[[], bool]:
+        """Return a predicate for whether the current watch connection has ended."""
         member, changes = self.watched, self.client.changes
         assert member is not None
-        life = member.process.incarnation
+        incarnation = member.process.incarnation
 
         def ended() -> bool:
             return (
                 self.client.changes != changes
-                or member.process.incarnation != life
+                or member.process.incarnation != incarnation
                 or member.refused
             )
 
         return ended
 
-    def _follow(self, ended: Callable[[], bool]) -> None:
-        """Wait, with no work under way, until the connection ends or no more changes arrive."""
-        self.thread.begin_when(lambda: ended() or not self.flows, lambda: self._lose(ended))
+    def _watch(self, ended: Callable[[], bool]) -> None:
+        """Sleep until the connection ends or stalls."""
+        self.thread.begin_when(lambda: ended() or not self.flows, lambda: self._recover(ended))
 
-    def _lose(self, ended: Callable[[], bool]) -> Work[None]:
+    def _recover(self, ended: Callable[[], bool]) -> Work[None]:
         if not ended() and self.watched is not None:
-            self.last_heard = self.watched.items
+            self.stale_items = self.watched.items
             yield Wait(self.kernel.now + self.ttl_ns, lambda: ended() or self.flows)
             if self.flows:
-                self.last_heard = None
+                self.stale_items = None
                 if not ended():
-                    self._follow(ended)
+                    self._watch(ended)
                     return
-        self.last_heard, self.watched = self.items, None
+        self.stale_items, self.watched = self.items, None
         yield from self._run()

@@ -20,11 +20,10 @@ from sengu.models.patroni.spec import PatroniSpec
 
 
 class PatroniKeys(NamedTuple):
-    """The DCS keys of one Patroni cluster.
+    """The DCS of one Patroni cluster.
 
-    ``servers`` are the processes that agree on the keys, by host; ``voters`` is their plural.
-
-    ``client`` returns the store as the Patroni of a process has it.
+    ``servers`` are the DCS server processes by host, and ``voters`` is their name in messages.
+    ``client`` creates the DCS client for a Patroni process.
     """
 
     keys: LeasedKeys
@@ -33,13 +32,15 @@ class PatroniKeys(NamedTuple):
     voters: str
 
     def survives(self, host: str) -> bool:
-        """Whether the servers would keep a quorum without that host."""
-        left = [one for name, one in self.servers.items() if name != host and one.running]
-        return len(left) >= len(self.servers) // 2 + 1
+        """Return whether the servers would keep a quorum without this host."""
+        remaining = [
+            server for name, server in self.servers.items() if name != host and server.running
+        ]
+        return len(remaining) >= len(self.servers) // 2 + 1
 
 
 def patroni_keys(ground: Infrastructure, clusters: Clusters, spec: PatroniSpec) -> PatroniKeys:
-    """Return the store of a Patroni cluster; the first of these that the design has."""
+    """Return the DCS of a Patroni cluster: etcd, Kubernetes or Consul, in order of preference."""
     if "etcd" in clusters:
         return _in_etcd(clusters["etcd"], spec)
     if "kubernetes" in clusters:

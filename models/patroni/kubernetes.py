@@ -1,12 +1,12 @@
 """Patroni's Kubernetes backend: annotations, and each member's own lease clock.
 
-Source: ``dcs/kubernetes.py`` of Patroni 4.1.4 (``Kubernetes``, ``ObjectCache``). Its client takes
-turns and time-outs as that of etcd does, so it is the same here.
+Source: ``Kubernetes`` and ``ObjectCache`` in ``dcs/kubernetes.py`` of Patroni 4.1.4. Its client has
+the same retries and timeouts as the etcd client, so that model is reused.
 
-**Nothing expires in the store.** Each member counts the ttl from when it saw the leader's
-annotations change (``_cluster_from_nodes``). So after an outage of the API server the old primary,
-which sees its own last renewal only then, holds the lock for longer than the others grant it. The
-first to write wins, and the other gets a conflict.
+**Nothing expires in the API server.** Each member counts the ttl from when it saw the leader's
+annotations change (``_cluster_from_nodes``). After an API server outage the old primary sees its
+own last renewal late, and so holds the lock for longer than the others assume. The first member to
+write wins, and the other gets a conflict.
 """
 
 from __future__ import annotations
@@ -26,51 +26,52 @@ from sengu.sim.grid import Regular
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.watch import Watch
 
-_LATE_NS: Final = from_seconds(0.5)
-"""So much later a replica looks than the leader renews, to follow its loop (``watch``)."""
+_REPLICA_OFFSET_NS: Final = from_seconds(0.5)
+"""The delay of a replica's cycle after the leader's renewal (``watch``)."""
 _RETRY_NS: Final = from_seconds(1)
-"""Between two tries to list the objects (``max_delay`` of its ``Retry``)."""
+"""The delay between attempts to list the objects (``max_delay`` of its ``Retry``)."""
 
 
 class Renewals(Entity):
     """The times at which a cluster's leader renews its annotations.
 
-    ``ticks``: while its loops are skipped; ``number`` counts those that were not.
+    ``ticks`` has the renewals of skipped cycles; ``number`` counts the explicit ones.
     """
 
     ticks: Regular | None = state(None)
     number: int = state(0)
     last_ns: int = hidden(0)
 
-    def until_now_ns(self) -> int:
-        """When it was renewed last."""
+    def latest_ns(self) -> int:
+        """Return the time of the latest renewal."""
         last_ns = None if self.ticks is None else self.ticks.until(self.kernel.now)
         return max(self.last_ns, last_ns or 0)
 
     def renewed(self) -> None:
-        """It is written now."""
+        """Record a renewal now."""
         self.last_ns, self.number = self.kernel.now, self.number + 1
 
     def renew_at(self, ticks: Regular | None) -> None:
-        """From now on it is written at these ticks; None: no longer."""
-        self.last_ns, self.ticks = self.until_now_ns(), ticks
+        """Renew implicitly at these ticks from now on; None stops that."""
+        self.last_ns, self.ticks = self.latest_ns(), ticks
 
 
 class ApiClient(EtcdClient):
-    """The client of the API: it has the address of one Service, and asks nobody for others."""
+    """The API client. It uses a single Service address, and discovers no other servers."""
 
-    def _ask_for_members(self, *, required: bool) -> Work[None]:
+    def _refresh_members(self, *, required: bool) -> Work[None]:
         yield from ()
 
 
 class Kubernetes(Etcd3):
-    """The API as the Patroni of ``process`` has it.
+    """The Kubernetes backend of one Patroni.
 
-    ``expiry``: by its own clock the leader's annotations are older than the ttl.
-    ``seen_renewal_ns``: the last renewal that it has seen, ``read_renewal_ns`` when it last looked.
+    ``expiry`` is due when, by this member's clock, the leader's annotations are older than the ttl.
+    ``seen_renewal_ns`` is the latest renewal that it has seen, and ``read_renewal_ns`` the latest
+    as of its last read.
     """
 
-    client_of: ClassVar[type[EtcdClient]] = ApiClient
+    client_class: ClassVar[type[EtcdClient]] = ApiClient
     renewals: Final[Renewals]
     expiry: Final[Alarm]
     read_renewal_ns: int = hidden(0)
@@ -93,72 +94,82 @@ class Kubernetes(Etcd3):
         super().__init__(process, members, keys, name, ttl_ns=ttl_ns, version=version, **times)
         self.renewals = renewals
         self.expiry = Alarm(self.kernel, f"{self.path}/expiry")
-        Watch(self.kernel, f"{self.path}/renewals", self._news, self._heard, initial=(False, 0))
+        Watch(
+            self.kernel,
+            f"{self.path}/renewals",
+            self._renewal_state,
+            self._on_renewal,
+            initial=(False, 0),
+        )
 
-    # The clock of this member ------------------------------------------------------------------
+    # This member's lease clock -----------------------------------------------------------------
 
-    def _news(self) -> tuple[bool, int]:
-        """Whether changes arrive while the leader's loops are skipped, and the last other one."""
-        hears = self.cache.watched is not None and self.cache.last_heard is None
-        return hears and self.renewals.ticks is not None, self.renewals.number if hears else 0
+    def _renewal_state(self) -> tuple[bool, int]:
+        """Return whether implicit renewals are visible, and the number of explicit ones."""
+        is_connected = self.cache.watched is not None and self.cache.stale_items is None
+        return (
+            is_connected and self.renewals.ticks is not None,
+            self.renewals.number if is_connected else 0,
+        )
 
-    def _heard(self, news: tuple[bool, int]) -> None:
-        if news[0]:
+    def _on_renewal(self, renewal_state: tuple[bool, int]) -> None:
+        if renewal_state[0]:
             self.expiry.disarm()
-        elif not self._leads():
-            # Its own renewals the leader sees when it reads the keys the next time.
-            renewal_ns = self.renewals.until_now_ns()
-            self._saw(renewal_ns, at_ns=renewal_ns)
+        elif not self._is_leader():
+            # The leader sees its own renewals only at its next read.
+            renewal_ns = self.renewals.latest_ns()
+            self._observe_renewal(renewal_ns, at_ns=renewal_ns)
 
-    def _leads(self) -> bool:
-        held = self.keys.get(LEADER)
-        return held is not None and held.value == self.name
+    def _is_leader(self) -> bool:
+        item = self.keys.get(LEADER)
+        return item is not None and item.value == self.name
 
-    def _saw(self, renewal_ns: int, at_ns: int) -> None:
-        """Count the ttl anew if this renewal is a new one."""
+    def _observe_renewal(self, renewal_ns: int, at_ns: int) -> None:
+        """Restart the ttl if this renewal is new."""
         if renewal_ns <= self.seen_renewal_ns:
             return
         self.seen_renewal_ns = renewal_ns
         loops = -(-self.ttl_ns // self.loop_wait_ns)
-        self.expiry.arm(at_ns + loops * self.loop_wait_ns + _LATE_NS)
+        self.expiry.arm(at_ns + loops * self.loop_wait_ns + _REPLICA_OFFSET_NS)
 
     @property
     def items(self) -> Items:
         """Its cached view of the keys, without a leader whose lease has expired."""
         items = self.cache.items
-        return tuple(one for one in items if one.key != LEADER) if self.expiry.due else items
+        return tuple(item for item in items if item.key != LEADER) if self.expiry.due else items
 
     def get_cluster(self) -> Work[Items]:
-        """Return all keys, once the copy of them is there; raises DcsError."""
+        """Return all keys once the cache is filled; raise DcsError on timeout."""
         is_lost = self.cache.watched is None
         yield from super().get_cluster()
         if is_lost:
-            # Pods and Endpoints have a copy each, which tries by itself. So luck decides the race.
+            # Pods and Endpoints have separate caches that retry independently, so the race is
+            # random.
             draws = self.kernel.stream(self.path, "copies")
             yield Wait(self.kernel.now + max(draws.between(0, _RETRY_NS) for _ in range(2)))
-        if self._leads():
-            self._saw(self.renewals.until_now_ns(), at_ns=self.kernel.now)
+        if self._is_leader():
+            self._observe_renewal(self.renewals.latest_ns(), at_ns=self.kernel.now)
         self.read_renewal_ns, self.seen = self.seen_renewal_ns, self.items
         return self.seen
 
     # The leader's annotations ------------------------------------------------------------------
 
     def _refresh(self) -> Work[object]:
-        """Nothing is renewed but the leader's annotations."""
+        """Get a session once; after that, only the leader's annotations are renewed."""
         return False if self.session else (yield from super()._refresh())
 
     def renew_at(self, ticks: Regular) -> None:
-        """From now on the leader writes its annotations at each of the ticks, without a call."""
-        if self._leads():
+        """Have the leader renew its annotations implicitly at each tick."""
+        if self._is_leader():
             self.renewals.renew_at(ticks)
 
     def stop_renewing(self) -> None:
-        """The loop is not skipped any more, or has ended; the last tick up to now counted."""
-        if self._leads():
+        """End implicit renewal; the most recent tick is the last renewal."""
+        if self._is_leader():
             self.renewals.renew_at(None)
 
     def attempt_to_acquire_leader(self) -> Work[bool]:
-        """Write the leader's annotations, unless they have changed meanwhile; raises DcsError."""
+        """Write the leader's annotations unless they changed since the last read."""
         try:
             return (yield from self._call(self._take_free_key, self.client.retry()))
         except RequestFailed:
@@ -166,12 +177,12 @@ class Kubernetes(Etcd3):
 
     def _take_free_key(self, retry: Retry) -> Work[bool]:
         def take() -> bool:
-            unchanged = self.renewals.until_now_ns() <= self.read_renewal_ns
+            unchanged = self.renewals.latest_ns() <= self.read_renewal_ns
             if self.keys.get(LEADER) is not None and not unchanged:
                 return False
             return self._annotate()
 
-        return (yield from self._ask("write", take, retry))
+        return (yield from self._request("write", take, retry))
 
     def _annotate(self) -> bool:
         self.renewals.renew_at(None)
@@ -180,7 +191,7 @@ class Kubernetes(Etcd3):
         return True
 
     def update_leader(self) -> Work[bool]:
-        """Write them anew, if they are its own; raises DcsError."""
+        """Renew the leader's annotations if they are this member's own."""
         leader = find(self.cache.items, LEADER)
         if leader is not None and leader.value != self.name:
             return False
@@ -191,7 +202,7 @@ class Kubernetes(Etcd3):
 
     def _write_own_key(self, retry: Retry) -> Work[bool]:
         def write() -> bool:
-            held = self.keys.get(LEADER)
-            return (held is None or held.value == self.name) and self._annotate()
+            item = self.keys.get(LEADER)
+            return (item is None or item.value == self.name) and self._annotate()
 
-        return (yield from self._ask("write", write, retry))
+        return (yield from self._request("write", write, retry))

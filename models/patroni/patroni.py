@@ -1,12 +1,11 @@
-"""Patroni as a component: it sleeps through the cycles that change nothing, and runs the others.
+"""The Patroni process: skips idle cycles of the HA loop, and runs the others in full.
 
-Model card: ``docs/models/patroni.md``. While all is well a cycle renews the leader's key and does
-nothing else. These cycles are ticks that are skipped; the DCS knows when they come. At the first
-one at which something is unusual the loop runs step by step (``ha.py``), with the time that it
-takes, until a cycle begins well again.
+Model card: ``docs/models/patroni.md``. In a healthy cluster a cycle only renews the leader key.
+These cycles are skipped ticks, whose times the DCS knows. From the first tick at which something is
+unusual, the loop runs step by step in simulated time (``ha.py``) until it is idle again.
 
-A replica looks when the leader has written its status, so its cycles follow the leader's
-(``KVCache`` in ``dcs/etcd3.py``).
+A replica wakes when the leader writes its status, so its cycles follow the leader's (``KVCache`` in
+``dcs/etcd3.py``).
 """
 
 from __future__ import annotations
@@ -38,20 +37,23 @@ from sengu.sim.state import Entity, computed, hidden, state
 from sengu.sim.ticker import Ticker
 from sengu.sim.watch import Watch
 
-_WAITS_FOR_STATUS_NS: Final = from_seconds(0.5)  # Longer than for its own turn (``watch``).
-# A leader's status reaches the replicas so long after its cycle has begun: an estimate.
+_WAITS_FOR_STATUS_NS: Final = from_seconds(0.5)  # Added to a replica's own interval (``watch``).
+# Estimated delay from the start of the leader's cycle until replicas see its status.
 _STATUS_ARRIVES_NS: Final = from_seconds(0.01)
-_CHECKPOINT_NS: Final = from_seconds(0.3)  # After a promotion, small database: an estimate.
-# From a new Patroni's reload of a server that runs to its first cycle: an estimate.
-_LOOKS_AT_SERVER_NS: Final = from_seconds(0.3)
+_CHECKPOINT_NS: Final = from_seconds(0.3)  # Estimate for a small database, after a promotion.
+# Estimated time from a new Patroni's reload of a running server to its first cycle.
+_ADOPT_SERVER_NS: Final = from_seconds(0.3)
 
 
 class Patroni(Entity):
-    """One Patroni, the program of ``process``. ``members`` are all of the cluster, by host.
+    """One Patroni process. ``members`` has all Patronis of the cluster, by host.
 
-    ``serves``: its REST API listens. ``busy``: its cycles run one by one. ``woken``: the next cycle
-    begins at once. ``holds_lock``: it has renewed the leader's key within the last ttl.
-    ``reads_dcs``: its last look at the DCS was answered.
+    Attributes:
+        serves: whether its REST API is listening.
+        busy: whether its cycles are simulated individually.
+        woken: whether the next cycle starts immediately.
+        holds_lock: whether it has renewed the leader key within the last ttl.
+        reads_dcs: whether its last read of the DCS succeeded.
     """
 
     name: Final[str]
@@ -84,7 +86,7 @@ class Patroni(Entity):
     grid: Regular | None = hidden(None)
     next_run_ns: int = hidden(0)
     settled_ns: int = hidden(-1)
-    said: str = hidden("")
+    last_message: str = hidden("")
 
     def __init__(
         self,
@@ -111,18 +113,24 @@ class Patroni(Entity):
         self.lock_expiry = Alarm(kernel, f"{path}/lock-expiry")
         self.checkpoint_rank = kernel.claim_rank(f"{path}/checkpoint")
         grid = Regular(kernel.now, spec.timers.loop_wait_ns)
-        self.ticker = Ticker(kernel, f"{path}/cycle", grid, self._would_matter, self._tick)
-        Watch(kernel, f"{path}/renews", lambda: self.renews, self._renewing, initial=False)
-        nobody: tuple[object, object] = ("", None)
-        Watch(kernel, f"{path}/news", self._news, self._heard, initial=nobody)
+        self.ticker = Ticker(kernel, f"{path}/cycle", grid, self._needs_cycle, self._tick)
+        Watch(kernel, f"{path}/renews", lambda: self.renews, self._set_renewing, initial=False)
+        no_leader: tuple[object, object] = ("", None)
+        Watch(
+            kernel,
+            f"{path}/news",
+            self._wake_conditions,
+            self._on_cluster_change,
+            initial=no_leader,
+        )
         Watch(kernel, f"{path}/known", lambda: self.known, self.ha.note_skipped, Cluster())
         process.program = self
 
-    # What is true now --------------------------------------------------------------------------
+    # Current state -----------------------------------------------------------------------------
 
     @property
     def is_leader(self) -> bool:
-        """Whether it may still take itself for the leader: the time of its key is not over."""
+        """Whether it holds the leader key, and the ttl has not expired by its own clock."""
         return self.holds_lock and not self.lock_expiry.due
 
     @computed
@@ -131,26 +139,26 @@ class Patroni(Entity):
         return read_cluster(self.dcs.items)
 
     @computed
-    def calm(self) -> bool:
-        """Whether a cycle that begins now would change nothing."""
+    def is_idle(self) -> bool:
+        """Whether a cycle that starts now would change nothing."""
         server, cluster = self.server, self.known
         if not (self.process.running and self.dcs.works) or self.executor.action:
             return False
         if cluster.switchover is not None or cluster.members.get(self.name) != self.as_member():
             return False
         if self.paused and not server.process.alive:
-            return cluster.leader != self.name and not self.rewind.brings_back
+            return cluster.leader != self.name and not self.rewind.starts_server
         if not server.process.running or not server.ready:
             return False
         if cluster.leader and self.rewind.is_needed:
             return False
         if cluster.leader == self.name:
-            return self._leads_calmly(cluster)
-        return self._follows_calmly(cluster)
+            return self._is_idle_leader(cluster)
+        return self._is_idle_replica(cluster)
 
-    def _follows_calmly(self, cluster: Cluster) -> bool:
+    def _is_idle_replica(self, cluster: Cluster) -> bool:
         if self.paused and not self.server.in_recovery:
-            # Somebody has promoted it by hand: it takes the key if that is free.
+            # It was promoted manually, and takes the key if that is free.
             return bool(cluster.leader)
         leader = self.members.get(cluster.leader)
         follows = leader is not None and self.server.primary is leader.server
@@ -158,61 +166,61 @@ class Patroni(Entity):
         waits = leader is None and (self.paused or barred)
         return (follows or waits) and self.server.in_recovery and self.control.role == "replica"
 
-    def _leads_calmly(self, cluster: Cluster) -> bool:
+    def _is_idle_leader(self, cluster: Cluster) -> bool:
         item = find(self.dcs.items, "leader")
         return (
             not self.server.in_recovery
             and self.control.role == "primary"
             and item is not None
             and item.session == self.dcs.session
-            and self.rewind.standing == "checkpoint"
+            and self.rewind.status == "checkpoint"
             and self.synchronous.settled(cluster)
         )
 
     def as_member(self) -> Member:
-        """Its member key, as it publishes it."""
-        checkpoint = self.rewind.standing == "checkpoint"
-        nosync = self.tags.nosync or self.synchronous.leaves
+        """Return the value of its member key."""
+        checkpoint = self.rewind.status == "checkpoint"
+        nosync = self.tags.nosync or self.synchronous.opted_out
         return Member(self.control.phase, self.control.role, checkpoint, nosync)
 
     @computed
     def renews(self) -> bool:
-        """Whether its cycles are skipped, and renew its keys all the same."""
-        return not self.busy and self.calm
+        """Whether its cycles are skipped, with their renewals applied implicitly."""
+        return not self.busy and self.is_idle
 
-    # Others ------------------------------------------------------------------------------------
+    # Other members -----------------------------------------------------------------------------
 
-    def calls(self, other: Patroni) -> CallEnd:
+    def call_outcome(self, other: Patroni) -> CallEnd:
         """Return how a request to another member's API would end now."""
         end = End(self.process, self.network)
-        found = end.call(other.process, listening=other.api.listening)
-        return "hung" if found == "answered" and other.api.stuck else found
+        outcome = end.call(other.process, listening=other.api.listening)
+        return "hung" if outcome == "answered" and other.api.is_blocked else outcome
 
     def _reaches_server(self, server: PostgresqlServer) -> bool:
         route = self.network.route(self.process.host.name, server.process.host.name)
         return route.tcp and server.process.running and server.ready
 
-    # The leader's key --------------------------------------------------------------------------
+    # The leader key ----------------------------------------------------------------------------
 
     def renew_lock(self) -> None:
-        """Take itself for the leader for one more ttl."""
+        """Act as the leader for another ttl."""
         self.holds_lock = True
         self.lock_expiry.arm(self.kernel.now + self.spec.timers.ttl_ns)
         self.watchdog.keep_alive(self.kernel.now)
 
     def lose_lock(self) -> None:
-        """Take itself for no leader."""
+        """Stop acting as the leader."""
         self.holds_lock = False
         self.lock_expiry.disarm()
 
     def checkpoint(self) -> None:
-        """Have PostgreSQL write a checkpoint, and say so when it is done."""
-        self.rewind.standing = "not-need"
-        life, at_ns = self.process.incarnation, self.kernel.now + _CHECKPOINT_NS
+        """Have PostgreSQL write a checkpoint, and publish that when it is done."""
+        self.rewind.status = "not-need"
+        incarnation, at_ns = self.process.incarnation, self.kernel.now + _CHECKPOINT_NS
 
         def done() -> None:
-            if self.process.incarnation == life and self.process.alive:
-                self.rewind.standing = "checkpoint"
+            if self.process.incarnation == incarnation and self.process.alive:
+                self.rewind.status = "checkpoint"
                 self.wake_up()
 
         self.kernel.call_at(at_ns, self.checkpoint_rank, done)
@@ -220,24 +228,24 @@ class Patroni(Entity):
     # The loop ----------------------------------------------------------------------------------
 
     def _run(self) -> Work[None]:
-        """Live, from the start of the process on."""
+        """Start up, connect to the DCS and enter the HA loop."""
         takes_ns = self.spec.start.sample_ns(self.kernel.stream(self.path, "start"))
         yield Wait(self.kernel.now + takes_ns)
         yield from self.dcs.connect()
         self.control.adopt()
         self.synchronous.restarted()
-        yield self.control.work(_LOOKS_AT_SERVER_NS)
+        yield self.control.work(_ADOPT_SERVER_NS)
         self.serves = True
         self.next_run_ns = self.kernel.now
         yield from self._cycles()
 
     def _cycles(self) -> Work[None]:
-        """Run cycles until one begins that would change nothing."""
+        """Run cycles until the next one would be idle."""
         while True:
             self.woken = False
             yield from self.ha.run_cycle()
             yield from self._wait_for_turn()
-            if self.calm:
+            if self.is_idle:
                 self._sleep()
                 return
             yield from self.ha.pass_over()
@@ -261,37 +269,37 @@ class Patroni(Entity):
             self.next_run_ns = self.kernel.now
 
     def _next_status_ns(self) -> int | None:
-        """Return when the status arrives of a leader whose cycles are skipped."""
+        """Return when the next status of a leader with skipped cycles arrives, if any."""
         leader = self.members.get(self.known.leader)
         if leader is None or leader is self or not leader.renews or leader.grid is None:
             return None
         return leader.grid.after(self.kernel.now - _STATUS_ARRIVES_NS) + _STATUS_ARRIVES_NS
 
     def wake_up(self) -> None:
-        """Begin the next cycle at once."""
+        """Start the next cycle immediately."""
         self.woken = True
         if not self.busy and self.process.running:
             self._leave_grid(self.kernel.now)
 
-    def _news(self) -> tuple[object, object]:
-        """The changes that wake the loop: a new leader, and for replicas its new status."""
+    def _wake_conditions(self) -> tuple[object, object]:
+        """Return the values that wake the loop: the leader and, on replicas, its status."""
         cluster = self.known
         return cluster.leader, None if cluster.leader == self.name else cluster.status
 
-    def _heard(self, news: tuple[object, object]) -> None:
+    def _on_cluster_change(self, conditions: tuple[object, object]) -> None:
         if self.process.alive and self.serves and self.kernel.now > self.settled_ns:
             self.wake_up()
 
-    # Sleeping ----------------------------------------------------------------------------------
+    # Skipping idle cycles ----------------------------------------------------------------------
 
     def _sleep(self) -> None:
-        """Skip the cycles from the one on that begins now."""
+        """Start skipping cycles, beginning with the current one."""
         self.grid = Regular(self.kernel.now, self.spec.timers.loop_wait_ns)
         self.ticker.regrid(self.grid)
         self.busy = False
 
-    def _would_matter(self) -> bool:
-        return not self.busy and self.process.running and not self.calm
+    def _needs_cycle(self) -> bool:
+        return not self.busy and self.process.running and not self.is_idle
 
     def _tick(self) -> None:
         self._leave_grid(self.kernel.now)
@@ -301,8 +309,8 @@ class Patroni(Entity):
         self.next_run_ns = turn_ns
         self.thread.run(self._cycles())
 
-    def _renewing(self, renews: bool) -> None:
-        """Set whether skipped cycles renew the DCS keys, and note the last one that did."""
+    def _set_renewing(self, renews: bool) -> None:
+        """Turn implicit renewal on or off; timers then count from the last skipped tick."""
         if self.grid is None:
             return
         if renews:
@@ -315,20 +323,20 @@ class Patroni(Entity):
         if self.holds_lock and last_ns is not None:
             self.lock_expiry.arm(last_ns + self.spec.timers.ttl_ns)
         if last_ns is not None:
-            # Also when it has just died: the watchdog goes on without it.
+            # Also if Patroni has just died: the watchdog keeps counting.
             self.watchdog.keep_alive(last_ns)
 
     def settle(self, next_run_ns: int) -> None:
-        """Begin in the steady state, with the next cycle at ``next_run_ns``.
+        """Start in the steady state, with the next cycle at ``next_run_ns``.
 
-        For the start of a run, once the server runs in its role; the leader comes last.
+        Call this at the start of a run, once the server is in its role, and for the leader last.
         """
         self.thread.stop()
         self.settled_ns = self.kernel.now
         self.control.adopt()
         self.serves = True
         self.holds_lock = not self.server.in_recovery
-        self.rewind.standing = "checkpoint" if self.holds_lock else "not-need"
+        self.rewind.status = "checkpoint" if self.holds_lock else "not-need"
         others = self.synchronous.settle() if self.holds_lock else {}
         self.dcs.settle(self.as_member(), others, leads=self.holds_lock)
         period_ns = self.spec.timers.loop_wait_ns
@@ -338,29 +346,29 @@ class Patroni(Entity):
             self.watchdog.activate()
         self.busy = False
 
-    # Life --------------------------------------------------------------------------------------
+    # Process lifecycle -------------------------------------------------------------------------
 
     def started(self) -> None:
-        """Start, and know nothing."""
-        self.ha.forget()
-        self.failsafe.forget()
-        self.synchronous.leaves = False
+        """Start with a clean state."""
+        self.ha.reset()
+        self.failsafe.reset()
+        self.synchronous.opted_out = False
         self.rewind.reset()
-        self.busy, self.said = True, ""
+        self.busy, self.last_message = True, ""
         self.dcs.started()
         self.thread.run(self._run())
 
     def terminate(self) -> None:
-        """SIGTERM, as by ``systemctl stop``: stop the server in order, hand over, and end.
+        """Handle SIGTERM (``systemctl stop``): stop the server cleanly, hand over, and exit.
 
-        In maintenance mode PostgreSQL goes on, and the key stays until it ends.
+        In maintenance mode PostgreSQL keeps running, and the key stays until it expires.
         """
         self.executor.cancel()
         self.busy = True
         self.thread.run(self.ha.shut_down())
 
     def stopped(self) -> None:
-        """Die. PostgreSQL goes on, and so does an active watchdog."""
+        """Handle the death of the process. PostgreSQL and an active watchdog keep running."""
         self.busy, self.serves, self.woken = True, False, False
         self.thread.stop()
         self.requests.thread.stop()
@@ -371,7 +379,7 @@ class Patroni(Entity):
             self.watchdog.disable()
 
     def resumed(self, paused_ns: int) -> None:
-        """Go on after the process stood still: a cycle that fell due meanwhile begins at once."""
+        """Continue after a suspension; an overdue cycle starts immediately."""
         self.dcs.resumed()
         self.executor.thread.resumed()
         if self.busy:
@@ -381,12 +389,12 @@ class Patroni(Entity):
         if missed_ns <= self.kernel.now or self.woken:
             self._leave_grid(min(missed_ns, self.kernel.now))
 
-    def say(self, message: str) -> None:
-        """Log the outcome of a cycle, unless it is that of the last one too."""
-        if message != self.said:
-            self.said = message
+    def log_outcome(self, message: str) -> None:
+        """Log the outcome of a cycle, unless it repeats the previous one."""
+        if message != self.last_message:
+            self.last_message = message
             self.record(message)
 
     def record(self, event: str, **fields: object) -> None:
-        """Trace a line of its log."""
+        """Add a log line to the trace."""
         self.process.record(event, **fields)

@@ -1,4 +1,4 @@
-"""The Patronis of a PostgreSQL cluster, which promote its standbys."""
+"""The Patroni processes of a PostgreSQL cluster, as its failover manager."""
 
 from __future__ import annotations
 
@@ -25,11 +25,11 @@ from sengu.sim.ticker import Ticker
 if TYPE_CHECKING:
     from sengu.models.haproxy.spec import CheckOption
 
-_SETTLED: Final = ("primary", "replica")
+_STABLE_ROLES: Final = ("primary", "replica")
 
 
 class PatroniCluster(ManagerOf[PostgresqlStore]):
-    """The Patronis by host, and the keys by which they agree."""
+    """The Patronis by host, and their DCS."""
 
     commands: ClassVar[tuple[Command, ...]] = PATRONI_COMMANDS
     title: ClassVar[str] = "Patroni"
@@ -38,7 +38,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     patronis: Final[dict[str, Patroni]]
 
     def __init__(self, ground: Infrastructure, store: PostgresqlStore, clusters: Clusters) -> None:
-        """Start them in the steady state: the replicas look when the leader does."""
+        """Start them in the steady state, with the replicas' cycles aligned to the leader's."""
         super().__init__(ground, store)
         self.spec = spec = ground.design.patroni[store.name]
         self.agreed = agreed = patroni_keys(ground, clusters, spec)
@@ -53,7 +53,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         for patroni in self.patronis.values():
             patroni.process.start()
         leader = store.first_master.process.host.name
-        for patroni in sorted(self.patronis.values(), key=lambda one: one.name == leader):
+        for patroni in sorted(self.patronis.values(), key=lambda member: member.name == leader):
             patroni.settle(next_ns)
 
     def of(self, server: Server) -> Patroni:
@@ -63,28 +63,28 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     # For meters --------------------------------------------------------------------------------
 
     def would_promote(self, stand_by: Server, without: str) -> bool:
-        """Whether its Patroni runs, and the keys are safe without that host; or operators do it."""
+        """Return whether it could be promoted without that host, by Patroni or by an operator."""
         if self.by_hand:
             return True
-        runs = self.of(stand_by).process.running and self.may_promote(stand_by)
-        return runs and self.agreed.survives(without)
+        is_eligible = self.of(stand_by).process.running and self.may_promote(stand_by)
+        return is_eligible and self.agreed.survives(without)
 
     @property
     def stage(self) -> Stage:
-        """The old leader's key must end first (detect), then somebody takes it (elect)."""
-        alive = [one for one in self.patronis.values() if one.process.running]
+        """The failover stage: ``detect`` until the old leader key expires, then ``elect``."""
+        alive = [patroni for patroni in self.patronis.values() if patroni.process.running]
         if not alive:
             return "repair"
-        if any(one.control.role == "promoted" or one.executor.action for one in alive):
+        if any(patroni.control.role == "promoted" or patroni.executor.action for patroni in alive):
             return "promote"
         if not self.agreed.keys.can_commit():
             return "repair"
-        held = self.agreed.keys.get("leader")
-        return "elect" if held is None else "detect"
+        leader_key = self.agreed.keys.get("leader")
+        return "elect" if leader_key is None else "detect"
 
     @property
     def obstacle(self) -> str:
-        """No Patroni runs, or the DCS cannot commit."""
+        """The reason why no failover happens: no Patroni is running, or the DCS has no quorum."""
         if not any(patroni.process.running for patroni in self.patronis.values()):
             return "no Patroni is running"
         lost = describe_lost_majority(self.agreed.servers.values(), self.agreed.voters)
@@ -92,46 +92,46 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
 
     @property
     def stall_option(self) -> str:
-        """Only in strict mode does Patroni never give up its last synchronous standby."""
+        """The option that blocks writes without a synchronous standby: strict mode, if it is on."""
         return "synchronous_mode_strict" if self.spec.synchronous_mode_strict else ""
 
     @property
     def fencing_gap(self) -> str:
-        """Only the old primary's own Patroni, or its watchdog, stops it."""
+        """A description of what can stop the old primary: its own Patroni, or the watchdog."""
         if self.spec.watchdog.device:
             return "the old primary runs until its own Patroni or the watchdog stops it"
         return "only the old primary's own Patroni can stop it (there is no watchdog)"
 
     @property
     def detection_ns(self) -> int:
-        """The ttl of the leader's key."""
+        """The ttl of the leader key."""
         return self.spec.timers.ttl_ns
 
     @property
     def loops(self) -> Mapping[Process, Ticker]:
-        """Their cycles."""
+        """The HA loop of each process."""
         return {patroni.process: patroni.ticker for patroni in self.patronis.values()}
 
     @property
     def remembered(self) -> Mapping[str, object]:
-        """The role that each gives its server."""
-        return {one.process.path: one.control.role for one in self.patronis.values()}
+        """The role that each Patroni has recorded for its server."""
+        return {patroni.process.path: patroni.control.role for patroni in self.patronis.values()}
 
     @property
     def lanes(self) -> tuple[Lane, ...]:
-        """Their lanes."""
+        """One timeline lane for each Patroni."""
         return tuple(_lane_of(patroni) for patroni in self.patronis.values())
 
     # For clients -------------------------------------------------------------------------------
 
     @property
     def labelled(self) -> str:
-        """The holder of the leader key, who writes its address with it."""
-        held = self.agreed.keys.get("leader")
-        return "" if held is None else str(held.value)
+        """The holder of the leader key, which publishes its address with the key."""
+        leader_key = self.agreed.keys.get("leader")
+        return "" if leader_key is None else str(leader_key.value)
 
     def health_port(self, address: str, check: CheckOption) -> Port:
-        """Return Patroni's REST API for a page, else the server."""
+        """Return Patroni's REST API for an HTTP check, and the server for any other."""
         if check == "httpchk":
             return self.of(self.store.servers[address]).api
         return super().health_port(address, check)
@@ -144,88 +144,91 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         return tuple(self.patronis.values())
 
     def listens(self, program: Patroni) -> bool:
-        """Whether its REST API does."""
+        """Return whether its REST API is listening."""
         return program.api.listening
 
     @property
     def demotes(self) -> bool:
-        """Yes: whoever has no key makes its server a standby."""
+        """True: a Patroni without the leader key demotes its server."""
         return True
 
     @property
     def at_work(self) -> bool:
-        """Whether a switchover goes on."""
-        return any(one.requests.under_way for one in self.patronis.values())
+        """Whether a switchover is in progress."""
+        return any(patroni.requests.under_way for patroni in self.patronis.values())
 
     @property
     def lists_all_well(self) -> bool:
-        """``patronictl list``: it shows the keys, which members write at the end of a cycle."""
-        for one in self.patronis.values():
-            listed = one.known.members.get(one.name) if one.process.running else None
-            if listed is None or listed.phase != "running" or listed.role not in _SETTLED:
+        """Whether ``patronictl list`` shows every member as healthy.
+
+        It reads the member keys, which are written at the end of each cycle.
+        """
+        for patroni in self.patronis.values():
+            listed = patroni.known.members.get(patroni.name) if patroni.process.running else None
+            if listed is None or listed.phase != "running" or listed.role not in _STABLE_ROLES:
                 return False
-        # Until there is a synchronous standby again, nobody may take over.
-        running = [one for one in self.patronis.values() if one.process.running]
+        # No failover is possible until there is a synchronous standby again.
+        running = [patroni for patroni in self.patronis.values() if patroni.process.running]
         waits = bool(self.spec.synchronous_mode) and len(running) > 1
-        return not waits or all(one.known.sync.standbys for one in running)
+        return not waits or all(patroni.known.sync.standbys for patroni in running)
 
     def may_promote(self, server: Server) -> bool:
-        """Whether its tags let it lead."""
+        """Return whether its tags allow a promotion."""
         return not self.of(server).tags.barred
 
     def accepts(self, stand_by: Server) -> bool:
-        """Whether a switchover to it would be accepted."""
+        """Return whether a switchover to it would be accepted."""
         return self.of(stand_by).requests.accepted
 
     def hand_over(self, stand_by: Server) -> bool:
-        """``patronictl switchover``, if somebody leads."""
-        leader = next((one for one in self.patronis.values() if one.is_leader), None)
+        """Run ``patronictl switchover``; return False if there is no leader."""
+        leader = next((patroni for patroni in self.patronis.values() if patroni.is_leader), None)
         if leader is None:
             return False
         leader.requests.switch_over(stand_by.process.host.name)
         return True
 
     def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
-        """Return that, typed at the replica: its host stays up."""
+        """Return the switchover command, run on the replica because its host stays up."""
         host, store = stand_by.process.host.name, self.store.name
         return (f"ssh {host} {PATRONICTL} switchover {store} --candidate {host} --force",)
 
     def pause(self, paused: bool) -> tuple[str, ...]:
-        """``patronictl pause`` or ``resume``, which waits until each member knows."""
-        for one in self.patronis.values():
-            one.paused = paused
-            one.wake_up()
-        host, order = self.store.first_master.process.host.name, "pause" if paused else "resume"
-        return (f"ssh {host} {PATRONICTL} {order} --wait {self.store.name}",)
+        """Run ``patronictl pause`` or ``resume``, which waits until all members have applied it."""
+        for patroni in self.patronis.values():
+            patroni.paused = paused
+            patroni.wake_up()
+        host, action = self.store.first_master.process.host.name, "pause" if paused else "resume"
+        return (f"ssh {host} {PATRONICTL} {action} --wait {self.store.name}",)
 
     def appoint(self, stand_by: Server | None) -> None:
-        """``patronictl failover`` if nobody leads.
+        """Run ``patronictl failover`` if there is no leader.
 
-        A failover, unlike a switchover, may also go to a standby that is not the synchronous one
-        (``is_failover_possible`` in Patroni's ``api.py``).
+        Unlike a switchover, a failover may go to an asynchronous standby (``is_failover_possible``
+        in Patroni's ``api.py``).
         """
         if stand_by is None:
-            self._start_by_hand()
+            self._start_manually()
             return
         patroni = self.of(stand_by)
         if patroni.process.running and not patroni.known.leader:
             patroni.requests.fail_over()
 
-    def _start_by_hand(self) -> None:
-        """``pg_ctl start`` for the last primary: in maintenance mode Patroni starts no server."""
-        if not any(one.paused for one in self.patronis.values()):
+    def _start_manually(self) -> None:
+        """Run ``pg_ctl start`` on the last primary, which a paused Patroni would not start."""
+        if not any(patroni.paused for patroni in self.patronis.values()):
             return
         stopped = [
-            one
-            for one in self.store.servers.values()
-            if one.process.host.running and not (one.process.alive or one.in_recovery)
+            server
+            for server in self.store.servers.values()
+            if server.process.host.running and not (server.process.alive or server.in_recovery)
         ]
         if stopped:
-            newest = max(stopped, key=lambda one: one.timeline)
+            newest = max(stopped, key=lambda server: server.timeline)
             newest.start(standby=False, primary=None)
 
     def rebuild(self, server: Server) -> bool:
-        """``patronictl reinit``, which only a Patroni that runs can do."""
+        """Run ``patronictl reinit``, which needs a running Patroni."""
         patroni = self.of(server)
         if patroni.process.running:
             patroni.requests.reinitialize()
@@ -235,13 +238,13 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
 def start_patroni(
     ground: Infrastructure, stores: Mapping[str, PostgresqlStore], clusters: Clusters
 ) -> Iterator[PatroniCluster]:
-    """Start the Patronis of each cluster that has some."""
+    """Start the Patronis of each PostgreSQL cluster that is managed by Patroni."""
     for name in sorted(ground.design.patroni):
         yield PatroniCluster(ground, stores[name], clusters)
 
 
 def _lane_of(patroni: Patroni) -> Lane:
-    """Return the lane of a Patroni: what it takes itself for, or what it does."""
+    """Return the timeline lane of a Patroni, which shows its role or its activity."""
 
     def state() -> str:
         if not patroni.serves:

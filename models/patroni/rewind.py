@@ -1,7 +1,7 @@
-"""Whether a server can follow the new primary with the data that it has, and what to do if not.
+"""Patroni's check for a diverged server, and its repair by rewind or reinitialisation.
 
-Source: ``postgresql/rewind.py``. A new primary can be rewound from only after a checkpoint, which
-its Patroni asks for after the promotion and then tells in its member's key.
+Source: ``postgresql/rewind.py``. ``pg_rewind`` needs a checkpoint on the new primary. Its Patroni
+requests one after the promotion, and announces it in its member key.
 """
 
 from __future__ import annotations
@@ -17,16 +17,15 @@ from sengu.models.postgresql.server import PostgresqlServer
 from sengu.sim.alarm import Alarm
 from sengu.sim.state import Entity, state
 
-Standing = Literal["initial", "checkpoint", "check", "need", "not-need", "success", "failed"]
+RewindStatus = Literal["initial", "checkpoint", "check", "need", "not-need", "success", "failed"]
 
 
 class Rewind(Entity):
     """Patroni's decision to run ``pg_rewind``.
 
-    ``standing`` is Patroni's own state machine. ``reaches``: whether a server can be queried.
-
-    ``pg_rewind`` fails again and again for as long as the disk is full. ``failed_with``: what
-    decided when it had failed many times.
+    ``status`` is Patroni's own state machine, and ``reaches`` tests whether a server can be
+    queried. ``pg_rewind`` keeps failing while the disk is full; ``failed_with`` records the
+    conditions after many failures, so that identical attempts can be skipped.
     """
 
     spec: Final[RewindSpec]
@@ -34,7 +33,7 @@ class Rewind(Entity):
     reaches: Final[Callable[[PostgresqlServer], bool]]
     attempts: Final[EndlessAttempts]
     next_attempt: Final[Alarm]
-    standing: Standing = state("initial")
+    status: RewindStatus = state("initial")
     failed_with: Hashable = state(None)
 
     def __init__(
@@ -45,76 +44,76 @@ class Rewind(Entity):
         self.control = control
         self.reaches = reaches
         draws = self.kernel.stream(self.path, "attempts")
-        self.attempts = EndlessAttempts(self.kernel, draws, self._decides)
+        self.attempts = EndlessAttempts(self.kernel, draws, self._retry_conditions)
         self.next_attempt = Alarm(self.kernel, f"{self.path}/next-attempt")
 
-    def _decides(self) -> Hashable:
+    def _retry_conditions(self) -> Hashable:
         server = self.control.server
         return server.process.disk_full, server.primary
 
     @property
-    def is_in_vain(self) -> bool:
-        """Whether it has failed so often that the next attempts are left out."""
-        return self.failed_with == self._decides() and not self.next_attempt.due
+    def is_backing_off(self) -> bool:
+        """Whether attempts are being skipped after many identical failures."""
+        return self.failed_with == self._retry_conditions() and not self.next_attempt.due
 
     @property
     def is_needed(self) -> bool:
-        """Whether the data may be too many, or are, and it makes sense to try."""
-        return self.standing in ("check", "need") and not self.is_in_vain
+        """Whether a check or a rewind is pending, and not being skipped."""
+        return self.status in ("check", "need") and not self.is_backing_off
 
     @property
-    def brings_back(self) -> bool:
-        """Whether it has work to do, or has done it: then also a paused Patroni starts a server."""
-        return self.is_needed or self.standing == "success"
+    def starts_server(self) -> bool:
+        """Whether a rewind is pending or has succeeded; even a paused Patroni then starts it."""
+        return self.is_needed or self.status == "success"
 
     @property
     def executed(self) -> bool:
-        """Whether it has been tried."""
-        return self.standing in ("success", "failed")
+        """Whether a rewind has been attempted."""
+        return self.status in ("success", "failed")
 
     def reset(self) -> None:
-        """Know nothing again."""
-        self.standing = "initial"
+        """Return to the initial state."""
+        self.status = "initial"
         self.attempts.succeeded()
 
-    def check_later(self) -> None:
-        """Have the data compared with the next leader's (``trigger_check_diverged_lsn``)."""
+    def schedule_check(self) -> None:
+        """Schedule a divergence check against the next leader (``trigger_check_diverged_lsn``)."""
         allowed = self.spec.use_pg_rewind or self.spec.remove_data_directory_on_diverged_timelines
-        if allowed and self.standing != "need":
-            self.standing = "check"
+        if allowed and self.status != "need":
+            self.status = "check"
 
     def needed(self, leader: PostgresqlServer | None) -> bool:
-        """Compare the data with the leader's, if that is due; whether something must be done."""
+        """Run the divergence check if it is due; return whether a repair is needed."""
         if leader is None or leader is self.control.server:
             return False
-        if self.standing == "check" and self.reaches(leader) and not leader.in_recovery:
+        if self.status == "check" and self.reaches(leader) and not leader.in_recovery:
             diverged = self.control.server.diverged(leader)
-            self.standing = "need" if diverged else "not-need"
+            self.status = "need" if diverged else "not-need"
             if not diverged:
                 self.attempts.succeeded()
-        return self.standing == "need"
+        return self.status == "need"
 
     def execute(self, leader: PostgresqlServer, *, after_checkpoint: bool) -> Work[bool | None]:
-        """Stop the server and rewind it; None if the leader is not ready for that."""
+        """Stop the server and rewind it; return None if the leader is not ready."""
         control = self.control
         yield from control.stop("fast")
         if not after_checkpoint or not self.reaches(leader) or leader.in_recovery:
             return None
         yield Wait(control.kernel.now + control.server.rewind(leader))
         if not self.reaches(leader):
-            self.standing = "need"
+            self.status = "need"
         elif control.server.diverged(leader):
-            self.standing = "failed"
+            self.status = "failed"
             if wait_ns := self.attempts.count():
                 self.next_attempt.arm(self.kernel.now + wait_ns)
-                self.failed_with = self._decides()
+                self.failed_with = self._retry_conditions()
         else:
-            self.standing = "success"
+            self.status = "success"
             self.attempts.succeeded()
         return False
 
     def copy(self, leader: PostgresqlServer) -> Work[bool | None]:
-        """Stop the server, and take all data anew (``_do_reinitialize``)."""
+        """Stop the server, and reinitialise it from the leader (``_do_reinitialize``)."""
         control = self.control
         yield from control.stop("immediate")
         self.reset()

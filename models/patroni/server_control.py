@@ -1,7 +1,7 @@
 """Patroni's control of its PostgreSQL server: start, stop, promote and follow.
 
-Source: ``postgresql/__init__.py`` (``start``, ``stop``, ``promote``, ``follow``). It looks once a
-second whether a start is over.
+Source: ``start``, ``stop``, ``promote`` and ``follow`` in ``postgresql/__init__.py``. Patroni polls
+once a second for the end of a start.
 """
 
 from __future__ import annotations
@@ -24,12 +24,12 @@ _START_TIMEOUT_NS: Final = 60 * NS_PER_S
 # A new Python process starts the postmaster. Measured, 0.6 to 2 s on the busy machine of
 # tests/fidelity/data/patroni-real.
 _SPAWN_NS: Final = from_seconds(0.6)
-# It answers ``pg_isready`` so long after that, if it has nothing to recover.
+# The time until it answers ``pg_isready``, if there is nothing to recover.
 _PORT_OPENS_NS: Final = from_seconds(0.4)
-# A CHECKPOINT of a small database, before an orderly shutdown.
+# A CHECKPOINT of a small database, before a clean shutdown.
 _CHECKPOINT_NS: Final = from_seconds(0.3)
-# ``pg_ctl promote`` returns so long after it is called, and the server has begun. Measured: the
-# median of ``promoted`` after ``key_taken`` in tests/fidelity/data/patroni-real.
+# The time until ``pg_ctl promote`` returns and the promotion starts. Measured as the median of
+# ``promoted`` after ``key_taken`` in tests/fidelity/data/patroni-real.
 _PG_CTL_NS: Final = from_seconds(0.08)
 
 
@@ -59,12 +59,12 @@ class ServerControl(Entity):
         self.record = record
         self.waits_for_close = WAITS_FOR_CLOSED_CONNECTION.holds(version)
 
-    def enter(self, new: Phase) -> None:
-        """Note a change, and since when it holds."""
-        self.phase, self.since_ns = new, self.kernel.now
+    def enter(self, phase: Phase) -> None:
+        """Enter a phase, and record when."""
+        self.phase, self.since_ns = phase, self.kernel.now
 
     def adopt(self) -> None:
-        """Take over a server that runs already, as a Patroni does that has just started."""
+        """Take over an existing server, as a newly started Patroni does."""
         if self.server.process.alive:
             self.role = "replica" if self.server.in_recovery else "primary"
             self.enter("running" if self.server.ready else "starting")
@@ -74,20 +74,20 @@ class ServerControl(Entity):
 
     @property
     def is_primary(self) -> bool:
-        """Whether the server runs and is no standby.
+        """Whether the server is running as a primary.
 
-        One that runs and cannot be asked, because it shuts down, is what it was before.
+        A server that cannot be queried, because it is shutting down, keeps its last known role.
         """
         if not self.server.process.alive:
             return False
         return not self.server.in_recovery if self.server.ready else self.role == "primary"
 
-    def work(self, takes_ns: int) -> Wait:
-        """Return the wait for something that takes so long, ns, and longer on a slow host."""
-        return Wait(self.kernel.now + round(takes_ns * self.server.process.host.slow_factor))
+    def work(self, duration_ns: int) -> Wait:
+        """Return the wait for work of this duration, scaled by the host's slowdown."""
+        return Wait(self.kernel.now + round(duration_ns * self.server.process.host.slow_factor))
 
     def query(self) -> Work[bool]:
-        """Ask the server something; False if it cannot be asked. One that hangs blocks the loop."""
+        """Query the server; return False if it is unavailable. A hung server blocks the loop."""
         process = self.server.process
         while process.alive and not process.running:
             yield Wait(None, lambda: process.running or not process.alive)
@@ -98,7 +98,7 @@ class ServerControl(Entity):
     def start(
         self, *, standby: bool, primary: PostgresqlServer | None, timeout_ns: int | None = None
     ) -> Work[bool | None]:
-        """Start it, and wait; None if it is still starting when the time is over."""
+        """Start the server and wait; return None if it is still starting at the default timeout."""
         if self.server.process.alive:
             self.enter("starting")
             return True
@@ -115,7 +115,7 @@ class ServerControl(Entity):
         return self.phase == "running"
 
     def still_starting(self) -> bool:
-        """Look whether a start is over (``check_for_startup``)."""
+        """Update the phase, and return whether the start is in progress (``check_for_startup``)."""
         if self.phase != "starting":
             return False
         if not self.server.process.alive:
@@ -127,7 +127,7 @@ class ServerControl(Entity):
     def follow(
         self, primary: PostgresqlServer | None, *, timeout_ns: int | None = None
     ) -> Work[bool | None]:
-        """Have it follow another server, or nobody; start it as a standby if it does not run."""
+        """Point the server at a primary, or at none; start it as a standby if it is down."""
         if self.server.process.alive:
             self.server.follow(primary)
             self.role = "replica"
@@ -144,10 +144,10 @@ class ServerControl(Entity):
         checkpoint: bool = False,
         when_written: Callable[[], Work[None]] | None = None,
     ) -> Work[None]:
-        """Shut it down, and wait until it is gone; ``checkpoint``: with a CHECKPOINT first.
+        """Shut the server down and wait for it to exit; with ``checkpoint``, checkpoint first.
 
-        ``when_written`` is done once it has written everything and still waits for somebody
-        (``on_shutdown`` of ``_do_stop``). That is looked for once a second.
+        ``when_written`` runs once the server has written its last record but is still waiting for a
+        standby (``on_shutdown`` of ``_do_stop``). This is polled once a second.
         """
         process = self.server.process
         if process.alive:
@@ -158,7 +158,7 @@ class ServerControl(Entity):
             if when_written is not None or self.waits_for_close:
                 yield Wait(self.kernel.now + NS_PER_S)
             while when_written is not None and process.alive:
-                if self.server.orderly:
+                if self.server.checkpointed:
                     yield from when_written()
                     break
                 yield Wait(self.kernel.now + NS_PER_S)
@@ -168,7 +168,7 @@ class ServerControl(Entity):
     # Promote -----------------------------------------------------------------------------------
 
     def promote(self, wait_ns: int) -> Work[bool | None]:
-        """Make it the primary, and look once a second whether it is one, for ``wait_ns``."""
+        """Promote the server, and poll once a second, for up to ``wait_ns``, until it is done."""
         if self.role in ("promoted", "primary"):
             return True
         yield self.work(_PG_CTL_NS)

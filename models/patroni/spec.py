@@ -1,7 +1,7 @@
-"""Options of Patroni, by the names of its dynamic configuration and of its tags.
+"""Patroni's options, named as in its dynamic configuration and its tags.
 
 Source: ``config.py`` (``__DEFAULT_CONFIG``), ``global_config.py`` and ``validator.py`` of Patroni
-3.0.2 and 4.1.5. Those that a file keeps under ``postgresql`` or ``watchdog`` stand there here too.
+3.0.2 and 4.1.5. Options under ``postgresql`` and ``watchdog`` are nested the same way here.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from sengu.models.base.spec.quantities import read_yes_no
 from sengu.models.base.spec.remarks import remark
 from sengu.models.base.system import PlacedProgram
 from sengu.models.patroni.system import PATRONI
-from sengu.models.patroni.timers import DEFAULTS_S, Timers, timers_in_force
+from sengu.models.patroni.timers import DEFAULTS_S, Timers, effective_timers
 from sengu.models.patroni.versions import HAS_QUORUM_COMMIT, RELEASES
 from sengu.sim.clock import NS_PER_S, format_duration, from_seconds
 from sengu.sim.distributions import distribution_from_mapping
@@ -41,7 +41,7 @@ def _read_mode(value: object) -> object:
 
 
 PatroniVersion = Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA]
-"""A release such as `3.2.2`; `3.0` and `4.1` stand for those that were measured."""
+"""A release such as `3.2.2`; `3.0` and `4.1` mean the releases that were measured."""
 
 SynchronousModeField = Annotated[
     bool | Literal["quorum"],
@@ -53,17 +53,18 @@ SynchronousModeField = Annotated[
 
 
 class WatchdogSpec(StrictModel):
-    """The watchdog of the primary's host, which resets it when Patroni keeps silent."""
+    """The watchdog, which resets the primary's host if Patroni stops sending keepalives."""
 
     kind: ClassVar[str] = "watchdog"
     units: ClassVar[Mapping[str, str]] = {"safety-margin": "s"}
     mode: Literal["off", "automatic", "required"] = "automatic"
-    """`required`: no server becomes the primary without one."""
+    """With `required`, a server without a watchdog is never promoted."""
     device: str = ""
-    """Such as `/dev/watchdog`, if there is one that Patroni may use. Debian has none until somebody
-    loads `softdog` and gives it to the user postgres."""
+    """The watchdog device, such as `/dev/watchdog`, if Patroni can use one. Debian has none until
+    you load `softdog` and give the user postgres access to it.
+    """
     safety_margin: Duration = from_seconds(5)
-    """How long before the end of the ttl it resets the host."""
+    """How long before the ttl expires the watchdog resets the host."""
 
     @property
     def usable(self) -> bool:
@@ -76,18 +77,19 @@ class TagsSpec(StrictModel):
 
     kind: ClassVar[str] = "tags"
     nofailover: YesNo = False
-    """Never becomes the primary."""
+    """Never promote this member."""
     failover_priority: int = Field(default=1, ge=0)
-    """Of several replicas that are equally far, the one with the highest becomes the primary, and
-    one with 0 never. It came with 3.2.0."""
+    """Among equally up-to-date replicas, the one with the highest priority is promoted; 0 means
+    never. Requires 3.2.0.
+    """
     nosync: YesNo = False
-    """Never becomes the synchronous standby."""
+    """Never choose this member as a synchronous standby."""
     noloadbalance: YesNo = False
-    """Its page `/replica` says no."""
+    """Return 503 on `/replica`, so that load balancers send it no reads."""
 
     @property
-    def shown(self) -> Mapping[str, str]:
-        """The tags as a page of the REST API compares them: only those that are on."""
+    def as_strings(self) -> Mapping[str, str]:
+        """The tags as the REST API compares them; flags that are off are omitted."""
         on = {"nofailover": self.nofailover, "nosync": self.nosync}
         on |= {"noloadbalance": self.noloadbalance}
         priority = {"failover_priority": str(self.failover_priority)}
@@ -95,30 +97,31 @@ class TagsSpec(StrictModel):
 
     @property
     def barred(self) -> bool:
-        """Whether it takes no part in the race for the leader's key."""
+        """Whether the member is excluded from the leader race."""
         return self.nofailover or self.failover_priority == 0
 
 
 class RewindSpec(StrictModel):
-    """What Patroni does with a server whose data are not those of the primary any more."""
+    """Patroni's handling of a server whose data has diverged from the primary's."""
 
     kind: ClassVar[str] = "old primary"
     safeguards: ClassVar[tuple[Mapping[str, str], ...]] = ({"use-pg-rewind": "yes"},)
     use_pg_rewind: YesNo = False
-    """Undo its writes with `pg_rewind`, and have it follow the new primary."""
+    """Undo its extra writes with `pg_rewind`, so that it can follow the new primary."""
     remove_data_directory_on_diverged_timelines: YesNo = False
-    """Copy everything from the primary anew. Without this and without `use-pg-rewind` an old
-    primary that has too much stays out until somebody mends it."""
+    """Reinitialise it from the primary. Without this or `use-pg-rewind`, a diverged old primary
+    stays out of the cluster until an operator repairs it.
+    """
 
 
 _START_4_1: Final = {"law": "lognormal", "median": "1.5s", "log-sd": 0.3}
 
 
 class PatroniSpec(StrictModel):
-    """The Patronis of the PostgreSQL group of the same name, one on each of its hosts.
+    """Patroni for the PostgreSQL group of the same name, with one process on each of its hosts.
 
-    Options as in Patroni's dynamic configuration. Defaults are those of Patroni 4.1. Needs `etcd`,
-    `consul` or `kubernetes`.
+    Options are named as in Patroni's dynamic configuration, with the defaults of Patroni 4.1.
+    Requires `etcd`, `consul` or `kubernetes`.
     """
 
     kind: ClassVar[str] = "patroni"
@@ -135,88 +138,98 @@ class PatroniSpec(StrictModel):
         "loop_wait": ("5s", "20s"),
     }
     version: PatroniVersion = "4.1"
-    """Such as `3.2.2`. `4.1` stands for 4.1.5, and `3.0` for 3.0.2, which Debian 12 has."""
+    """The release, such as `3.2.2`. `4.1` means 4.1.5, and `3.0` means 3.0.2, as in Debian 12."""
     ttl: PositiveDuration = from_seconds(DEFAULTS_S["ttl"])
-    """How long the leader's key lasts after it was renewed last."""
+    """How long the leader key lasts after its last renewal."""
     loop_wait: PositiveDuration = from_seconds(DEFAULTS_S["loop_wait"])
-    """Time from one look at everything to the next one."""
+    """The interval between cycles of the HA loop."""
     retry_timeout: PositiveDuration = from_seconds(DEFAULTS_S["retry_timeout"])
-    """How long a call to the DCS is repeated. After that a primary steps down."""
+    """How long DCS calls are retried before a primary demotes itself."""
     maximum_lag_on_failover: int = Field(default=1_048_576, ge=0)
-    """A replica that lacks more bytes than this does not become the primary."""
+    """The maximum lag, in bytes, of a replica that may be promoted."""
     primary_start_timeout: Duration = from_seconds(DEFAULTS_S["primary_start_timeout"])
-    """How long a crashed primary may take to start before a replica replaces it; 0s: at once."""
+    """How long a crashed primary may take to restart before a failover; 0s fails over immediately.
+    """
     synchronous_mode: SynchronousModeField = False
-    """Keep a standby synchronous, and let only that one take over. `quorum`: a commit waits for any
-    standby, and one that has everything takes over; it came with 4.0.0."""
+    """Maintain a synchronous standby, and promote only that one. With `quorum` (requires 4.0.0), a
+    commit waits for any standby, and one that has every commit is promoted.
+    """
     synchronous_node_count: int = Field(default=1, ge=1)
-    """For how many standbys a commit waits in synchronous mode."""
+    """The number of standbys that a commit waits for in synchronous mode."""
     synchronous_mode_strict: YesNo = False
-    """Accept no write without a synchronous standby."""
+    """Block writes while there is no synchronous standby."""
     failsafe_mode: YesNo = False
-    """Without the DCS a primary stays one while it reaches all members."""
+    """Keep the primary running without the DCS, as long as it can reach all members."""
     pause: YesNo = False
-    """Maintenance mode (`patronictl pause`): nothing is promoted, and nothing demoted."""
+    """Maintenance mode (`patronictl pause`): no automatic promotion or demotion."""
     postgresql: RewindSpec = RewindSpec()
-    """What happens to an old primary."""
+    """How a diverged old primary rejoins."""
     watchdog: WatchdogSpec = WatchdogSpec()
-    """Stops a primary whose Patroni is gone."""
+    """Fences a primary whose Patroni has died or hangs."""
     start: DistributionField = distribution_from_mapping(_START_4_1)
-    """Time from the start of the process to its first look at everything. An assumption; on the
-    busy machine of `tests/fidelity/data/patroni-real` it was 3 s, and 9 s for 4.1."""
+    """Time from the start of the process to its first cycle. The default is an assumption; on the
+    busy machine of `tests/fidelity/data/patroni-real` it was 3 s with 3.0 and 9 s with 4.1.
+    """
     other_names: ClassVar[Mapping[str, str]] = dict.fromkeys(
         ("primary", "master", "replicas", "hosts"),
-        "the servers stand in postgresql, under the same name",
+        "list the servers in a postgresql block with the same name",
     )
     runs_beside: ClassVar[tuple[str, ...]] = ("postgresql",)
-    """The blocks of which the group of the same name has the hosts."""
+    """The blocks whose group of the same name supplies the hosts."""
     tags: dict[Name, TagsSpec] = Field(default={})
-    """The tags of single hosts, such as `{a03: {nofailover: yes}}`."""
+    """Tags by host, such as `{a03: {nofailover: yes}}`."""
     restart: SupervisorDelay = None
 
     @property
     def timers(self) -> Timers:
-        """The timers that are in force."""
+        """The effective timers, after Patroni's adjustments."""
         written = Timers(self.ttl, self.loop_wait, self.retry_timeout)
-        return timers_in_force(self.version, written)
+        return effective_timers(self.version, written)
 
     @model_validator(mode="after")
-    def _as_patroni_takes_them(self) -> PatroniSpec:
+    def _check_options(self) -> PatroniSpec:
         written = Timers(self.ttl, self.loop_wait, self.retry_timeout)
         if any(time_ns % NS_PER_S for time_ns in written):
-            raise FieldError((), "ttl, loop-wait and retry-timeout are whole seconds in Patroni")
+            raise FieldError(
+                (), "ttl, loop-wait and retry-timeout must be whole seconds in Patroni"
+            )
         if self.timers != written:
             ttl, loop_wait, retry_timeout = (format_duration(time_ns) for time_ns in self.timers)
             remark(
-                "Patroni wants loop-wait + 2 * retry-timeout <= ttl, and at least 1s, 3s and 20s: "
-                f"it takes loop-wait {loop_wait}, retry-timeout {retry_timeout}, ttl {ttl}"
+                "Patroni needs loop-wait + 2 * retry-timeout <= ttl, and at least 1s, 3s and 20s: "
+                f"it uses loop-wait {loop_wait}, retry-timeout {retry_timeout}, ttl {ttl}"
             )
         if self.synchronous_mode == "quorum" and not HAS_QUORUM_COMMIT.holds(self.version):
-            raise FieldError(("synchronous_mode",), "quorum came with Patroni 4.0.0; write yes")
+            raise FieldError(("synchronous_mode",), "quorum requires Patroni 4.0.0; use yes")
         if self.watchdog.mode == "required" and not self.watchdog.device:
             raise FieldError(
-                ("watchdog",), "mode required needs a device: no server would ever be the primary"
+                ("watchdog",), "mode required needs a device: no server could become the primary"
             )
         return self
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """One beside each server of the group."""
+        """Yield one Patroni for each server of the group."""
         for host in hosts:
             text = f"Patroni of {name}"
             yield PlacedProgram(PATRONI, (), "patroni", host, text, watches=name)
 
     def check_beside(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless there is a PostgreSQL to run, and a store for the keys."""
+        """Raise FieldError unless the design has this PostgreSQL group and a DCS."""
         name = place[-1]
         if name not in design.postgresql:
-            known = listed(design.postgresql)
-            hint = "" if design.postgresql else f"; add postgresql: {{{name}: [a, b, c]}}"
-            raise FieldError(place, f"patroni '{name}' runs no postgresql; there is {known}{hint}")
+            hint = (
+                f"the design has {listed(design.postgresql)}"
+                if design.postgresql
+                else f"add postgresql: {{{name}: [a, b, c]}}"
+            )
+            raise FieldError(
+                place, f"patroni '{name}' needs a postgresql block of that name; {hint}"
+            )
         if design.etcd is None and design.consul is None and design.kubernetes is None:
             raise FieldError(
-                place, "Patroni keeps its keys in etcd, Consul or Kubernetes; add an etcd block"
+                place, "Patroni needs etcd, Consul or Kubernetes as its DCS; add an etcd block"
             )
         if len(design.patroni) > 1:
-            raise FieldError(place, "one Patroni cluster a design is simulated, and there are more")
+            raise FieldError(place, "a design can have only one Patroni cluster")
         for host in self.tags:
             require_server(host, design.postgresql[str(name)].hosts, (*place, "tags", host))

@@ -1,8 +1,8 @@
-"""The watchdog: it resets the host of a primary whose Patroni has been silent for too long.
+"""The watchdog, which resets the host of a primary whose Patroni stops sending keepalives.
 
-Source: ``watchdog/base.py``. Patroni tells it of each renewal of the leader's key. It fires
-``safety_margin`` before the key could be gone. One that has been left active goes on counting when
-Patroni is killed.
+Source: ``watchdog/base.py``. Patroni sends a keepalive at each renewal of the leader key. The
+watchdog fires ``safety_margin`` before the key could expire. If Patroni is killed, an active
+watchdog keeps counting.
 """
 
 from __future__ import annotations
@@ -38,11 +38,11 @@ class Watchdog(Entity):
 
     @property
     def timeout_ns(self) -> int:
-        """How long it waits for a sign of Patroni."""
+        """The time without a keepalive after which it fires."""
         return max(self.spec.timers.ttl_ns - self.spec.watchdog.safety_margin, 0)
 
     def activate(self) -> bool:
-        """Turn it on, before the server is a primary; False if one is required and cannot be."""
+        """Turn it on before a promotion; return False if it is required but unusable."""
         usable = self.spec.watchdog.usable and self.timeout_ns >= self.spec.timers.loop_wait_ns
         if usable and not self.active:
             self.active = True
@@ -50,17 +50,17 @@ class Watchdog(Entity):
         return usable or self.spec.watchdog.mode != "required"
 
     def disable(self) -> None:
-        """Turn it off: the server accepts no writes any more."""
+        """Turn it off, once the server no longer accepts writes."""
         self.active = False
         self.alarm.disarm()
 
     def keep_alive(self, at_ns: int) -> None:
-        """Count anew from ``at_ns``."""
+        """Restart the countdown from ``at_ns``."""
         if self.active:
             self.alarm.arm(at_ns + self.timeout_ns)
 
     def pause(self) -> None:
-        """Patroni keeps it alive, as long as its cycles are skipped."""
+        """Suspend the countdown while skipped cycles send the keepalives implicitly."""
         self.alarm.disarm()
 
     def _fires(self) -> bool:

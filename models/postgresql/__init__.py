@@ -1,1 +1,1 @@
-"""PostgreSQL with streaming replication: what it acknowledges, sends, replays and loses."""
+"""PostgreSQL with streaming replication: commits, WAL shipping, timelines and data loss."""

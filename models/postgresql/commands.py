@@ -11,34 +11,38 @@ from sengu.models.postgresql.server import PostgresqlServer
 PostgresqlCalled: TypeAlias = ServerCalled[PostgresqlServer, PostgresqlRunbook]
 
 
-def _promote(at: PostgresqlCalled) -> bool:
-    if not at.server.in_recovery:
+def _promote(target: PostgresqlCalled) -> bool:
+    if not target.server.in_recovery:
         raise OSError("recovery is not in progress")
-    at.server.promote()
+    target.server.promote()
     return True
 
 
-def _follow(at: PostgresqlCalled, host: str) -> None:
-    at.server.follow(at.other(at.runbook.store.server_on(host), host))
+def _follow(target: PostgresqlCalled, host: str) -> None:
+    target.server.follow(target.other(target.runbook.store.server_on(host), host))
 
 
-def _read_only(at: PostgresqlCalled, setting: str) -> None:
-    at.server.writes_stopped = setting.lower() in ("on", "true", "yes", "1")
+def _read_only(target: PostgresqlCalled, setting: str) -> None:
+    target.server.writes_stopped = setting.lower() in ("on", "true", "yes", "1")
 
 
 POSTGRESQL_COMMANDS: Final = (
-    Command("SELECT 1", lambda at: 1, "`1`"),
-    Command("SELECT pg_is_in_recovery()", lambda at: at.server.in_recovery, "`True` for a standby"),
+    Command("SELECT 1", lambda target: 1, "`1`"),
+    Command(
+        "SELECT pg_is_in_recovery()",
+        lambda target: target.server.in_recovery,
+        "`True` for a standby",
+    ),
     Command(
         "SELECT count(*) FROM pg_stat_replication",
-        lambda at: len(at.server.streaming),
-        "how many standbys are connected",
+        lambda target: len(target.server.streaming),
+        "the number of connected standbys",
     ),
     Command("SELECT pg_promote()", _promote, "`True`; it becomes the primary", acts=True),
     Command(
         "ALTER SYSTEM SET primary_conninfo = 'host=<host>'",
         _follow,
-        "`None`; the standby follows that one",
+        "`None`; the standby follows that host",
         acts=True,
     ),
     Command(

@@ -1,7 +1,7 @@
-"""A PostgreSQL server: primary or standby, what it accepts, and how it starts, stops and changes.
+"""A PostgreSQL server: its role, its writes, and its starts, stops and promotions.
 
-Model card: ``docs/models/postgresql.md``. Source: PostgreSQL 15. It does nothing on its own that
-changes a role: somebody starts, promotes and points it, by hand or by a program such as Patroni.
+Model card: ``docs/models/postgresql.md``. Source: PostgreSQL 15. A server never changes its role by
+itself; an operator or a manager such as Patroni starts, promotes and repoints it.
 """
 
 from __future__ import annotations
@@ -33,22 +33,27 @@ _IMMEDIATE_SHUTDOWN: Final[Distribution] = Uniform(0.06, 0.17)
 # documentation, section 30.4).
 _LONGEST_UNFLUSHED_S: Final = 0.6
 
-# ``wal_segment_size`` by default, and the position in a new segment after a shutdown checkpoint
+# The default ``wal_segment_size``, and the offset in a new segment after a shutdown checkpoint
 # (0/50000A0 in tests/fidelity/data/chains).
 _SEGMENT_BYTES: Final = 16 * 2**20
 _CHECKPOINT_END_BYTES: Final = 0xA0
 
 
 class PostgresqlServer(ReplicatedData):
-    """One server. ``branches`` are the timelines of all that share them.
+    """One PostgreSQL server.
 
-    ``in_recovery``: it is a standby, or will be one at the next start. ``primary``: the server that
-    its ``primary_conninfo`` names. ``clean``: its last shutdown was an orderly one.
-    ``writes_stopped``: somebody has set ``default_transaction_read_only``, before a switchover.
-    ``own_timeline`` is its timeline while it receives nothing. ``synchronous_standby_names`` has
-    the addresses of standbys, or ``("*",)`` for any. A commit waits for ``synchronous_number`` of
-    them. ``to_promote``: it has been told to end its recovery while it starts. ``behind_ns``: its
-    lag behind the primary, besides the way through the network.
+    Attributes:
+        branches: the write history, shared by all servers of the cluster.
+        in_recovery: whether it is a standby, or will start as one.
+        primary: the server in its ``primary_conninfo``.
+        clean: whether its last shutdown was clean.
+        checkpointed: whether the current shutdown has written its checkpoint.
+        writes_stopped: whether ``default_transaction_read_only`` is set, before a switchover.
+        own_timeline: its timeline while it is not streaming.
+        synchronous_standby_names: the addresses of standbys, or ``("*",)`` for any.
+        synchronous_number: how many of them a commit waits for.
+        to_promote: whether a promotion was requested while it was starting.
+        behind_ns: its replication lag, excluding network delay.
     """
 
     branches: Final[Branches]
@@ -60,7 +65,7 @@ class PostgresqlServer(ReplicatedData):
     in_recovery: bool = state(False)
     primary: PostgresqlServer | None = state(None)
     clean: bool = hidden(True)
-    orderly: bool = state(False)
+    checkpointed: bool = state(False)
     writes_stopped: bool = state(False)
     own_timeline: int = state(1)
     synchronous_standby_names: tuple[str, ...] = state(())
@@ -81,20 +86,26 @@ class PostgresqlServer(ReplicatedData):
         self.socket = ReceiveBuffer(self, spec.wal_per_write)
         self.receiver = WalReceiver(self)
         process.program = self
-        Watch(kernel, f"{self.path}/shut-down", lambda: self._may_end, self._end, initial=False)
+        Watch(
+            kernel,
+            f"{self.path}/shut-down",
+            lambda: self._is_shutdown_complete,
+            self._finish_shutdown,
+            initial=False,
+        )
         Watch(
             kernel,
             f"{self.path}/disk-full",
             lambda: self.phase == "open" and self.process.disk_full > 0,
-            self._stop_writing,
+            self._on_disk_full,
             initial=False,
         )
 
-    # What others see ---------------------------------------------------------------------------
+    # Externally visible state ------------------------------------------------------------------
 
     @property
     def ready(self) -> bool:
-        """Whether it accepts connections (``pg_isready``); also while it hangs."""
+        """Whether it accepts connections (``pg_isready``); still true while it hangs."""
         return self.phase == "open"
 
     @property
@@ -104,20 +115,20 @@ class PostgresqlServer(ReplicatedData):
 
     @property
     def is_master(self) -> bool:
-        """Whether it is no standby."""
+        """Whether it is a primary."""
         return not self.in_recovery
 
     @property
     def read_only(self) -> bool:
-        """Whether it answers a write with error 25006: a standby executes none."""
+        """Whether it rejects writes with error 25006, as every standby does."""
         return self.in_recovery or self.writes_stopped
 
     @property
     def accepts_writes(self) -> bool:
         """Whether a write that reaches it is acknowledged.
 
-        A standby refuses writes (error 25006). A primary whose synchronous standby is silent lets
-        them wait.
+        A standby rejects writes (error 25006). A primary blocks them while its synchronous standby
+        is unresponsive.
         """
         return (
             self.process.running
@@ -129,36 +140,36 @@ class PostgresqlServer(ReplicatedData):
 
     @property
     def refusal(self) -> tuple[str, str]:
-        """Why a primary that runs acknowledges no write, and the option that has it so, if any."""
+        """The reason why a running primary acknowledges no writes, and the option responsible."""
         if not self._confirmed:
             return "waits for a synchronous standby", "synchronous_mode_strict"
         return super().refusal
 
     @property
     def may_lead(self) -> bool:
-        """Yes, also an old primary."""
+        """True: any server can be promoted, including an old primary."""
         return True
 
     @property
     def shown_as(self) -> str:
-        """Its phase, and when that is over its role."""
+        """Its phase while it is not open, and its role otherwise."""
         if self.phase != "open":
             return self.phase
         return "standby" if self.in_recovery else "primary"
 
     @property
     def timeline(self) -> int:
-        """The number of promotions that its data have seen, plus one."""
+        """The timeline ID: one more than the number of promotions in its history."""
         source: PostgresqlServer = self
-        passed: list[PostgresqlServer] = []
-        while source.primary is not None and source.receiver.flows and source not in passed:
-            passed.append(source)
+        visited: list[PostgresqlServer] = []
+        while source.primary is not None and source.receiver.flows and source not in visited:
+            visited.append(source)
             source = source.primary
         return source.own_timeline
 
     @computed
     def _confirmed(self) -> bool:
-        """Whether the standbys for which a commit waits receive it."""
+        """Whether enough synchronous standbys are receiving to confirm a commit."""
         names = self.synchronous_standby_names
         if not names or self.spec.synchronous_commit in ("local", "off"):
             return True
@@ -168,21 +179,21 @@ class PostgresqlServer(ReplicatedData):
 
     @property
     def streams(self) -> bool:
-        """Whether it receives what its primary writes (``pg_stat_wal_receiver``)."""
+        """Whether it is streaming from its primary (``pg_stat_wal_receiver``)."""
         return self.receiver.flows
 
     @computed
     def streaming(self) -> tuple[PostgresqlServer, ...]:
-        """The standbys that it takes for connected (``pg_stat_replication``), also silent ones."""
+        """The standbys in its ``pg_stat_replication``, including unresponsive ones."""
         return tuple(sender.standby for sender in self.senders if sender.connected)
 
     @property
     def bytes_per_write(self) -> float:
-        """How much one write adds to its log."""
+        """The WAL volume of one write."""
         return float(self.spec.wal_per_write)
 
     def copied(self) -> PostgresqlServer | None:
-        """Return the server from which its changes come."""
+        """Return the server that it replicates from."""
         return self.primary
 
     # Commands ----------------------------------------------------------------------------------
@@ -196,10 +207,10 @@ class PostgresqlServer(ReplicatedData):
             self.process.start()
 
     def stop(self, mode: StopMode) -> None:
-        """Begin to shut it down: its clients are dropped now, its process dies when that is done.
+        """Start a shutdown: clients are disconnected now, and the process exits at its end.
 
-        A fast shutdown waits until each standby has everything. For a silent one that lasts until
-        ``wal_sender_timeout`` (``WalSndDone`` in ``walsender.c``).
+        A fast shutdown waits until every standby has all the WAL, or for ``wal_sender_timeout`` if
+        one is unresponsive (``WalSndDone`` in ``walsender.c``).
         """
         if self.phase == "down" or (self.phase == "stopping" and mode == "fast"):
             return
@@ -207,12 +218,12 @@ class PostgresqlServer(ReplicatedData):
         self.disconnections += 1
         self.record("shutdown", mode=mode)
         if mode == "immediate":
-            self._later(_IMMEDIATE_SHUTDOWN, self.process.exit)
+            self._schedule(_IMMEDIATE_SHUTDOWN, self.process.exit)
         else:
-            self._later(self.spec.shutdown_time, self._write_checkpoint)
+            self._schedule(self.spec.shutdown_time, self._write_checkpoint)
 
     def terminate(self) -> None:
-        """Shut it down in order, as by ``systemctl stop``."""
+        """Shut down cleanly, as on ``systemctl stop``."""
         self.stop("fast")
 
     def _write_checkpoint(self) -> None:
@@ -222,45 +233,45 @@ class PostgresqlServer(ReplicatedData):
         for sender in self.senders:
             if sender.connected:
                 sender.standby.receiver.stream.changes.send()
-        self.orderly = True
+        self.checkpointed = True
 
     @property
-    def _may_end(self) -> bool:
-        """Whether a fast shutdown is over."""
+    def _is_shutdown_complete(self) -> bool:
+        """Whether a fast shutdown is complete."""
         waits = any(sender.connected and not sender.flows for sender in self.senders)
-        return self.phase == "stopping" and self.orderly and self.process.running and not waits
+        return self.phase == "stopping" and self.checkpointed and self.process.running and not waits
 
-    def _end(self, may_end: bool) -> None:
-        if may_end and self.process.enabled:
+    def _finish_shutdown(self, is_complete: bool) -> None:
+        if is_complete and self.process.enabled:
             self.process.exit()
-        elif may_end:
+        elif is_complete:
             self.process.finished()
 
-    def _stop_writing(self, lacks_space: bool) -> None:
-        """A primary ends. A standby serves readers, and receives nothing."""
+    def _on_disk_full(self, lacks_space: bool) -> None:
+        """Crash a primary. A standby keeps serving reads, but stops receiving."""
         if lacks_space and self.in_recovery:
-            self.receiver.connect_anew()
+            self.receiver.reconnect()
         elif lacks_space:
-            self._run_out()
+            self._crash_on_full_disk()
 
-    def _run_out(self) -> None:
-        """End, as it cannot begin a file of its log: "could not write to file pg_wal/xlogtemp"."""
+    def _crash_on_full_disk(self) -> None:
+        """Crash with "could not write to file pg_wal/xlogtemp"."""
         self.record("no-space-left")
         self.process.kill()
 
     def promote(self) -> None:
-        """End its recovery: from then on it is a primary, on a new timeline.
+        """End recovery and become a primary on a new timeline.
 
-        A server that starts does so as soon as it is consistent (``process_pm_pmsignal`` in
-        ``postmaster.c``).
+        A server that is still starting does so as soon as it is consistent (``process_pm_pmsignal``
+        in ``postmaster.c``).
         """
         self.to_promote = self.phase == "starting"
         if self.in_recovery and self.phase == "open":
-            self._later(self.spec.promotion_time, self._promoted)
+            self._schedule(self.spec.promotion_time, self._promoted)
 
     def _promoted(self) -> None:
         if self.process.disk_full:
-            self._run_out()
+            self._crash_on_full_disk()
             return
         self.stop_receiving()
         self.head = self.branches.fork(self.head)
@@ -270,24 +281,24 @@ class PostgresqlServer(ReplicatedData):
         self.announce_role()
 
     def follow(self, primary: PostgresqlServer | None) -> None:
-        """Have a running standby follow another server, or nobody (``primary_conninfo``)."""
+        """Set the ``primary_conninfo`` of a running standby to another server, or to none."""
         if self.phase == "open" and self.in_recovery and primary is not self.primary:
             self.stop_receiving()
             self.primary = primary
-            self.receiver.connect_anew()
+            self.receiver.reconnect()
             self.announce_role()
 
     def set_synchronous_standby_names(
         self, names: tuple[str, ...], number: int | None = None
     ) -> None:
-        """Write and reload the option; a commit waits for all of them, or any ``number``."""
+        """Set and reload the option; a commit waits for all names, or any ``number``."""
         self.synchronous_standby_names = names
         self.synchronous_number = len(names) if number is None else number
 
     # While it is stopped -----------------------------------------------------------------------
 
     def recover(self) -> int:
-        """Do crash recovery in single-user mode; return how long it takes, ns."""
+        """Run crash recovery in single-user mode; return its duration in ns."""
         if self.clean:
             return 0
         if not self.process.disk_full:
@@ -310,104 +321,104 @@ class PostgresqlServer(ReplicatedData):
         self.head = self.head._replace(padding=self.head.padding + skipped)
 
     def rewind(self, primary: PostgresqlServer) -> int:
-        """Run ``pg_rewind``: drop what this server lacks; return how long it takes, ns."""
+        """Run ``pg_rewind``, which discards what ``primary`` lacks; return its duration in ns."""
         self._take_data_of(primary)
         return self.takes_ns(self.spec.rewind_time)
 
     def copy(self, primary: PostgresqlServer) -> int:
-        """Replace its data by a base backup; return how long it takes, ns."""
+        """Replace its data with a base backup; return the duration in ns."""
         self._take_data_of(primary)
         return self.takes_ns(self.spec.copy_time)
 
     def rebuild(self, primary: PostgresqlServer) -> None:
-        """By hand: stop it, copy the data of ``primary``, and start it as its standby."""
+        """Rebuild it manually: stop it, copy the data of ``primary``, and start it as a standby."""
         self.process.exit()
         self.in_recovery, self.primary, self.writes_stopped = True, primary, False
         self._take_data_of(primary)
-        self._later(self.spec.copy_time, self.process.start)
+        self._schedule(self.spec.copy_time, self.process.start)
 
     def _take_data_of(self, primary: PostgresqlServer) -> None:
         if self.process.disk_full:
             return
-        held = self.head_now()
+        old_head = self.head_now()
         self.head, self.head_since_ns = primary.head_now(), self.kernel.now
         self.clean, self.own_timeline = False, primary.timeline
         self.receiver.refused_by = None
-        self._discard(held)
+        self._discard(old_head)
 
-    def _discard(self, held: Head) -> None:
-        """Count and trace the writes in ``held`` that no server has any more."""
+    def _discard(self, old_head: Head) -> None:
+        """Count and trace the writes in ``old_head`` that no server has any more."""
         servers = (self, *(sender.standby for sender in self.senders))
-        if lost := self.lose(held, [server.holding() for server in servers]):
+        if lost := self.lose(old_head, [server.holding() for server in servers]):
             self.record("writes-lost", count=round(lost))
 
     # The data ----------------------------------------------------------------------------------
-    # Servers that copy each other have logs that are equal to the last byte. So a server also lacks
-    # what another one has written on its own, without any client.
+    # Physical replication keeps the WAL identical byte for byte. A server therefore also diverges
+    # by records that it writes on its own, without any client.
 
     def position(self) -> float:
-        """Return the end of its log, in writes; for a standby, of what it has received."""
+        """Return its WAL position, in writes; for a standby, the received position."""
         head = self.head_now()
         return head.offset + head.padding
 
     def holding(self) -> Head:
-        """Return its data, with what waits in its socket."""
+        """Return its data, including what is buffered in its socket."""
         return self.socket.head
 
     def diverged(self, primary: PostgresqlServer) -> bool:
-        """Whether its log has something that this server lacks, so that it cannot follow it.
+        """Return whether it has WAL that ``primary`` lacks, and so cannot follow it.
 
-        One checkpoint is enough, as a shutdown writes it: "new timeline 2 forked off current
-        database system timeline 1 before current recovery point" (``rescanLatestTimeLine`` in
+        A shutdown checkpoint is enough: "new timeline 2 forked off current database system timeline
+        1 before current recovery point" (``rescanLatestTimeLine`` in
         ``access/transam/xlogrecovery.c``).
         """
         return self.branches.goes_beyond(self.head_now(), primary.head_now())
 
     def add_checkpoint(self) -> None:
-        """Write a record of its own (``CreateCheckPoint`` in ``access/transam/xlog.c``)."""
+        """Write a checkpoint record (``CreateCheckPoint`` in ``access/transam/xlog.c``)."""
         self.freeze_own()
         self.head = self.head._replace(checkpoints=self.head.checkpoints + 1)
 
-    def lose(self, held: Head, kept: list[Head]) -> float:
-        """Count the writes that it held and nobody keeps; less than half a one is none."""
-        is_one = self.branches.missing(held, kept) >= 0.5
-        return self.branches.discard(held, kept) if is_one else 0.0
+    def lose(self, old_head: Head, survivors: list[Head]) -> float:
+        """Count the writes in ``old_head`` that no survivor has; less than 0.5 counts as none."""
+        is_loss = self.branches.missing(old_head, survivors) >= 0.5
+        return self.branches.discard(old_head, survivors) if is_loss else 0.0
 
     def lose_unflushed(self) -> None:
-        """Lose the last writes, which were acknowledged before they were on the disk."""
+        """Lose the last writes, which were acknowledged before they were flushed."""
         uniform = self.kernel.stream(self.path, "unflushed").uniform()
         unflushed = self.write_rate_per_s * _LONGEST_UNFLUSHED_S * uniform
         self.head = self.head._replace(offset=max(0.0, self.head.offset - unflushed))
         self.branches.lost += unflushed
 
     def lag_ns(self, master: ReplicatedData) -> int:
-        """Return after how long a write is here.
+        """Return the time that a write takes to arrive here.
 
-        At once if its client hears of it only then, and at the end of an orderly shutdown.
+        It is 0 if the commit waits for this standby, and at the end of a clean shutdown.
         """
         assert isinstance(master, PostgresqlServer)
-        if master.orderly or master.waits_for(self):
+        if master.checkpointed or master.waits_for(self):
             return 0
         return super().lag_ns(master) + self.behind_ns
 
     def waits_for(self, standby: PostgresqlServer) -> bool:
-        """Whether a commit waits for this standby, or for another one that is as far."""
+        """Return whether commits wait for this standby, or for any standby."""
         names = self.synchronous_standby_names
         waits = bool(names) and self.spec.synchronous_commit not in ("local", "off")
         return waits and ("*" in names or standby.address in names)
 
     def start_receiving(self) -> None:
-        """Hold whatever the primary holds, less what is in flight, from now on."""
+        """Start tracking the primary's data, minus what is in flight."""
         assert self.primary is not None
         self.head, self.head_since_ns = self.primary.head_now(), self.kernel.now
         self.follows = True
 
     def stop_receiving(self) -> None:
-        """Hold what has been received up to now."""
+        """Freeze its data at what it has received so far."""
         if self.follows and self.primary is not None:
             self.own_timeline = self.primary.timeline
             began_with, lag = self.head.offset, self.spec.write_lag
-            # Until now the median told how far it is. What it lacks in the end is drawn.
+            # The median lag applied while streaming; the final lag is sampled.
             self.behind_ns = lag.sample_ns(self.kernel.stream(self.path, "write-lag"))
             self.freeze_own()
             self.head = self.head._replace(offset=max(began_with, self.head.offset))
@@ -416,28 +427,28 @@ class PostgresqlServer(ReplicatedData):
             self.freeze_own()
         self.follows = False
 
-    # The life of the process -------------------------------------------------------------------
+    # Process lifecycle -------------------------------------------------------------------------
 
     def started(self) -> None:
-        """Read the control file, recover if need be, and open the port."""
-        self.phase, self.orderly, self.to_promote = "starting", False, False
-        law = self.spec.start_time if self.clean else self.spec.crash_recovery
-        self._later(law, self._open)
+        """Read the control file, run crash recovery if needed, and open the port."""
+        self.phase, self.checkpointed, self.to_promote = "starting", False, False
+        duration = self.spec.start_time if self.clean else self.spec.crash_recovery
+        self._schedule(duration, self._open)
 
     def open_at_once(self) -> None:
-        """Skip the rest of its start, because the run begins in the steady state."""
+        """Skip the rest of the startup, because a run starts in the steady state."""
         self.change.clear()
         self._open()
 
     def _open(self) -> None:
         if self.process.disk_full and not self.in_recovery:
-            self._run_out()
+            self._crash_on_full_disk()
             return
         if not (self.clean or self.in_recovery):
             self.add_checkpoint()
         self.phase, self.clean = "open", False
         self.record("ready-for-connections")
-        self.receiver.connect_anew()
+        self.receiver.reconnect()
         self.announce_role()
         if self.to_promote:
             self.promote()
@@ -447,23 +458,23 @@ class PostgresqlServer(ReplicatedData):
         self.socket.drain()
 
     def stopped(self) -> None:
-        """Die. What was flushed is on the disk; what waits in its socket is gone."""
+        """Handle the death of the process: flushed WAL survives, and the socket buffer is lost."""
         self.change.clear()
         self.stop_receiving()
         flushed = self.head
         self.socket.drain()
         received, self.head = self.head, flushed
         self._discard(received)
-        self.phase, self.clean = "down", self.orderly
+        self.phase, self.clean = "down", self.checkpointed
         if not self.clean and self.spec.synchronous_commit == "off":
             self.lose_unflushed()
 
     def announce_role(self) -> None:
-        """Trace it, and tell those who follow it."""
+        """Trace its role, and notify its followers."""
         role = "standby" if self.in_recovery else "primary"
         self.record("role", role=role, timeline=self.timeline)
         super().announce_role()
 
-    def _later(self, law: Distribution, call: Callable[[], object]) -> None:
-        """Do the next change of its phase after a time; it replaces one that is under way."""
-        self.change.set(self.kernel.now + self.takes_ns(law), call)
+    def _schedule(self, duration: Distribution, call: Callable[[], object]) -> None:
+        """Schedule the next phase change, replacing any pending one."""
+        self.change.set(self.kernel.now + self.takes_ns(duration), call)

@@ -1,8 +1,8 @@
-"""Options of a PostgreSQL server, by postgresql.conf's own names, and how long things take there.
+"""PostgreSQL's options, named as in postgresql.conf, and the durations of its operations.
 
-Source of the defaults: the PostgreSQL 15 documentation, chapter 20. The distributions are no
-options of PostgreSQL. Their defaults are measured with PostgreSQL 15.18 and a database of 30 MB
-(``tests/fidelity/data/own/postgresql_times.csv``); a real one takes longer for some of them.
+The defaults are from the PostgreSQL 15 documentation, chapter 20. The distributions are not
+PostgreSQL options. Their defaults were measured with PostgreSQL 15.18 and a 30 MB database
+(``tests/fidelity/data/own/postgresql_times.csv``); some take longer with a larger one.
 """
 
 from __future__ import annotations
@@ -31,7 +31,8 @@ if TYPE_CHECKING:
 
 WRITE_LAG: Final = Lognormal(0.00015, 0.75)
 """Measured with PostgreSQL 15.18 (``tests/fidelity/data/own/postgresql_lag.csv``). The primary
-sends what is on its disk, and does not wait for more (``XLogSendPhysical`` in ``walsender.c``)."""
+sends WAL as soon as it is flushed (``XLogSendPhysical`` in ``walsender.c``).
+"""
 
 
 class PostgresqlSpec(StrictModel):
@@ -51,41 +52,44 @@ class PostgresqlSpec(StrictModel):
         "standbys": "replicas",
     }
     synchronous_commit: Literal["on", "remote_apply", "remote_write", "local", "off"] = "on"
-    """What a commit waits for: its own disk (`local`), nothing (`off`), or the synchronous standby
-    too, if there is one."""
+    """`off`: a commit does not wait for a flush. `local`: it waits for the local disk. Any other
+    value: it also waits for the synchronous standby, if there is one.
+    """
     wal_sender_timeout: PositiveDuration = from_seconds(60)
-    """How long a standby may be silent before the primary drops the connection."""
+    """How long a standby may be unresponsive before the primary drops the connection."""
     wal_receiver_timeout: PositiveDuration = from_seconds(60)
-    """How long the primary may be silent before a standby drops the connection."""
+    """How long the primary may be unresponsive before a standby drops the connection."""
     wal_receiver_status_interval: PositiveDuration = from_seconds(10)
-    """How often a standby reports to the primary while nothing happens."""
+    """How often an idle standby reports to the primary."""
     wal_retrieve_retry_interval: PositiveDuration = from_seconds(5)
-    """Time between two attempts of a standby to connect."""
+    """The interval between a standby's connection attempts."""
     wal_per_write: int = Field(default=105, gt=0)
-    """Bytes that one write of a client adds to the log. The default is a row of one number."""
+    """Bytes of WAL per client write. The default is for a row with one number."""
     write_lag: DistributionField = WRITE_LAG
-    """How long after a commit a standby has it, besides the way through the network. `write_lag` in
-    `pg_stat_replication` tells yours. The default is that of servers with little else to do."""
+    """The time from a commit until a standby has it, excluding network delay. See `write_lag` in
+    `pg_stat_replication` for yours. The default is for lightly loaded servers.
+    """
     start_time: DistributionField = Uniform(0.2, 0.5)
-    """Time from a start until it accepts connections, after an orderly shutdown."""
+    """Time from a start until the server accepts connections, after a clean shutdown."""
     crash_recovery: DistributionField = Uniform(1.9, 4.3)
-    """The same after a crash, a rewind or a copy. It grows with the log since the last
-    checkpoint."""
+    """The start time after a crash, a rewind or a base backup. It grows with the WAL written since
+    the last checkpoint.
+    """
     shutdown_time: DistributionField = Uniform(0.13, 0.35)
-    """How long a fast shutdown takes. It grows with the data that are not on disk yet."""
+    """The duration of a fast shutdown. It grows with the amount of dirty data."""
     promotion_time: DistributionField = Uniform(0.17, 0.4)
     """Time from the request to promote a standby until it accepts writes."""
     rewind_time: DistributionField = Uniform(3.3, 6.5)
-    """How long pg_rewind takes."""
+    """The duration of `pg_rewind`."""
     copy_time: DistributionField = Uniform(2.1, 4.5)
-    """How long a base backup takes. It grows with the data."""
+    """The duration of a base backup. It grows with the size of the database."""
     primary: Name = Field(examples=["a"])
-    """The host of the first primary."""
+    """The host of the initial primary."""
     replicas: tuple[Name, ...] = ()
     """The hosts of the replicas."""
     restart: SupervisorDelay = None
-    """How long a supervisor takes to start a server again after a crash. Patroni does that itself,
-    where there is one."""
+    """The delay before a supervisor restarts a crashed server. Patroni restarts its servers itself.
+    """
 
     @property
     def hosts(self) -> tuple[str, ...]:

@@ -1,4 +1,4 @@
-"""A PostgreSQL cluster as a data store of a world."""
+"""A PostgreSQL cluster as a data store of the simulated world."""
 
 from __future__ import annotations
 
@@ -13,24 +13,21 @@ from sengu.models.postgresql.wal_sender import WalSender
 
 
 class PostgresqlGroup:
-    """A PostgreSQL primary with its standbys.
-
-    ``servers`` by address. They are made before, and share their ``Branches``.
-    """
+    """A PostgreSQL primary and its standbys; ``servers`` is keyed by address."""
 
     def __init__(self, servers: tuple[PostgresqlServer, ...]) -> None:
-        """Let the servers know each other. Raises ValueError if they share no ``Branches``."""
+        """Connect the servers; raise ValueError unless they share one ``Branches``."""
         self.servers = {server.address: server for server in servers}
         self.branches = servers[0].branches
         if any(server.branches is not self.branches for server in servers):
-            raise ValueError("the servers of a group share one Branches")
+            raise ValueError("the servers of a group must share one Branches")
         for server in servers:
             server.senders = tuple(
                 WalSender(server, other) for other in servers if other is not server
             )
 
     def settle(self, primary: PostgresqlServer) -> None:
-        """Begin in the steady state: all run, and the others stream from ``primary``."""
+        """Start in the steady state: all servers run, and the standbys stream from ``primary``."""
         for server in self.servers.values():
             if server is not primary:
                 server.in_recovery, server.primary = True, primary
@@ -38,7 +35,7 @@ class PostgresqlGroup:
             server.open_at_once()
         for server in self.servers.values():
             if server is not primary:
-                server.receiver.life = primary.process.incarnation
+                server.receiver.primary_incarnation = primary.process.incarnation
 
 
 class PostgresqlStore(BranchingStore[PostgresqlServer]):
@@ -47,7 +44,7 @@ class PostgresqlStore(BranchingStore[PostgresqlServer]):
     lane: ClassVar[str] = "postgresql"
 
     def __init__(self, ground: Infrastructure, name: str) -> None:
-        """Build the cluster in its steady state, standbys in step."""
+        """Build the cluster in its steady state, with all standbys in sync."""
         spec, branches = ground.design.postgresql[name], Branches()
         group = PostgresqlGroup(
             tuple(
@@ -65,43 +62,47 @@ class PostgresqlStore(BranchingStore[PostgresqlServer]):
         group.settle(first)
 
     def in_step(self, master: Server) -> list[PostgresqlServer]:
-        """Return the standbys to which that primary sends its log."""
+        """Return the standbys that are streaming from this primary."""
         senders = self.servers[master.address].senders
         return [sender.standby for sender in senders if sender.flows]
 
     @property
     def left_behind(self) -> tuple[str, ...]:
-        """The servers that run, and cannot follow the primary with the data that they have."""
+        """The running servers that have diverged and cannot follow the primary."""
         servers = self.servers.values()
         return tuple(
-            one.address for one in servers if one.process.running and one.receiver.refused_by
+            server.address
+            for server in servers
+            if server.process.running and server.receiver.refused_by
         )
 
     def promoted(self, address: str) -> bool:
-        """Whether that server runs as a primary, on the newest timeline."""
+        """Return whether this server is running as the primary of the newest timeline."""
         server = self.servers[address]
-        return server.process.alive and server.is_master and server.timeline == self._newest
+        return (
+            server.process.alive and server.is_master and server.timeline == self._newest_timeline
+        )
 
     def superseded(self, server: Server) -> bool:
-        """Whether another server has been promoted since."""
-        return self.servers[server.address].timeline < self._newest
+        """Return whether another server has been promoted since this one was."""
+        return self.servers[server.address].timeline < self._newest_timeline
 
     @property
-    def _newest(self) -> int:
-        return max(one.timeline for one in self.servers.values())
+    def _newest_timeline(self) -> int:
+        return max(server.timeline for server in self.servers.values())
 
     def close(self) -> None:
-        """Count what only an old primary has that was never rewound.
+        """Count as lost the writes that exist only on old primaries that were never rewound.
 
-        Two may have been promoted to one timeline, the second while the first was down.
+        Two servers can have the same timeline ID, if one was promoted while the other was down.
         """
         newest = max(
             self.servers.values(),
-            key=lambda one: (one.timeline, one.is_master, one.process.running),
+            key=lambda server: (server.timeline, server.is_master, server.process.running),
         )
-        kept = [newest.head_now()]
+        survivors = [newest.head_now()]
         for server in self.servers.values():
             if server.diverged(newest):
-                held = server.head_now()
-                server.lose(held, kept)
-                kept.append(held)
+                head = server.head_now()
+                server.lose(head, survivors)
+                survivors.append(head)

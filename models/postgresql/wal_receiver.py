@@ -1,8 +1,8 @@
-"""A standby's connection to its primary: it opens it, receives changes, and notices that it broke.
+"""A standby's connection to its primary: connecting, receiving WAL and detecting failure.
 
 Source: PostgreSQL 15, ``replication/walreceiver.c`` and ``WaitForWALToBecomeAvailable`` in
-``access/transam/xlogrecovery.c``. A primary that dies resets the connection. One that falls silent
-costs ``wal_receiver_timeout``. The next attempt comes at once, and then every
+``access/transam/xlogrecovery.c``. A primary that crashes resets the connection; an unresponsive one
+is detected after ``wal_receiver_timeout``. The standby retries immediately, and then every
 ``wal_retrieve_retry_interval``.
 """
 
@@ -28,16 +28,15 @@ _HANDSHAKE_NS: Final = from_seconds(0.02)
 class WalReceiver(Entity):
     """The WAL receiver of a standby.
 
-    ``life`` is the incarnation of the primary's process to which it is connected, 0 for none.
-
-    ``refused_by`` is a primary, and its timeline, that cannot go on from where this standby is.
+    ``primary_incarnation`` identifies the primary process that it is connected to, or is 0.
+    ``refused_by`` is the primary and timeline from which this standby has diverged, if any.
     """
 
     server: Final[PostgresqlServer]
     silence: Final[Alarm]
     attempts: Final[Ticker]
     stream: Final[WalStream]
-    life: int = state(0)
+    primary_incarnation: int = state(0)
     refused_by: tuple[PostgresqlServer, int] | None = state(None)
 
     def __init__(self, server: PostgresqlServer) -> None:
@@ -46,75 +45,79 @@ class WalReceiver(Entity):
         self.server = server
         self.silence = Alarm(kernel, f"{self.path}/wal-receiver-timeout")
         self.attempts = Ticker(
-            kernel, f"{self.path}/attempts", self._tries(), self._would_connect, self._connect
+            kernel,
+            f"{self.path}/attempts",
+            self._retry_schedule(),
+            self._would_connect,
+            self._connect,
         )
         self.stream = WalStream(kernel, self)
         server.socket.fill_while(lambda: self._arrives)
-        Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._flow, initial=False)
-        Watch(kernel, f"{self.path}/broken", lambda: self._broken, self._break, initial=False)
+        Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._on_flow_change, initial=False)
+        Watch(kernel, f"{self.path}/broken", lambda: self._broken, self._on_broken, initial=False)
 
-    def _tries(self) -> Regular:
+    def _retry_schedule(self) -> Regular:
         first_ns = self.kernel.now + _HANDSHAKE_NS
         return Regular(first_ns, self.server.spec.wal_retrieve_retry_interval)
 
     @computed
     def flows(self) -> bool:
-        """Whether it reads the primary's changes."""
+        """Whether it is reading the primary's WAL."""
         return self.server.process.running and self._arrives
 
     @property
     def _arrives(self) -> bool:
-        """Whether the primary's changes reach its socket."""
+        """Whether the primary's WAL reaches its socket."""
         primary = self.server.primary
         return (
             primary is not None
-            and self.life > 0
-            and self.life == primary.process.incarnation
+            and self.primary_incarnation > 0
+            and self.primary_incarnation == primary.process.incarnation
             and primary.process.running
             and self.stream.changes.carries
-            and self._answers(primary)
+            and self._is_reachable(primary)
         )
 
-    def _answers(self, primary: PostgresqlServer) -> bool:
-        here, there = self.server.process.host.name, primary.process.host.name
-        return self.server.network.route(here, there).answers
+    def _is_reachable(self, primary: PostgresqlServer) -> bool:
+        local, remote = self.server.process.host.name, primary.process.host.name
+        return self.server.network.route(local, remote).answers
 
     @property
     def _broken(self) -> bool:
-        """Whether it has learned that the connection has ended."""
+        """Whether it has detected the end of the connection."""
         primary = self.server.primary
-        if self.life == 0:
+        if self.primary_incarnation == 0:
             return False
         if primary is None or not self.server.process.alive or self.silence.due:
             return True
-        same = primary.process.alive and self.life == primary.process.incarnation
-        return not same and self._answers(primary) and primary.process.host.running
+        same = primary.process.alive and self.primary_incarnation == primary.process.incarnation
+        return not same and self._is_reachable(primary) and primary.process.host.running
 
-    def _flow(self, flows: bool) -> None:
-        # A Patroni that waited for its hung server may have changed the primary since the reading.
+    def _on_flow_change(self, flows: bool) -> None:
+        # A Patroni that was blocked on this hung server may have repointed it in the meantime.
         if flows and self.flows:
             self.silence.disarm()
             self.server.start_receiving()
         else:
             self.server.stop_receiving()
-            if self.life:
+            if self.primary_incarnation:
                 self.silence.arm(self.kernel.now + self.server.spec.wal_receiver_timeout)
 
-    def _break(self, broken: bool) -> None:
+    def _on_broken(self, broken: bool) -> None:
         if broken:
-            self.connect_anew()
+            self.reconnect()
 
-    def connect_anew(self) -> None:
-        """Drop the connection, and try again at once."""
-        self.life, self.refused_by = 0, None
+    def reconnect(self) -> None:
+        """Drop the connection, and retry immediately."""
+        self.primary_incarnation, self.refused_by = 0, None
         self.silence.disarm()
         self.stream.renew()
-        self.attempts.regrid(self._tries())
+        self.attempts.regrid(self._retry_schedule())
 
     def _would_connect(self) -> bool:
         server, primary = self.server, self.server.primary
         return (
-            self.life == 0
+            self.primary_incarnation == 0
             and primary is not None
             and server.in_recovery
             and server.process.running
@@ -122,7 +125,7 @@ class WalReceiver(Entity):
             and server.phase == "open"
             and primary.process.running
             and primary.phase == "open"
-            and self._answers(primary)
+            and self._is_reachable(primary)
             and self.refused_by != (primary, primary.timeline)
         )
 
@@ -133,4 +136,4 @@ class WalReceiver(Entity):
             self.refused_by = (primary, primary.timeline)
             self.server.record("diverged", primary=primary.address)
         else:
-            self.life = primary.process.incarnation
+            self.primary_incarnation = primary.process.incarnation

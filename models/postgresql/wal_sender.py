@@ -1,8 +1,8 @@
-"""One standby as one primary sees it (``pg_stat_replication``).
+"""A primary's view of one standby (``pg_stat_replication``).
 
-Source: PostgreSQL 15, ``replication/walsender.c``. A standby that falls silent stays in the view
-until ``wal_sender_timeout``. One that closes its connection, or dies while its host answers, leaves
-it at once.
+Source: PostgreSQL 15, ``replication/walsender.c``. An unresponsive standby stays in the view until
+``wal_sender_timeout``. One that closes its connection, or crashes while its host is reachable, is
+removed immediately.
 """
 
 from __future__ import annotations
@@ -21,10 +21,9 @@ if TYPE_CHECKING:
 class WalSender(Entity):
     """The primary's WAL sender for one standby.
 
-    ``connected``: the primary takes the standby for connected.
-
-    ``answered``: what it sends gets an answer, be it that nobody is there. After a cut that takes
-    until TCP tries again.
+    ``connected`` is whether the primary considers the standby connected. ``answered`` is due while
+    its packets get a response, even a reset; after a partition, that waits for a TCP
+    retransmission.
     """
 
     primary: Final[PostgresqlServer]
@@ -42,50 +41,56 @@ class WalSender(Entity):
         self.silence = Alarm(kernel, f"{self.path}/wal-sender-timeout")
         self.answered = Alarm(kernel, f"{self.path}/answered")
         self.answered.arm(0)
-        Watch(kernel, f"{self.path}/path", lambda: self._reached, self._path, initial=True)
-        Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._flow, initial=False)
-        Watch(kernel, f"{self.path}/closed", lambda: self._closed, self._close, initial=False)
+        Watch(
+            kernel, f"{self.path}/path", lambda: self._reached, self._on_path_change, initial=True
+        )
+        Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._on_flow_change, initial=False)
+        Watch(kernel, f"{self.path}/closed", lambda: self._closed, self._on_closed, initial=False)
 
     @computed
     def flows(self) -> bool:
-        """Whether the standby receives what this primary sends, and says so."""
+        """Whether the standby receives this primary's WAL and acknowledges it."""
         receiver = self.standby.receiver
         replies = receiver.flows and receiver.stream.replies.carries
         return replies and self.standby.primary is self.primary
 
     @property
     def _closed(self) -> bool:
-        """Whether the primary has learned that the connection has ended."""
+        """Whether the primary has detected the end of the connection."""
         if not self.connected or self.flows:
             return False
         if not self.primary.process.alive or self.silence.due:
             return True
         standby = self.standby
-        holds = standby.process.alive and standby.primary is self.primary and standby.receiver.life
-        # In the instant in which its host loses power, the alarm has not heard of that yet.
-        return self.answered.due and self._reached and not holds
+        is_open = (
+            standby.process.alive
+            and standby.primary is self.primary
+            and standby.receiver.primary_incarnation
+        )
+        # At the instant when the standby's host loses power, the alarm is not yet disarmed.
+        return self.answered.due and self._reached and not is_open
 
     @property
     def _reached(self) -> bool:
-        """Whether packets reach the standby's host, and its answers come back."""
-        here, there = self.primary.process.host, self.standby.process.host
-        return self.primary.network.route(here.name, there.name).open and there.running
+        """Whether packets reach the standby's host, and its responses come back."""
+        local, remote = self.primary.process.host, self.standby.process.host
+        return self.primary.network.route(local.name, remote.name).open and remote.running
 
-    def _path(self, reached: bool) -> None:
+    def _on_path_change(self, reached: bool) -> None:
         if reached:
             self.answered.arm(resumes_at(self.kernel.now, self.cut_ns, None))
         else:
             self.cut_ns = self.kernel.now
             self.answered.disarm()
 
-    def _flow(self, flows: bool) -> None:
+    def _on_flow_change(self, flows: bool) -> None:
         if flows:
             self.connected = True
             self.silence.disarm()
         else:
             self.silence.arm(self.kernel.now + self.primary.spec.wal_sender_timeout)
 
-    def _close(self, closed: bool) -> None:
+    def _on_closed(self, closed: bool) -> None:
         if closed:
             self.connected = False
             self.silence.disarm()

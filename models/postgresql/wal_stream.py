@@ -1,11 +1,11 @@
 """WAL streaming between primary and standby, and its delay after a partition.
 
-Each end has unconfirmed data soon after a cut begins, and TCP repeats them at ever longer
-intervals. So changes go on later than the network, by up to as much as the cut lasted. That delays
-the commits of a synchronous primary, and a fast shutdown.
+Soon after a partition starts, both ends have unacknowledged data, which TCP retransmits with
+exponential backoff. Streaming therefore resumes later than the network does, by up to the length of
+the partition. This delays synchronous commits and a fast shutdown.
 
-Source: PostgreSQL 15. A primary without writes still logs a snapshot every 15 s after the last one
-(``LOG_SNAPSHOT_INTERVAL_MS`` in ``postmaster/bgwriter.c``), and asks a silent standby after half of
+Source: PostgreSQL 15. An idle primary still logs a snapshot 15 s after the last one
+(``LOG_SNAPSHOT_INTERVAL_MS`` in ``postmaster/bgwriter.c``), and sends a keepalive after half of
 ``wal_sender_timeout`` (``WalSndKeepaliveIfNecessary`` in ``replication/walsender.c``).
 """
 
@@ -35,13 +35,13 @@ class WalStream(Entity):
     def __init__(self, kernel: Kernel, receiver: WalReceiver) -> None:
         super().__init__(kernel, f"{receiver.path}/stream")
         self.receiver = receiver
-        changes = Sender(self._cut, self._next_change_ns, lambda _: None)
+        changes = Sender(self._is_cut, self._next_change_ns, lambda _: None)
         self.changes = TcpDirection(kernel, f"{self.path}/changes", self._route, changes)
-        replies = Sender(self._cut, self._next_reply_ns, lambda _: None)
+        replies = Sender(self._is_cut, self._next_reply_ns, lambda _: None)
         self.replies = TcpDirection(kernel, f"{self.path}/replies", self._route, replies)
 
     def renew(self) -> None:
-        """The connection is gone, or a new one."""
+        """Reset both directions, because the connection has ended or is new."""
         self.changes.renew()
         self.replies.renew()
 
@@ -51,21 +51,21 @@ class WalStream(Entity):
             return None
         return server.network.route(server.process.host.name, primary.process.host.name)
 
-    def _cut(self) -> bool:
-        """Whether there is a connection, and nothing sent on it now arrives."""
+    def _is_cut(self) -> bool:
+        """Return whether there is a connection, and its packets are being lost."""
         server, route = self.receiver.server, self._route()
-        if self.receiver.life == 0 or server.primary is None or route is None:
+        if self.receiver.primary_incarnation == 0 or server.primary is None or route is None:
             return False
-        here, there = server.process.host, server.primary.process.host
-        return not (route.open and here.running and there.running)
+        local, remote = server.process.host, server.primary.process.host
+        return not (route.open and local.running and remote.running)
 
     def _uniform(self, purpose: str) -> float:
         return self.kernel.stream(self.path, purpose).uniform_at(self.kernel.now)
 
     def _next_change_ns(self) -> int:
-        """When the primary has something to send.
+        """Return when the primary next has something to send.
 
-        A write is sent also if its commit then waits for this standby.
+        A write is sent even if its commit then waits for this standby.
         """
         now, primary = self.kernel.now, self.receiver.server.primary
         if primary is None:
@@ -86,13 +86,13 @@ class WalStream(Entity):
         return now + primary.spec.wal_sender_timeout // 2 - round(answered_ago_ns)
 
     def _confirmed_after_s(self) -> float:
-        """How long a write is under way: to the standby, to its disk, and back."""
+        """Return a write's round trip: to the standby, to its disk, and back."""
         server, route = self.receiver.server, self._route()
         round_trip_ns = 0 if route is None else route.forward.delay_ns + route.back.delay_ns
         return to_seconds(server.process.host.fsync_ns + round_trip_ns)
 
     def _next_reply_ns(self) -> int:
-        """When the standby reports next: so long after its last answer to a change."""
+        """Return when the standby next reports: one status interval after its last reply."""
         now, server = self.kernel.now, self.receiver.server
         interval_ns = server.spec.wal_receiver_status_interval
         if server.primary is not None and server.primary.accepted_since_per_s(now):

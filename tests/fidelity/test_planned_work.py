@@ -90,7 +90,7 @@ WORKS: Final[dict[str, Done | Act]] = {
     "haproxy-reload": reload_haproxy,
 }
 PATRONICTL: Final = "setting", "patroni"
-"""A setting of Patroni wants no round of Patronis, but ``patronictl restart``."""
+"""A setting of Patroni needs no round of Patronis, but ``patronictl restart``."""
 
 
 @cache

@@ -11,10 +11,10 @@ from sengu.models.patroni.patronis import PatroniCluster
 from sengu.sim.clock import from_seconds
 
 
-class Seen:
-    """A trial of the shipped design with three hosts, ``a`` being the primary's.
+class PatroniTrial:
+    """A trial of `patroni-3-hosts`, whose primary starts on ``a``.
 
-    ``sets`` are options of Patroni, ``also`` changes elsewhere in the design.
+    ``sets`` overrides Patroni's options; ``also`` overrides other parts of the design.
     """
 
     def __init__(
@@ -26,19 +26,19 @@ class Seen:
         replication: int = 0,
         prepare: Callable[[Trial], None] = lambda trial: None,
     ) -> None:
-        changes = [*(f"patroni.pg.{one}" for one in sets), *also]
+        changes = [*(f"patroni.pg.{option}" for option in sets), *also]
         _, design = load_design("patroni-3-hosts", changes)
         script = parse_script(design, faults)
-        order = TrialConfig(design, script, from_seconds(until_s), 0, replication)
-        self.trial = run_trial(order, prepare)
+        config = TrialConfig(design, script, from_seconds(until_s), 0, replication)
+        self.trial = run_trial(config, prepare)
         self.log = EventLog(self.trial.world.trace.records, self.trial.start_ns)
         self.cluster = cluster_of(self.trial)
         self.store = self.cluster.store
 
     def at(self, event: str, entity: str = "") -> float:
-        """Return when something was logged first, s; infinity if never."""
-        found = self.log.first(event, entity=entity)
-        return found.at_s if found is not None else float("inf")
+        """Return the time in seconds of the first such event; infinity if there is none."""
+        record = self.log.first(event, entity=entity)
+        return record.at_s if record is not None else float("inf")
 
     @property
     def writes_to(self) -> list[str]:
@@ -46,8 +46,8 @@ class Seen:
 
     @property
     def new_primary(self) -> str:
-        found = self.log.first("acquired-lock")
-        return found.entity.removeprefix("patroni@") if found is not None else ""
+        record = self.log.first("acquired-lock")
+        return record.entity.removeprefix("patroni@") if record is not None else ""
 
 
 def cluster_of(trial: Trial) -> PatroniCluster:

@@ -1,4 +1,4 @@
-"""Small PostgreSQL clusters for tests, with clients that a test turns."""
+"""Small PostgreSQL clusters for tests, with adjustable write rates."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.support.server_worlds import Clients, ServerWorld
 RATE_PER_S = 100.0
 
 
-def a_spec(**options: object) -> PostgresqlSpec:
+def make_spec(**options: object) -> PostgresqlSpec:
     """Return a spec with fixed times, and ``options``."""
     times: dict[str, object] = {
         "start_time": Fixed(0.3),
@@ -56,7 +56,7 @@ class PostgresqlWorld(ServerWorld):
         for name, host in self.hosts.items():
             process = Process(self.kernel, f"postgres@{name}", host, supervisor=None, boot=None)
             self.servers[name] = PostgresqlServer(
-                process, spec or a_spec(), self.branches, self.network
+                process, spec or make_spec(), self.branches, self.network
             )
             self.clients[name] = Clients(self.kernel, f"clients/{name}")
         self.group = PostgresqlGroup(tuple(self.servers.values()))
@@ -72,17 +72,17 @@ class PostgresqlWorld(ServerWorld):
 
     @property
     def now_s(self) -> float:
-        """The present time, s."""
+        """The simulated time in seconds."""
         return to_seconds(self.kernel.now)
 
     def do(self, *calls: object) -> None:
-        """Call each, and let everybody react, as at the end of an event."""
+        """Run the calls, then let the watches react, as at the end of an event."""
         for call in calls:
             call()  # type: ignore[operator]
         self.kernel.settle()
 
     def events(self, event: str, name: str | None = None) -> list[Record]:
-        """The trace's records of one kind (and one server), in order."""
+        """Return the trace records of one event, optionally for one server."""
         return [
             record
             for record in self.trace.records

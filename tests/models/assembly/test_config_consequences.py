@@ -76,7 +76,7 @@ def test_without_a_unit_file_redis_is_back_before_a_failover() -> None:
     assert found["lost_before_fault"] > 5000
 
 
-@pytest.mark.filterwarnings("ignore:Patroni wants")
+@pytest.mark.filterwarnings("ignore:Patroni needs")
 def test_a_short_lease_ends_in_a_short_silence() -> None:
     """``lease-shorter-than-loop`` would ask for a longer outage in return for nothing."""
     moved = {}

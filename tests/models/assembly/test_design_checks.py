@@ -102,16 +102,16 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("mysqlfailover needs gtid-mode", ("mysql.shop-db.gtid-mode=no",)),
     # PostgreSQL and Patroni.
     ("replicas: a host is named twice", ("postgresql.orders.replicas=[api02, api02]",)),
-    ("patroni 'x' runs no postgresql", ("patroni={x: {}}", "vip-manager={}")),
+    ("patroni 'x' needs a postgresql block", ("patroni={x: {}}", "vip-manager={}")),
     (
-        "Patroni keeps its keys in etcd, Consul or Kubernetes",
+        "Patroni needs etcd, Consul or Kubernetes",
         (
             *("etcd=null", "kubernetes=null", "consul=null", "names=null", "mysqlfailover={}"),
             "mysql.shop-db.published=null",
         ),
     ),
     (
-        "one Patroni cluster a design",
+        "only one Patroni cluster",
         (
             "postgresql.more={primary: db01, replicas: [db02]}",
             "patroni.more={}",

@@ -1,8 +1,8 @@
-"""Patroni on purpose: maintenance mode, switchovers, orderly stops. What real clusters did.
+"""Planned work with Patroni (pause, switchover, clean stops), against real clusters.
 
-Patroni 4.1.5, PostgreSQL 15.18 and etcd 3.4.23 on three servers, ttl 30, loop_wait 10,
-retry_timeout 10. Orderly stops are those of ``fidelity/data/planned-real``, under systemd. Where
-nobody reaps the postmaster at once they take a second more.
+Measured with Patroni 4.1.5, PostgreSQL 15.18 and etcd 3.4.23 on three servers, with ttl 30,
+loop_wait 10 and retry_timeout 10. The clean stops are those of ``fidelity/data/planned-real``,
+under systemd. They take a second longer if the postmaster is not reaped immediately.
 """
 
 from __future__ import annotations
@@ -10,15 +10,15 @@ from __future__ import annotations
 import pytest
 
 from sengu.experiments.simulation.trials.trial import Trial
-from tests.support.patroni_trials import Seen, cluster_of
+from tests.support.patroni_trials import PatroniTrial, cluster_of
 
 PAUSED = "pause=yes"
 NO_ETCD = tuple(f"kill etcd@{host} at 0s" for host in "abc")
-GONE_FOR_LONG = ("etcd.restart=3min",)
+SLOW_ETCD_RESTART = ("etcd.restart=3min",)
 
 
 def switch_over(trial: Trial) -> None:
-    """``patronictl switchover`` from a to b, 5 s after the trial has begun."""
+    """Schedule ``patronictl switchover`` from a to b, 5 s into the trial."""
     old = cluster_of(trial).patronis["a"]
     rank = trial.world.kernel.claim_rank("test")
     trial.world.kernel.call_at(
@@ -26,102 +26,107 @@ def switch_over(trial: Trial) -> None:
     )
 
 
-def without_writes_s(seen: Seen) -> float:
-    return seen.at("connected", "writer@k") - seen.at("disconnected", "writer@k")
+def without_writes_s(result: PatroniTrial) -> float:
+    return result.at("connected", "writer@k") - result.at("disconnected", "writer@k")
 
 
 def test_a_paused_primary_serves_without_etcd() -> None:
-    """If this fails, pausing takes a service down that it protects: /primary stayed 200."""
-    seen = Seen(*NO_ETCD, sets=(PAUSED,), also=GONE_FOR_LONG, until_s=170)
-    pages = {name: one.api.status_code("/primary") for name, one in seen.cluster.patronis.items()}
+    """A paused primary would go down with etcd; the real ``/primary`` stayed at 200."""
+    result = PatroniTrial(*NO_ETCD, sets=(PAUSED,), also=SLOW_ETCD_RESTART, until_s=170)
+    pages = {
+        name: patroni.api.status_code("/primary")
+        for name, patroni in result.cluster.patronis.items()
+    }
     assert pages == {"a": 200, "b": 503, "c": 503}
-    assert seen.writes_to == ["a"]
+    assert result.writes_to == ["a"]
 
 
 def test_a_pause_turns_the_watchdog_off() -> None:
-    """If this fails, a paused primary is reset because etcd is away. Really it was not."""
+    """The watchdog would reset a paused primary while etcd is down; the real one did not."""
     watchdog = "watchdog={device: /dev/watchdog}"
-    seen = Seen(*NO_ETCD, sets=(PAUSED, watchdog), also=GONE_FOR_LONG, until_s=170)
-    assert not seen.log.all("watchdog-resets-host")
-    assert seen.writes_to == ["a"]
+    result = PatroniTrial(*NO_ETCD, sets=(PAUSED, watchdog), also=SLOW_ETCD_RESTART, until_s=170)
+    assert not result.log.all("watchdog-resets-host")
+    assert result.writes_to == ["a"]
 
 
 def test_a_pause_leaves_a_dead_server_down() -> None:
-    """If this fails, Patroni starts what somebody has stopped for maintenance."""
-    seen = Seen("kill postgresql@a at 0s", sets=(PAUSED,), until_s=300)
-    assert not seen.store.servers["postgresql@a"].process.alive
-    assert seen.writes_to == []
+    """Patroni would start a server that was stopped for maintenance."""
+    result = PatroniTrial("kill postgresql@a at 0s", sets=(PAUSED,), until_s=300)
+    assert not result.store.servers["postgresql@a"].process.alive
+    assert result.writes_to == []
 
 
 def test_a_pause_allows_a_switchover() -> None:
-    """If this fails, nobody ever leads after a switchover in maintenance mode. Really b did."""
-    seen = Seen(sets=(PAUSED,), prepare=switch_over)
-    assert seen.writes_to == ["b"]
-    assert len(seen.store.servers["postgresql@b"].streaming) == 2
+    """A switchover in maintenance mode would leave no leader; in reality b took over."""
+    result = PatroniTrial(sets=(PAUSED,), prepare=switch_over)
+    assert result.writes_to == ["b"]
+    assert len(result.store.servers["postgresql@b"].streaming) == 2
 
 
 def test_a_switchover_does_not_wait_for_a_silent_replica() -> None:
-    """If this fails, a switchover costs up to a minute. Really it took 2.8 s."""
-    seen = Seen("isolate c at 0s", prepare=switch_over)
-    assert seen.writes_to == ["b"]
-    assert without_writes_s(seen) == pytest.approx(2.8, abs=0.3)
+    """A switchover would take up to a minute; the real one took 2.8 s."""
+    result = PatroniTrial("isolate c at 0s", prepare=switch_over)
+    assert result.writes_to == ["b"]
+    assert without_writes_s(result) == pytest.approx(2.8, abs=0.3)
 
 
-def test_an_orderly_stop_hands_over() -> None:
-    """If this fails, `systemctl restart patroni` costs a ttl, or nothing. Really 1.5 to 2.1 s."""
-    seen = Seen("down patroni@a at 0s for 5s")
-    assert seen.new_primary == seen.writes_to[0] != "a"
-    assert 1.5 < without_writes_s(seen) < 2.1
-    assert seen.store.lost == 0
-    assert len(seen.store.servers[f"postgresql@{seen.new_primary}"].streaming) == 2
+def test_clean_stop_hands_over() -> None:
+    """`systemctl restart patroni` would cost a ttl, or nothing; measured: 1.5 to 2.1 s."""
+    result = PatroniTrial("down patroni@a at 0s for 5s")
+    assert result.new_primary == result.writes_to[0] != "a"
+    assert 1.5 < without_writes_s(result) < 2.1
+    assert result.store.lost == 0
+    assert len(result.store.servers[f"postgresql@{result.new_primary}"].streaming) == 2
 
 
-def test_an_orderly_stop_in_maintenance_mode_leaves_the_server_alone() -> None:
-    """If this fails, nobody can upgrade Patroni without a failover."""
-    seen = Seen("down patroni@a at 0s for 5s", sets=(PAUSED,))
-    assert seen.writes_to == ["a"]
-    assert not seen.log.all("shutdown")
+def test_clean_stop_in_maintenance_mode_leaves_the_server_running() -> None:
+    """Patroni could not be upgraded without a failover."""
+    result = PatroniTrial("down patroni@a at 0s for 5s", sets=(PAUSED,))
+    assert result.writes_to == ["a"]
+    assert not result.log.all("shutdown")
 
 
-def test_a_synchronous_standby_that_stops_in_order_holds_nobody_up() -> None:
-    """If this fails, commits wait for a standby that was stopped on purpose."""
-    seen = Seen("down patroni@b at 0s for 5min", sets=("synchronous-mode=yes",), until_s=60)
-    assert seen.at("shutdown", "postgresql@b") < 21
-    assert seen.writes_to == ["a"]
+def test_stopping_a_synchronous_standby_blocks_no_commits() -> None:
+    """Commits would wait for a standby that was stopped on purpose."""
+    result = PatroniTrial(
+        "down patroni@b at 0s for 5min", sets=("synchronous-mode=yes",), until_s=60
+    )
+    assert result.at("shutdown", "postgresql@b") < 21
+    assert result.writes_to == ["a"]
 
 
 def test_failsafe_mode_forgets_a_replica_that_is_long_dead() -> None:
-    """If this fails, a dead replica takes the database down with etcd. Really writes went on."""
+    """A long-dead replica would defeat failsafe mode; in reality writes continued."""
     faults = ("down c at 0s for 30min", "kill etcd@a at 60s", "kill etcd@b at 60s")
-    seen = Seen(*faults, sets=("failsafe-mode=yes",), also=GONE_FOR_LONG, until_s=200)
-    assert seen.writes_to == ["a"]
-    assert not seen.log.all("demoting-self")
+    result = PatroniTrial(*faults, sets=("failsafe-mode=yes",), also=SLOW_ETCD_RESTART, until_s=200)
+    assert result.writes_to == ["a"]
+    assert not result.log.all("demoting-self")
 
 
 def test_a_planned_reboot_hands_over() -> None:
-    """If this fails, an upgrade of a host costs a ttl. Really 1.5 to 2.1 s."""
-    seen = Seen("shutdown a at 0s for 1min", until_s=300)
-    assert seen.new_primary == seen.writes_to[0] != "a"
-    assert 1.5 < without_writes_s(seen) < 2.1
-    assert seen.store.lost == 0
-    assert len(seen.store.servers[f"postgresql@{seen.new_primary}"].streaming) == 2
+    """A planned reboot would cost a ttl; measured: 1.5 to 2.1 s."""
+    result = PatroniTrial("shutdown a at 0s for 1min", until_s=300)
+    assert result.new_primary == result.writes_to[0] != "a"
+    assert 1.5 < without_writes_s(result) < 2.1
+    assert result.store.lost == 0
+    assert len(result.store.servers[f"postgresql@{result.new_primary}"].streaming) == 2
 
 
-def test_a_host_that_is_told_to_go_down_waits_for_no_one_for_ever() -> None:
-    """If this fails, a program that hangs keeps its host up, and it never boots."""
+def test_shutdown_does_not_wait_forever_for_a_hung_program() -> None:
+    """A hung program would keep its host from shutting down and rebooting."""
     hangs = "hang patroni@a at 0s"
-    seen = Seen(hangs, "shutdown a at 1s for 1min", until_s=300)
-    assert seen.at("up", "host/a") == pytest.approx(61.0, abs=0.1)
-    assert len(seen.store.accepting) == 1
+    result = PatroniTrial(hangs, "shutdown a at 1s for 1min", until_s=300)
+    assert result.at("up", "host/a") == pytest.approx(61.0, abs=0.1)
+    assert len(result.store.accepting) == 1
 
 
-def test_a_pause_does_not_hide_etcd_that_hangs() -> None:
-    """If this fails, nobody is warned: behind HAProxy writes stop for 6 s, half a minute later.
+def test_pause_does_not_hide_a_hung_etcd() -> None:
+    """The model would miss a 6 s write outage behind HAProxy, half a minute after etcd hangs.
 
-    Patroni 3.0.2 and 4.1.5 take what they have read of etcd for true until its time is over, and
-    the time of the leader's key ends first.
+    Patroni 3.0.2 and 4.1.5 trust their cache of etcd until it times out, and the leader key's ttl
+    expires first.
     """
     hang = tuple(f"hang etcd@{host} at 0s" for host in "abc")
-    ends = [Seen(*hang, sets=(PAUSED,), until_s=until_s) for until_s in (15, 30, 60)]
-    codes = [seen.cluster.patronis["a"].api.status_code("/primary") for seen in ends]
+    ends = [PatroniTrial(*hang, sets=(PAUSED,), until_s=until_s) for until_s in (15, 30, 60)]
+    codes = [result.cluster.patronis["a"].api.status_code("/primary") for result in ends]
     assert codes == [200, 503, 200]

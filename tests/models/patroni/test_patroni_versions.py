@@ -1,4 +1,4 @@
-"""Versions of Patroni between those that were measured: each change since its own release."""
+"""Patroni versions between the measured ones: each change applies from its own release."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import pytest
 
 from sengu.models.patroni import versions
 from sengu.models.patroni.versions import RELEASES
-from tests.support.patroni_trials import Seen
+from tests.support.patroni_trials import PatroniTrial
 
 
 @pytest.mark.parametrize(
@@ -27,37 +27,37 @@ from tests.support.patroni_trials import Seen
     ],
 )
 def test_a_change_belongs_to_a_series(version: str, demotes_in_cycle: bool) -> None:
-    """If this fails, 4.0.5 has what only 3.3.7 got, or 3.3.7 has not what came later."""
+    """4.0.5 would have a fix that was backported to 3.3.7, or 3.3.7 would lack it."""
     assert versions.DEMOTES_IN_CYCLE.holds(version) is demotes_in_cycle
 
 
 @pytest.mark.parametrize(("version", "takes_back"), [("3.0", True), ("3.0.3", False)])
 def test_an_old_primary_takes_the_key_back_until_3_0_3(version: str, takes_back: bool) -> None:
-    """If this fails, 3.0.3 to 3.3 lose the new leader's writes as only 3.0.2 did."""
+    """3.0.3 to 3.3 would lose the new leader's writes, as only 3.0.2 does."""
     thefts = 0
     for replication in range(6):
-        seen = Seen(
+        result = PatroniTrial(
             "isolate a at 0s for 100s",
             sets=(f"version={version}",),
             until_s=200,
             replication=replication,
         )
-        thefts += seen.writes_to == ["a"]
+        thefts += result.writes_to == ["a"]
     assert (thefts > 0) is takes_back
 
 
 @pytest.mark.parametrize(("version", "word"), [("2.1.4", "older"), ("5.0.1", "newer")])
-def test_an_unknown_version_gets_a_word(version: str, word: str) -> None:
-    """If this fails, somebody trusts rules that were never compared with his version."""
+def test_unknown_version_gives_a_warning(version: str, word: str) -> None:
+    """A user would trust rules that were never compared with their version."""
     with pytest.warns(UserWarning, match=f"Patroni {version} is {word}"):
         assert RELEASES.read(version) == version
 
 
-def test_what_is_no_version_is_refused() -> None:
-    """If this fails, a typing error is simulated as some version."""
+def test_invalid_version_is_rejected() -> None:
+    """A typo would be simulated as some version."""
     with warnings.catch_warnings():
         warnings.simplefilter("error")
-        assert [RELEASES.read(one) for one in ("v3.3.2", 4.1, " 4.0.5 ")] == [
+        assert [RELEASES.read(text) for text in ("v3.3.2", 4.1, " 4.0.5 ")] == [
             "3.3.2",
             "4.1",
             "4.0.5",

@@ -1,62 +1,62 @@
-"""Synchronous mode of Patroni with more than one standby, and by quorum (``quorum.py`` of 4.1)."""
+"""Patroni's synchronous mode with several standbys, and quorum commit (``quorum.py`` of 4.1)."""
 
 from __future__ import annotations
 
 import pytest
 
 from sengu.models.base.files.errors import SpecError
-from tests.support.patroni_trials import Seen
+from tests.support.patroni_trials import PatroniTrial
 
 QUORUM = "synchronous-mode=quorum"
 BOTH = ("synchronous-mode=yes", "synchronous-node-count=2")
-CUT_OFF = "isolate a at 0s for 5min"
+ISOLATE_PRIMARY = "isolate a at 0s for 5min"
 
 
-def waited_s(seen: Seen) -> float:
-    return seen.trial.class_seconds().get("down", 0.0)
+def waited_s(result: PatroniTrial) -> float:
+    return result.trial.class_seconds().get("down", 0.0)
 
 
 def test_a_silent_standby_stops_no_commit() -> None:
-    """If this fails, quorum commit is no better than one synchronous standby. Of b and c, any."""
+    """Quorum commit would be no better than a single synchronous standby."""
     silent = "isolate b at 0s for 5min"
-    assert waited_s(Seen(silent, sets=(QUORUM,))) == 0
-    assert waited_s(Seen(silent, sets=BOTH)) > 10
+    assert waited_s(PatroniTrial(silent, sets=(QUORUM,))) == 0
+    assert waited_s(PatroniTrial(silent, sets=BOTH)) > 10
 
 
 @pytest.mark.parametrize("sets", [(QUORUM,), BOTH])
 def test_a_failover_loses_no_commit(sets: tuple[str, ...]) -> None:
-    """If this fails, somebody without the last commits may take over."""
+    """A standby without the last commits could be promoted."""
     for replication in range(4):
-        seen = Seen(CUT_OFF, sets=sets, replication=replication)
-        assert seen.writes_to == [seen.new_primary] != ["a"]
-        assert seen.trial.writes_lost == 0
+        result = PatroniTrial(ISOLATE_PRIMARY, sets=sets, replication=replication)
+        assert result.writes_to == [result.new_primary] != ["a"]
+        assert result.trial.writes_lost == 0
 
 
-def test_who_lacks_votes_does_not_take_over() -> None:
-    """If this fails, a standby is promoted that a commit may have passed by.
+def test_standby_without_enough_votes_is_not_promoted() -> None:
+    """A standby that may have missed a commit would be promoted.
 
-    Both may have it, and one is gone with the primary: nobody knows.
+    Either standby may have the last commit, and one of them is unreachable along with the primary.
     """
     gone, also = ("isolate a at 0s", "isolate c at 0s"), ("etcd.members=[a, b, k]",)
-    assert Seen(*gone, sets=(QUORUM,), also=also).new_primary == ""
-    assert Seen(*gone, also=also).new_primary == "b"
+    assert PatroniTrial(*gone, sets=(QUORUM,), also=also).new_primary == ""
+    assert PatroniTrial(*gone, also=also).new_primary == "b"
 
 
-def test_the_votes_follow_who_is_there() -> None:
-    """If this fails, a standby that is long gone still has a vote, and no failover is possible."""
-    seen = Seen("down c at 0s", sets=(QUORUM,), until_s=60)
-    sync = seen.cluster.patronis["a"].known.sync
+def test_voters_follow_the_live_standbys() -> None:
+    """A long-dead standby would still be a voter, and block any failover."""
+    result = PatroniTrial("down c at 0s", sets=(QUORUM,), until_s=60)
+    sync = result.cluster.patronis["a"].known.sync
     assert (sync.leader, sync.standbys, sync.quorum) == ("a", ("b",), 0)
-    back = Seen("down c at 0s for 60s", sets=(QUORUM,), until_s=300)
+    back = PatroniTrial("down c at 0s for 60s", sets=(QUORUM,), until_s=300)
     sync = back.cluster.patronis["a"].known.sync
     assert (sync.standbys, sync.quorum) == (("b", "c"), 1)
 
 
-def test_the_pages_tell_standbys_by_quorum() -> None:
-    """If this fails, readers who ask for /quorum get nobody."""
-    seen = Seen(sets=(QUORUM,), until_s=1)
+def test_rest_api_reports_quorum_standbys() -> None:
+    """A load balancer that checks /quorum would find no server."""
+    result = PatroniTrial(sets=(QUORUM,), until_s=1)
     codes = {
-        page: [one.api.status_code(page) for one in seen.cluster.patronis.values()]
+        page: [patroni.api.status_code(page) for patroni in result.cluster.patronis.values()]
         for page in ("/quorum", "/sync", "/async", "/read-only-quorum")
     }
     assert codes == {
@@ -68,6 +68,6 @@ def test_the_pages_tell_standbys_by_quorum() -> None:
 
 
 def test_quorum_needs_patroni_4() -> None:
-    """If this fails, a design has a mode that its Patroni would take for off."""
+    """A design would use a mode that its Patroni treats as off."""
     with pytest.raises(SpecError, match=r"4\.0\.0"):
-        Seen(sets=("version=3.3.2", QUORUM), until_s=1)
+        PatroniTrial(sets=("version=3.3.2", QUORUM), until_s=1)

@@ -1,16 +1,16 @@
-"""The pages of Patroni's REST API that proxies ask, as ``api.py`` of 4.1.5 answers them."""
+"""The health-check endpoints of Patroni's REST API, as in ``api.py`` of 4.1.5."""
 
 from __future__ import annotations
 
 import pytest
 
-from tests.support.patroni_trials import Seen
+from tests.support.patroni_trials import PatroniTrial
 
 NO_ETCD = tuple(f"kill etcd@{host} at 0s" for host in "abc")
 
 
-def codes(seen: Seen, page: str) -> list[int | None]:
-    return [patroni.api.status_code(page) for patroni in seen.cluster.patronis.values()]
+def codes(result: PatroniTrial, page: str) -> list[int | None]:
+    return [patroni.api.status_code(page) for patroni in result.cluster.patronis.values()]
 
 
 @pytest.mark.parametrize(
@@ -28,34 +28,34 @@ def codes(seen: Seen, page: str) -> list[int | None]:
         ("/replcia", [503, 503, 503]),
     ],
 )
-def test_each_page_is_for_some_servers(page: str, expected: list[int]) -> None:
-    """If this fails, a proxy has no server, or one that it must not have."""
-    assert codes(Seen(sets=("synchronous-mode=yes",), until_s=1), page) == expected
+def test_each_endpoint_selects_the_right_servers(page: str, expected: list[int]) -> None:
+    """A proxy would have no server, or the wrong one."""
+    assert codes(PatroniTrial(sets=("synchronous-mode=yes",), until_s=1), page) == expected
 
 
-def test_nobody_knows_the_synchronous_standby_without_etcd() -> None:
-    """If this fails, readers of /sync keep a server that Patroni takes from them."""
-    seen = Seen(
+def test_synchronous_role_is_unknown_without_etcd() -> None:
+    """/sync would keep returning 200 where the real Patroni returns 503."""
+    result = PatroniTrial(
         *NO_ETCD,
         sets=("synchronous-mode=yes", "failsafe-mode=yes"),
         also=("etcd.restart=5min",),
         until_s=60,
     )
-    assert codes(seen, "/sync") == codes(seen, "/async") == [503, 503, 503]
-    assert codes(seen, "/replica") == [503, 200, 200]
+    assert codes(result, "/sync") == codes(result, "/async") == [503, 503, 503]
+    assert codes(result, "/replica") == [503, 200, 200]
 
 
 def test_a_replica_that_lags_is_left_out() -> None:
-    """If this fails, `?lag=` and /readiness say yes for a replica that gets nothing."""
-    seen = Seen("cut a-c at 0s", until_s=60)
-    assert codes(seen, "/replica") == [503, 200, 200]
-    assert codes(seen, "/replica?lag=1MB") == [503, 200, 503]
-    assert codes(seen, "/readiness") == [200, 200, 503]
-    older = Seen("cut a-c at 0s", sets=("version=4.0.5",), until_s=60)
+    """`?lag=` and /readiness would pass on a replica that is not streaming."""
+    result = PatroniTrial("cut a-c at 0s", until_s=60)
+    assert codes(result, "/replica") == [503, 200, 200]
+    assert codes(result, "/replica?lag=1MB") == [503, 200, 503]
+    assert codes(result, "/readiness") == [200, 200, 503]
+    older = PatroniTrial("cut a-c at 0s", sets=("version=4.0.5",), until_s=60)
     assert codes(older, "/readiness") == [200, 200, 200]
 
 
-def test_a_page_may_ask_for_a_tag() -> None:
-    """If this fails, a proxy that chooses replicas by their tags gets all of them."""
-    seen = Seen(sets=("tags={c: {nosync: yes}}",), until_s=1)
-    assert codes(seen, "/replica?tag_nosync=true") == [503, 503, 200]
+def test_endpoint_filters_by_tag() -> None:
+    """A proxy that selects replicas by tag would get all of them."""
+    result = PatroniTrial(sets=("tags={c: {nosync: yes}}",), until_s=1)
+    assert codes(result, "/replica?tag_nosync=true") == [503, 503, 200]

@@ -1,21 +1,21 @@
-"""A PostgreSQL cluster that somebody promotes, stops and points: roles, times, and what is lost."""
+"""A manually controlled PostgreSQL cluster: roles, durations and data loss."""
 
 from __future__ import annotations
 
 import pytest
 
 from sengu.sim.distributions import Fixed
-from tests.support.patroni_trials import Seen
-from tests.support.postgresql_worlds import RATE_PER_S, PostgresqlWorld, a_spec
+from tests.support.patroni_trials import PatroniTrial
+from tests.support.postgresql_worlds import RATE_PER_S, PostgresqlWorld, make_spec
 
 
 def test_standbys_hold_what_was_acknowledged() -> None:
-    """If this fails, a standby is behind for no reason, or refuses to follow."""
+    """A standby would lag for no reason, or refuse to follow."""
     world = PostgresqlWorld()
     world.run(100.0)
     primary, standby = world["db01"], world["db02"]
     assert primary.position() == pytest.approx(100 * RATE_PER_S)
-    # One way of 250 us is under way, and it takes the standby 150 us.
+    # 250 us of network delay and 150 us of write lag are in flight.
     assert standby.position() == pytest.approx(100 * RATE_PER_S - 0.04)
     assert primary.accepts_writes and not standby.accepts_writes
     assert set(primary.streaming) == {standby, world["db03"]}
@@ -27,7 +27,7 @@ def test_standbys_hold_what_was_acknowledged() -> None:
 )
 def test_a_standby_lacks_what_it_lags(synchronous: bool, orderly: bool, lost: float) -> None:
     """Synchronous replication would seem worthless, or a switchover would lose writes."""
-    world = PostgresqlWorld(spec=a_spec(write_lag=Fixed(3.0)))
+    world = PostgresqlWorld(spec=make_spec(write_lag=Fixed(3.0)))
     primary, standby = world["db01"], world["db02"]
     if synchronous:
         primary.set_synchronous_standby_names((standby.address,))
@@ -41,8 +41,8 @@ def test_a_standby_lacks_what_it_lags(synchronous: bool, orderly: bool, lost: fl
     assert primary.position() - standby.position() == pytest.approx(lost, abs=0.1)
 
 
-def test_a_primary_that_is_cut_off_goes_on_and_loses_it() -> None:
-    """If this fails, a partition costs the wrong number of writes."""
+def test_isolated_primary_keeps_writing_and_loses_those_writes() -> None:
+    """A partition would cost the wrong number of writes."""
     world = PostgresqlWorld()
     world.run(10.0)
     world.isolate("db01")
@@ -57,7 +57,7 @@ def test_a_primary_that_is_cut_off_goes_on_and_loses_it() -> None:
     world.run(1.0)
     old = world["db01"]
     old.stop("fast")
-    # TCP tries again 25.4 s after the cut began; only then is it told that its standbys have gone.
+    # TCP retransmits 25.4 s into the partition; only then does it see that its standbys have left.
     world.run(11.0)
     assert not old.process.alive and old.clean
     assert old.diverged(world["db02"])
@@ -69,7 +69,7 @@ def test_a_primary_that_is_cut_off_goes_on_and_loses_it() -> None:
 
 
 def test_a_server_that_diverged_cannot_follow() -> None:
-    """If this fails, an old primary takes part again without a rewind."""
+    """An old primary would rejoin without a rewind."""
     world = PostgresqlWorld()
     world.run(10.0)
     world.isolate("db01")
@@ -87,7 +87,7 @@ def test_a_server_that_diverged_cannot_follow() -> None:
 
 
 def test_a_standby_that_starts_can_be_promoted() -> None:
-    """If this fails, a Patroni takes a server for its primary that stays a standby for ever."""
+    """Patroni would treat as primary a server that stays a standby forever."""
     world = PostgresqlWorld()
     standby = world["db02"]
     world.do(standby.process.kill)
@@ -98,7 +98,7 @@ def test_a_standby_that_starts_can_be_promoted() -> None:
 
 
 def test_a_synchronous_commit_waits_for_its_standby() -> None:
-    """If this fails, a silent synchronous standby costs nothing, or a primary loses writes."""
+    """An unresponsive synchronous standby would cost nothing, or writes would be lost."""
     world = PostgresqlWorld()
     world["db01"].set_synchronous_standby_names(("postgres@db02",))
     world.run(5.0)
@@ -114,10 +114,11 @@ def test_a_synchronous_commit_waits_for_its_standby() -> None:
 
 
 def test_a_standby_without_power_is_silent() -> None:
-    """Patroni would name another synchronous standby within seconds, where it was measured to take
-    until the key of the member has run out.
+    """Patroni would replace the synchronous standby within seconds.
+
+    In the measurements it took until the member key expired.
     """
-    world = PostgresqlWorld(spec=a_spec(wal_sender_timeout=30 * 10**9))
+    world = PostgresqlWorld(spec=make_spec(wal_sender_timeout=30 * 10**9))
     world.run(10.0)
     world.do(world["db02"].process.host.power_off)
     world.run(29.0)
@@ -127,8 +128,8 @@ def test_a_standby_without_power_is_silent() -> None:
 
 
 def test_a_fast_shutdown_waits_for_a_silent_standby() -> None:
-    """If this fails, a primary that is cut off stops in time when it does not, or never ends."""
-    world = PostgresqlWorld(spec=a_spec(wal_sender_timeout=30 * 10**9))
+    """An isolated primary would shut down too early, or never."""
+    world = PostgresqlWorld(spec=make_spec(wal_sender_timeout=30 * 10**9))
     world.run(10.0)
     world.isolate("db01")
     world.run(1.0)
@@ -141,7 +142,7 @@ def test_a_fast_shutdown_waits_for_a_silent_standby() -> None:
 
 
 def test_a_crash_costs_a_recovery() -> None:
-    """If this fails, a server that was killed is back too early."""
+    """A killed server would be back too early."""
     world = PostgresqlWorld()
     world.run(10.0)
     server = world["db01"]
@@ -158,14 +159,16 @@ def test_a_crash_costs_a_recovery() -> None:
 
 
 def test_a_killed_backend_costs_a_recovery_and_no_failover() -> None:
-    """If this fails, the OOM killer moves a primary, or does no harm.
+    """An OOM kill of a backend would cause a failover, or no outage at all.
 
-    PostgreSQL 15.18 under Patroni 4.1.5 recovered alone, in 2.2 to 3.8 s.
+    The real PostgreSQL 15.18 under Patroni 4.1.5 recovered by itself, in 2.2 to 3.8 s.
     """
     away_s = []
     for replication in range(5):
-        seen = Seen("kill-backend postgresql@a at 0s", until_s=60, replication=replication)
-        assert seen.writes_to == ["a"] and seen.new_primary == ""
-        assert len(seen.store.servers["postgresql@a"].streaming) == 2
-        away_s.append(seen.at("ready-for-connections"))
+        result = PatroniTrial(
+            "kill-backend postgresql@a at 0s", until_s=60, replication=replication
+        )
+        assert result.writes_to == ["a"] and result.new_primary == ""
+        assert len(result.store.servers["postgresql@a"].streaming) == 2
+        away_s.append(result.at("ready-for-connections"))
     assert 1.9 < min(away_s) < max(away_s) < 4.5

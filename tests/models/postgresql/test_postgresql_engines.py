@@ -1,4 +1,4 @@
-"""Naive, fast and audit give the same trace of a PostgreSQL cluster under a storm of faults."""
+"""All three engines give the same trace of a PostgreSQL cluster under many random faults."""
 
 from __future__ import annotations
 
@@ -11,12 +11,23 @@ from sengu.sim.distributions import Uniform
 from sengu.sim.engine import Engine
 from sengu.sim.streams import Stream, Streams
 from sengu.sim.trace import Record
-from tests.support.postgresql_worlds import PostgresqlWorld, a_spec
+from tests.support.postgresql_worlds import PostgresqlWorld, make_spec
 
 EVENTS_PER_RUN = 80
 RUN_S = 2000.0
 FAULTS = ("kill", "power", "hang", "pause", "isolate", "isolate", "cut")
-ACTS = ("start", "start", "start", "stop", "promote", "follow", "rewind", "copy", "sync", "clients")
+COMMANDS = (
+    "start",
+    "start",
+    "start",
+    "stop",
+    "promote",
+    "follow",
+    "rewind",
+    "copy",
+    "sync",
+    "clients",
+)
 
 
 def _event(world: PostgresqlWorld, draw: Stream, at_s: float) -> None:
@@ -24,9 +35,9 @@ def _event(world: PostgresqlWorld, draw: Stream, at_s: float) -> None:
     names = sorted(world.servers)
     name = draw.choice(names)
     length_s = draw.choice((0.3, 2.0, 15.0, 90.0)) * (0.5 + draw.uniform())
-    kind = draw.choice((*FAULTS, *ACTS))
+    kind = draw.choice((*FAULTS, *COMMANDS))
     server, host = world[name], world.hosts[name]
-    other = world[draw.choice([one for one in names if one != name])]
+    other = world[draw.choice([peer for peer in names if peer != name])]
     path = world.network.path(name, other.process.host.name)
     rate_per_s, standby = draw.choice((0.0, 10.0, 100.0)), draw.uniform() < 0.8
     names_waited_for = draw.choice(((), ("*",), (other.address,)))
@@ -69,8 +80,8 @@ def _event(world: PostgresqlWorld, draw: Stream, at_s: float) -> None:
 
 
 def storm(seed: int, engine: Engine) -> tuple[list[Record], float]:
-    """Return the trace of a stormy half hour, and the writes lost."""
-    spec = a_spec(
+    """Return the trace of half an hour of random faults and commands, and the writes lost."""
+    spec = make_spec(
         synchronous_commit=("on", "off", "local")[seed % 3],
         start_time=Uniform(0.1, 3.0),
         crash_recovery=Uniform(1.0, 30.0),
@@ -87,28 +98,28 @@ def storm(seed: int, engine: Engine) -> tuple[list[Record], float]:
 
 @pytest.mark.parametrize("seed", range(15))
 def test_engines_agree(seed: int) -> None:
-    """If this fails, a guard of the PostgreSQL model reads what is no observable state."""
+    """A guard of the PostgreSQL model would read state that is not observable."""
     fast = storm(seed, "fast")
     assert storm(seed, "naive") == fast
     assert storm(seed, "audit") == fast
     assert len(fast[0]) > EVENTS_PER_RUN / 2
 
 
-def test_quiet_costs_nothing() -> None:
-    """If this fails, something of the PostgreSQL model ticks in a world where nothing happens."""
+def test_healthy_cluster_generates_no_events() -> None:
+    """The PostgreSQL model would tick while nothing happens."""
     world = PostgresqlWorld()
     world.run(100.0)
-    so_far = world.kernel.events
+    events_before = world.kernel.events
     world.run(365 * 86_400.0)
-    assert world.kernel.events == so_far
+    assert world.kernel.events == events_before
 
 
-def test_lasting_damage_costs_nothing() -> None:
-    """If this fails, something ticks for as long as something stays broken."""
+def test_lasting_failure_generates_no_events() -> None:
+    """The model would tick for as long as something stays broken."""
     world = PostgresqlWorld()
     world.isolate("db03")
     world.do(world["db01"].process.kill)
     world.run(3600.0)
-    so_far = world.kernel.events
+    events_before = world.kernel.events
     world.run(100 * 86_400.0)
-    assert world.kernel.events - so_far < 5
+    assert world.kernel.events - events_before < 5

@@ -293,7 +293,7 @@ def test_an_error_of_check_is_shown_at_its_field() -> None:
     ttl = [setting["name"] for setting in view["settings"]].index("patroni ttl")
     shown = {one["level"]: one["detail"] for one in view["problems"] if one["setting"] == ttl}
     assert "ttl 20 s < loop_wait 10 s" in shown["error"]
-    assert "it takes loop-wait 1s" in shown["warning"]
+    assert "it uses loop-wait 1s" in shown["warning"]
 
 
 def test_the_downtime_of_assumed_hosts_is_set_apart(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -76,7 +76,7 @@ def test_values_that_the_program_would_change_are_never_proposed() -> None:
 def test_values_that_are_changed_today_are_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
     """People would be told that values are fine which Patroni does not take."""
     monkeypatch.setattr(single_incidents, "PARTS", 2)
-    with pytest.warns(UserWarning, match="Patroni wants"):
+    with pytest.warns(UserWarning, match="Patroni needs"):
         wrong = sengu.design("patroni-3-hosts").set("patroni.pg.ttl", "20s")
     deaths = {"death": {"fault": "down", "on": ["a"], "every": "1y", "lasts": "1h", "source": "-"}}
     profile = {"title": "Deaths", "faults": deaths}
