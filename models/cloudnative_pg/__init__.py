@@ -1,1 +1,1 @@
-"""CloudNativePG: an operator of Kubernetes, and its instance manager in each pod."""
+"""CloudNativePG: a Kubernetes operator, with an instance manager in each pod."""

@@ -1,4 +1,4 @@
-"""The operator of CloudNativePG, and the status of its clusters by which all pods act.
+"""The CloudNativePG operator, and the cluster status that all pods act on.
 
 Source: CloudNativePG 1.30, ``internal/controller/replicas.go``
 (``reconcileTargetPrimaryForNonReplicaCluster``, ``evaluateQuorumCheck``).
@@ -35,12 +35,12 @@ from sengu.sim.watch import Watch
 
 Step = Literal["", "fail over", "choose", "choose after eviction"]
 
-_RECONCILES: Final = Uniform(0.0, 1.0)
-"""While something is in progress it looks again after a second (``RequeueAfter``)."""
+_RECONCILE_DELAY: Final = Uniform(0.0, 1.0)
+"""While a change is in progress, the operator reconciles once a second (``RequeueAfter``)."""
 _NEXT_LEADER_NS: Final = from_seconds(15)
-"""``--leader-lease-duration`` of the operator, if there is another pod of it."""
+"""The operator's ``--leader-lease-duration``, after which another operator pod takes over."""
 _EVICTION_NS: Final = from_seconds(300)
-"""``DefaultTolerationSeconds``: so long pods stay on a node that is unreachable."""
+"""``DefaultTolerationSeconds``: how long pods stay on an unreachable node."""
 
 
 class StandbyNames(NamedTuple):
@@ -53,10 +53,12 @@ class StandbyNames(NamedTuple):
 class Cluster(ManagerOf[PostgresqlStore]):
     """The operator's view of one cluster.
 
-    ``target`` and ``current`` are ``targetPrimary`` and ``currentPrimary`` of its status, as the
-    hosts of their pods. An empty ``target``: a failover is pending. ``lease``: who holds the lease
-    of the primary, if anybody. ``orphaned``: its holder was killed, and cannot give it back.
-    ``operated``: the operator works.
+    Attributes:
+        target: the host of ``targetPrimary`` in the status; empty while a failover is pending.
+        current: the host of ``currentPrimary``.
+        lease: the host that holds the primary lease, if any.
+        orphaned: whether the lease holder was killed, and so cannot release it.
+        operator_up: whether an operator pod is working.
     """
 
     title: ClassVar[str] = "CloudNativePG"
@@ -67,12 +69,12 @@ class Cluster(ManagerOf[PostgresqlStore]):
     pods: Final[Mapping[str, Pod]]
     operators: Final[tuple[Process, ...]]
     step: Final[Timer]
-    move: Final[Timer]
+    operator_takeover: Final[Timer]
     target: str = state("")
     current: str = state("")
     lease: str = state("")
     orphaned: bool = state(False)
-    operated: bool = state(True)
+    operator_up: bool = state(True)
 
     def __init__(self, ground: Infrastructure, store: PostgresqlStore, clusters: Clusters) -> None:
         super().__init__(ground, store)
@@ -83,29 +85,41 @@ class Cluster(ManagerOf[PostgresqlStore]):
         self.api = clusters["kubernetes"]
         self.target = self.current = self.lease = store.first_master.process.host.name
         self.pods = {
-            host: Pod(one, self.answers, kubernetes.node_monitor_grace_period)
-            for host, one in store.on_hosts.items()
+            host: Pod(server, self.answers, kubernetes.node_monitor_grace_period)
+            for host, server in store.on_hosts.items()
         }
         self.instances = tuple(
-            Instance(self, ground.table.make("instance-manager", host, spec.restart), one)
-            for host, one in store.on_hosts.items()
+            Instance(self, ground.table.make("instance-manager", host, spec.restart), server)
+            for host, server in store.on_hosts.items()
         )
         self.operators = tuple(
             ground.table.make("cnpg-operator", host, spec.restart) for host in spec.operator
         )
-        for one in self.operators:
-            one.start()
+        for operator in self.operators:
+            operator.start()
         self.step = Timer(kernel, f"{path}/step")
-        self.move = Timer(kernel, f"{path}/operator")
+        self.operator_takeover = Timer(kernel, f"{path}/operator")
         self.grace_ns = kubernetes.node_monitor_grace_period
         idle: Step = ""
-        Watch(kernel, f"{path}/next", lambda: self.next_step, self._turn_to, initial=idle)
-        Watch(kernel, f"{path}/works", lambda: self._led, self._moved, initial=True)
+        Watch(kernel, f"{path}/next", lambda: self.next_step, self._schedule, initial=idle)
+        Watch(
+            kernel,
+            f"{path}/works",
+            lambda: self._is_leader_up,
+            self._on_operator_change,
+            initial=True,
+        )
         Watch(kernel, f"{path}/released", lambda: self._released, self._release, initial=False)
-        Watch(kernel, f"{path}/awaited", lambda: self.awaited, self._await, initial=None)
+        Watch(
+            kernel,
+            f"{path}/awaited",
+            lambda: self.standby_names,
+            self._apply_standby_names,
+            initial=None,
+        )
 
     def answers(self, host: str) -> bool:
-        """Whether an API server answers that host, or for '' anybody."""
+        """Return whether an API server is reachable from a host; for '', from anywhere."""
         return answers(self.api, host)
 
     @property
@@ -115,84 +129,102 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     @property
     def labelled(self) -> str:
-        """The pod with the label of the primary; a Service has it only while it is ready."""
+        """The pod with the primary label; a Service includes it only while it is ready."""
         return self.current if self.target and self.pods[self.current].ready else ""
 
     # The operator ------------------------------------------------------------------------------
 
     @property
-    def _led(self) -> bool:
-        """Whether the pod of the operator that leads works; none is named: always."""
+    def _is_leader_up(self) -> bool:
+        """Whether the leading operator pod works; always true if the design places none."""
         if not self.operators:
             return True
         first = self.operators[0]
         return first.running and self.answers(first.host.name)
 
-    def _moved(self, led: bool) -> None:
-        """Another pod takes its lease; without one, it is started elsewhere after its eviction."""
-        self.operated = led
-        if led:
-            self.move.clear()
+    def _on_operator_change(self, is_up: bool) -> None:
+        """Schedule a takeover by another operator pod, or a replacement after the eviction."""
+        self.operator_up = is_up
+        if is_up:
+            self.operator_takeover.clear()
             return
-        others = any(one.running for one in self.operators[1:])
-        takes_ns = _NEXT_LEADER_NS if others else self.grace_ns + _EVICTION_NS
-        self.move.set(self.kernel.now + takes_ns, self._works_again)
+        has_standby = any(operator.running for operator in self.operators[1:])
+        delay_ns = _NEXT_LEADER_NS if has_standby else self.grace_ns + _EVICTION_NS
+        self.operator_takeover.set(self.kernel.now + delay_ns, self._restore_operator)
 
-    def _works_again(self) -> None:
-        self.operated = True
+    def _restore_operator(self) -> None:
+        self.operator_up = True
 
     @computed
-    def heirs(self) -> tuple[PostgresqlServer, ...]:
-        """The replicas that could be promoted: their pods are ready."""
+    def candidates(self) -> tuple[PostgresqlServer, ...]:
+        """The replicas that can be promoted, because their pods are ready."""
         return tuple(
-            one
-            for host, one in self.store.on_hosts.items()
-            if self.pods[host].ready and one.in_recovery and one.process.running and one.ready
+            server
+            for host, server in self.store.on_hosts.items()
+            if self.pods[host].ready
+            and server.in_recovery
+            and server.process.running
+            and server.ready
         )
 
     @computed
     def next_step(self) -> Step:
         """The next step of its reconciliation, if any."""
-        if not (self.operated and self.answers("") and self.heirs):
+        if not (self.operator_up and self.answers("") and self.candidates):
             return ""
         if self.target == self.current:
-            # A primary that reports its status only awaits its next readiness probe
+            # A primary that still reports its status is only waiting for its next readiness probe
             # (``evaluatePodReadinessGuards``).
             pod = self.pods[self.current]
-            unready = not pod.ready and pod.seen != "serves"
-            return "fail over" if unready and self._is_certain and not self._holds_back else ""
+            unready = not pod.ready and pod.status != "serves"
+            return (
+                "fail over"
+                if unready and self._has_failover_quorum and not self._is_failover_blocked
+                else ""
+            )
         if not self.target:
-            # They must have ended, or the old primary could still be heard.
-            return "" if any(one.receiver.primary_incarnation for one in self.heirs) else "choose"
+            # Wait for all WAL receivers to stop, so that the old primary has no effect.
+            return (
+                ""
+                if any(replica.receiver.primary_incarnation for replica in self.candidates)
+                else "choose"
+            )
         target = self.pods[self.target]
         if target.ready:
             return ""
         # A target is dropped only when its pod is gone (``updateResourceStatus``).
-        return "choose after eviction" if target.seen == "silent" else "choose"
+        return "choose after eviction" if target.status == "silent" else "choose"
 
     @property
-    def _holds_back(self) -> bool:
+    def _is_failover_blocked(self) -> bool:
         """Whether the primary is fenced, or any disk is full (``ensureNoFailoverOnFullDisk``)."""
         return any(
             instance.server.process.disk_full
-            or (instance.excused and instance.host == self.current)
+            or (instance.blocks_failover and instance.host == self.current)
             for instance in self.instances
         )
 
     @property
-    def _is_certain(self) -> bool:
+    def _has_failover_quorum(self) -> bool:
         """Whether the failover quorum, if enabled, finds a ready replica with every commit.
 
         ``evaluateQuorumCheckWithStatus``: R + W > N, over ``synchronous_standby_names``.
         """
-        wanted = self.spec.synchronous
-        if not (wanted and wanted.failover_quorum and HAS_FAILOVER_QUORUM.holds(self.spec.version)):
+        synchronous = self.spec.synchronous
+        if not (
+            synchronous
+            and synchronous.failover_quorum
+            and HAS_FAILOVER_QUORUM.holds(self.spec.version)
+        ):
             return True
-        names, written = self.primary.synchronous_standby_names, self.primary.synchronous_number
-        readable = sum(heir.address in names for heir in self.heirs)
-        return written > 0 and readable + written > len(names)
+        names, write_quorum = (
+            self.primary.synchronous_standby_names,
+            self.primary.synchronous_number,
+        )
+        readable = sum(replica.address in names for replica in self.candidates)
+        return write_quorum > 0 and readable + write_quorum > len(names)
 
-    def _turn_to(self, step: Step) -> None:
+    def _schedule(self, step: Step) -> None:
         self.step.clear()
         if step:
             delays_ns = {
@@ -200,17 +232,19 @@ class Cluster(ManagerOf[PostgresqlStore]):
                 "choose after eviction": _EVICTION_NS,
             }
             delay_ns = delays_ns.get(step, 0)
-            soon_ns = _RECONCILES.sample_ns(self.kernel.stream(self.path, "step"))
-            self.step.set(self.kernel.now + delay_ns + soon_ns, lambda: self._do(step))
+            reconcile_ns = _RECONCILE_DELAY.sample_ns(self.kernel.stream(self.path, "step"))
+            self.step.set(self.kernel.now + delay_ns + reconcile_ns, lambda: self._execute(step))
 
-    def _do(self, step: Step) -> None:
-        for one in [one for one in self.operators if one.running][:1]:
-            one.record("unhealthy" if step == "fail over" else "chooses")
+    def _execute(self, step: Step) -> None:
+        for operator in [operator for operator in self.operators if operator.running][:1]:
+            operator.record("unhealthy" if step == "fail over" else "chooses")
         if step == "fail over":
             self.primary.record("failing-over")
             self.target = ""
-        elif self.heirs:
-            newest = max(self.heirs, key=lambda one: (one.timeline, one.position()))
+        elif self.candidates:
+            newest = max(
+                self.candidates, key=lambda replica: (replica.timeline, replica.position())
+            )
             self.target = newest.process.host.name
 
     # The primary's lease -----------------------------------------------------------------------
@@ -218,15 +252,15 @@ class Cluster(ManagerOf[PostgresqlStore]):
     @property
     def holder(self) -> Instance | None:
         """The instance that holds the lease."""
-        return next((one for one in self.instances if one.host == self.lease), None)
+        return next((instance for instance in self.instances if instance.host == self.lease), None)
 
     @property
     def _released(self) -> bool:
-        """Whether its holder has seen the server end, and gives it back."""
-        one = self.holder
-        if one is None or self.orphaned or one.server.process.alive:
+        """Whether the holder has seen its server stop, and releases the lease."""
+        holder = self.holder
+        if holder is None or self.orphaned or holder.server.process.alive:
             return False
-        return one.process.running and self.answers(one.host)
+        return holder.process.running and self.answers(holder.host)
 
     def _release(self, released: bool) -> None:
         if released:
@@ -235,43 +269,45 @@ class Cluster(ManagerOf[PostgresqlStore]):
     # Synchronous replication -------------------------------------------------------------------
 
     @computed
-    def awaited(self) -> StandbyNames | None:
-        """The primary's ``synchronous_standby_names``; None while nobody rewrites them.
+    def standby_names(self) -> StandbyNames | None:
+        """The primary's ``synchronous_standby_names``; None while they cannot be rewritten.
 
         Source: ``explicit.go`` and ``legacy.go`` in ``pkg/postgres/replication``.
         """
-        wanted = self.spec.synchronous
-        if wanted is None or not (self.primary.process.running and self.answers(self.current)):
+        synchronous = self.spec.synchronous
+        if synchronous is None or not (self.primary.process.running and self.answers(self.current)):
             return None
-        others = {host: one for host, one in self.store.on_hosts.items() if host != self.current}
-        ready = tuple(one.address for host, one in others.items() if self.pods[host].ready)
-        number = wanted.number
-        if wanted.min_sync_replicas is not None:
-            number = number if len(ready) >= number else wanted.min_sync_replicas
-        elif wanted.data_durability == "required" or not HAS_DATA_DURABILITY.holds(
+        others = {
+            host: server for host, server in self.store.on_hosts.items() if host != self.current
+        }
+        ready = tuple(server.address for host, server in others.items() if self.pods[host].ready)
+        number = synchronous.number
+        if synchronous.min_sync_replicas is not None:
+            number = number if len(ready) >= number else synchronous.min_sync_replicas
+        elif synchronous.data_durability == "required" or not HAS_DATA_DURABILITY.holds(
             self.spec.version
         ):
-            return StandbyNames(tuple(one.address for one in others.values()), number)
+            return StandbyNames(tuple(server.address for server in others.values()), number)
         return StandbyNames(ready if number else (), min(number, len(ready)))
 
-    def _await(self, standbys: StandbyNames | None) -> None:
+    def _apply_standby_names(self, standbys: StandbyNames | None) -> None:
         if standbys is not None:
             self.primary.set_synchronous_standby_names(*standbys)
 
     # For meters --------------------------------------------------------------------------------
 
     def would_promote(self, stand_by: Server, without: str) -> bool:
-        """Whether its pod is ready, and the API server is safe without that host."""
+        """Return whether its pod is ready, and the API server has a quorum without that host."""
         if self.by_hand:
             return True
-        left = [one for host, one in self.api.members.items() if host != without]
-        quorum = sum(one.process.running for one in left) > len(self.api.members) // 2
+        remaining = [member for host, member in self.api.members.items() if host != without]
+        quorum = sum(member.process.running for member in remaining) > len(self.api.members) // 2
         return self.pods[stand_by.process.host.name].ready and quorum
 
     @property
     def stage(self) -> Stage:
-        """Its pod must be called unready first (detect), then the old primary be gone (agree)."""
-        if not self.answers("") or not self.operated or self._holds_back:
+        """The failover stage: ``detect`` until the pod is unready, ``agree`` until it is gone."""
+        if not self.answers("") or not self.operator_up or self._is_failover_blocked:
             return "repair"
         if self.target == self.current:
             return "detect"
@@ -281,18 +317,18 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     @property
     def obstacle(self) -> str:
-        """The operator cannot act, or refuses to."""
+        """The reason why the operator does not fail over."""
         if not self.answers(""):
             members = [member.process for member in self.api.members.values()]
             lost = describe_lost_majority(members, "Kubernetes API servers")
             return f"{lost}, so the operator cannot act"
-        if not self.operated:
+        if not self.operator_up:
             return "the operator's pod is not running"
-        return "the operator makes no failover while a disk is full or the primary is fenced"
+        return "the operator does not fail over while a disk is full or the primary is fenced"
 
     @property
     def detection_ns(self) -> int:
-        """The longest time until a pod is called unready."""
+        """The longest time until a pod is marked unready and a failover starts."""
         return self.grace_ns + self.spec.failover_delay
 
     @property
@@ -304,14 +340,14 @@ class Cluster(ManagerOf[PostgresqlStore]):
     def lanes(self) -> tuple[Lane, ...]:
         """A lane for the operator's view of the cluster."""
 
-        def shown() -> str:
-            if not (self.operated and self.answers("")):
+        def state() -> str:
+            if not (self.operator_up and self.answers("")):
                 return "no operator"
             if self.target == self.current:
                 return "healthy"
             return "switching over" if self.pods[self.current].ready else "failing over"
 
-        return (Lane(f"cloudnative-pg/{self.store.name}", "cloudnative_pg", shown),)
+        return (Lane(f"cloudnative-pg/{self.store.name}", "cloudnative_pg", state),)
 
     # For operators --------------------------------------------------------------------------------
 
@@ -322,26 +358,26 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     @property
     def at_work(self) -> bool:
-        """Whether a switchover goes on."""
+        """Whether a switchover is in progress."""
         return self.target != self.current
 
     def accepts(self, stand_by: Server) -> bool:
-        """Whether a switchover to it would be accepted."""
+        """Return whether a switchover to it would be accepted."""
         return self.pods[stand_by.process.host.name].ready
 
     def hand_over(self, stand_by: Server) -> bool:
-        """``kubectl cnpg promote``, if nothing else goes on."""
+        """Run ``kubectl cnpg promote``, unless a change is in progress or the API is down."""
         if self.at_work or not self.answers(""):
             return False
         self.target = stand_by.process.host.name
         return True
 
     def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
-        """Return that; a host has the name of its pod."""
+        """Return the promote command; each host is named after its pod."""
         return (f"kubectl cnpg promote {self.store.name} {stand_by.process.host.name}",)
 
     def appoint(self, stand_by: Server | None) -> None:
-        """The same, if nobody leads."""
+        """Promote this replica if there is no primary."""
         if stand_by is not None and not self.store.accepting:
             self.target = stand_by.process.host.name
 
@@ -353,6 +389,6 @@ class Cluster(ManagerOf[PostgresqlStore]):
 def start_cloudnative_pg(
     ground: Infrastructure, stores: Mapping[str, PostgresqlStore], clusters: Clusters
 ) -> Iterator[Cluster]:
-    """Start the operators and instance managers of each cluster that has some."""
+    """Start the operator and the instance managers of each CloudNativePG cluster."""
     for name in sorted(ground.design.cloudnative_pg):
         yield Cluster(ground, stores[name], clusters)

@@ -1,4 +1,4 @@
-"""The instance manager of a pod: it gives its server the role that the cluster's status says.
+"""The instance manager of a pod, which gives its server the role in the cluster status.
 
 Source: CloudNativePG 1.30, ``management/controller/instance_controller.go``
 (``reconcileOldPrimary``, ``reconcilePrimary``), ``instance/run/lifecycle``, and
@@ -42,13 +42,12 @@ Task = Literal[
     "is back",
 ]
 
-_STARTS: Final = Uniform(1.0, 3.0)
-"""From the end of a container until the instance manager in the next one starts PostgreSQL. An
-assumption."""
-_NOTICES: Final = Uniform(0.0, 1.0)
-"""From a change of the cluster's status until it is acted on. An assumption."""
+_RESTART_DELAY: Final = Uniform(1.0, 3.0)
+"""Assumed time from the exit of a container until the next one starts PostgreSQL."""
+_REACTION_DELAY: Final = Uniform(0.0, 1.0)
+"""Assumed time from a change of the cluster status until it is acted on."""
 _STUCK_NS: Final = 60 * NS_PER_S
-"""Until a hanging PostgreSQL is killed: "up to a minute or more" (cloudnative-pg/pull/11347)."""
+"""Time until a hung PostgreSQL is killed: "up to a minute or more" (cloudnative-pg/pull/11347)."""
 _PROBE_NS: Final = 10 * NS_PER_S
 """``LivenessProbePeriod`` in ``specs/pods.go``."""
 
@@ -57,13 +56,13 @@ class Instance(Entity):
     """The instance manager of one pod.
 
     Attributes:
-        process: the container's first process; PostgreSQL ends with it.
-        leaving: a smart shutdown is under way, and new connections are refused.
-        ending: the pod is being deleted.
+        process: the container's main process; PostgreSQL exits with it.
+        leaving: whether a smart shutdown is in progress, so new connections are refused.
+        ending: whether the pod is being deleted.
         promoted: the incarnation of its server that it has promoted.
-        fenced: the number of fencing orders in force.
-        excused: the operator makes no failover until this pod is ready again.
-        polls_lease: its first attempt to take the lease has failed.
+        fenced: the number of active fencing requests.
+        blocks_failover: whether the operator waits for this pod to become ready again.
+        polls_lease: whether its first attempt to take the lease has failed.
     """
 
     cluster: Final[Cluster]
@@ -74,7 +73,7 @@ class Instance(Entity):
     ending: bool = state(False)
     promoted: int = state(0)
     fenced: int = state(0)
-    excused: bool = state(False)
+    blocks_failover: bool = state(False)
     polls_lease: bool = hidden(False)
 
     def __init__(self, cluster: Cluster, process: Process, server: PostgresqlServer) -> None:
@@ -86,7 +85,7 @@ class Instance(Entity):
         process.start()
         self.work = Timer(self.kernel, f"{self.path}/work")
         idle: Task = ""
-        Watch(self.kernel, f"{self.path}/task", lambda: self.task, self._turn_to, initial=idle)
+        Watch(self.kernel, f"{self.path}/task", lambda: self.task, self._schedule, initial=idle)
 
     @property
     def host(self) -> str:
@@ -94,41 +93,41 @@ class Instance(Entity):
         return self.process.host.name
 
     def started(self) -> None:
-        """The kubelet has started the container."""
+        """Do nothing: the next task follows from the cluster status."""
 
     def stopped(self) -> None:
-        """The container has ended, and all that ran in it."""
+        """Handle the exit of the container, which kills PostgreSQL too."""
         if self.server.process.alive and self.cluster.lease == self.host:
             self.cluster.orphaned = True
         self.ending = False
         self.server.process.kill()
 
     def terminate(self) -> None:
-        """Shut PostgreSQL down when its clients have left, and then end."""
+        """Shut PostgreSQL down once its clients have disconnected, and then exit."""
         self.process.record("terminates")
-        self._turn_clients_away()
+        self._refuse_connections()
         self.ending = True
 
     def fence(self, count: int) -> None:
-        """``kubectl cnpg fencing``: on, or with -1 off."""
+        """Apply ``kubectl cnpg fencing``: on with a count of 1, off with -1."""
         self.fenced += count
-        self.excused = True
+        self.blocks_failover = True
 
     def expect_restart(self) -> None:
         """Allow no failover until its pod is ready again (``PhaseInplaceDeletePrimaryRestart``)."""
-        self.excused = True
+        self.blocks_failover = True
 
-    def _turn_clients_away(self) -> None:
+    def _refuse_connections(self) -> None:
         if not self.leaving:
             self.leaving = True
             self.server.process.logins_refused += 1
 
     def resumed(self, paused_ns: int) -> None:
-        """Go on."""
+        """Do nothing: the next task follows from the cluster status."""
 
     @property
     def renews(self) -> bool:
-        """Whether the lease stays its own, if it has that."""
+        """Whether it can renew the lease, if it holds it."""
         alive = self.process.running and self.server.process.alive
         return alive and not self.cluster.orphaned and self.cluster.answers(self.host)
 
@@ -141,10 +140,10 @@ class Instance(Entity):
         if self.ending:
             return "leave" if process.running else "is overdue" if process.alive else "end"
         if not cluster.answers(self.host):
-            return self._task_alone()
+            return self._isolated_task()
         if self.fenced:
             return "step down" if process.running else ""
-        if self.excused and process.running and cluster.pods[self.host].ready:
+        if self.blocks_failover and process.running and cluster.pods[self.host].ready:
             return "is back"
         return self._task_by_status()
 
@@ -165,10 +164,10 @@ class Instance(Entity):
         if not (process.running and self.server.ready):
             return ""
         if cluster.target == self.host:
-            return "" if self.promoted == process.incarnation else self._promotes()
+            return "" if self.promoted == process.incarnation else self._promotion_task()
         return "follow" if settled and self.server.primary is not cluster.primary else ""
 
-    def _promotes(self) -> Task:
+    def _promotion_task(self) -> Task:
         """Wait for the lease; older versions wait only for ``waitForWalReceiverDown``."""
         holder = self.cluster.holder
         if not HAS_PRIMARY_LEASE.holds(self.cluster.spec.version):
@@ -177,30 +176,34 @@ class Instance(Entity):
             return "take over"
         return "wait for lease" if holder.renews else "claim"
 
-    def _task_alone(self) -> Task:
-        """Without the API server a primary looks whether it reaches all others."""
+    def _isolated_task(self) -> Task:
+        """Return the task without an API server: a primary checks that it reaches all others."""
         server, cluster = self.server, self.cluster
         if self.leaving:
             return "leave"
         if not (server.process.running and server.ready) or server.in_recovery:
             return ""
         checks = cluster.spec.isolation_check and HAS_ISOLATION_CHECK.holds(cluster.spec.version)
-        others = [one.server.process.host for one in cluster.instances if one is not self]
-        reached = (one.running and server.network.route(self.host, one.name).tcp for one in others)
+        others = [
+            instance.server.process.host for instance in cluster.instances if instance is not self
+        ]
+        reached = (
+            host.running and server.network.route(self.host, host.name).tcp for host in others
+        )
         return "is alone" if checks and others and not all(reached) else ""
 
-    def _turn_to(self, task: Task) -> None:
+    def _schedule(self, task: Task) -> None:
         self.work.clear()
         if task == "claim":
             self.process.record("claims")
         if task and task != "wait for lease":
-            self.work.set(self.kernel.now + self._after_ns(task), lambda: self._do(task))
+            self.work.set(self.kernel.now + self._delay_ns(task), lambda: self._execute(task))
         self.polls_lease = task in ("wait for lease", "claim")
 
-    def _after_ns(self, task: Task) -> int:
+    def _delay_ns(self, task: Task) -> int:
         spec, draws = self.cluster.spec, self.kernel.stream(self.path, "work")
         if task == "start":
-            return _STARTS.sample_ns(draws)
+            return _RESTART_DELAY.sample_ns(draws)
         if task == "is stuck":
             return min(_STUCK_NS, spec.switchover_delay)
         if task == "is overdue":
@@ -215,9 +218,9 @@ class Instance(Entity):
         if task == "take over" and self.polls_lease:
             # ``preAcquire`` in ``instance/run/lease/runnable.go``.
             return draws.between(0, spec.lease_retry_period)
-        return _NOTICES.sample_ns(draws)
+        return _REACTION_DELAY.sample_ns(draws)
 
-    def _do(self, task: Task) -> None:
+    def _execute(self, task: Task) -> None:
         server, cluster = self.server, self.cluster
         if task == "start":
             self._start()
@@ -226,14 +229,16 @@ class Instance(Entity):
             server.stop("fast")
         elif task == "leave":
             smart_ns = cluster.spec.smart_shutdown_timeout
-            self._leave(self.kernel.now + (smart_ns if smart_ns < cluster.spec.stop_delay else 0))
+            self._smart_shutdown(
+                self.kernel.now + (smart_ns if smart_ns < cluster.spec.stop_delay else 0)
+            )
         elif task in ("is stuck", "is overdue"):
             server.process.kill()
         elif task == "is back":
-            self.excused = False
+            self.blocks_failover = False
         elif task == "is alone":
             self.process.record("alone")
-            self._turn_clients_away()
+            self._refuse_connections()
         elif task in ("claim", "take over"):
             self.process.record("chosen")
             server.record("setting-myself-as-primary")
@@ -248,15 +253,15 @@ class Instance(Entity):
         elif task == "follow":
             server.follow(cluster.primary)
 
-    def _leave(self, at_most_ns: int) -> None:
-        """Let the clients that are there go on, and turn others away ("smart" shutdown)."""
-        if self.server.offered_per_s() > 0.0 and self.kernel.now < at_most_ns:
-            self.work.set(self.kernel.now + NS_PER_S, lambda: self._leave(at_most_ns))
+    def _smart_shutdown(self, deadline_ns: int) -> None:
+        """Wait for connected clients to disconnect, until the deadline; then stop the server."""
+        if self.server.offered_per_s() > 0.0 and self.kernel.now < deadline_ns:
+            self.work.set(self.kernel.now + NS_PER_S, lambda: self._smart_shutdown(deadline_ns))
         else:
             self.server.stop("fast")
 
     def _start(self) -> None:
-        """Start the server, as the primary or behind it; ``pg_rewind`` comes first if need be."""
+        """Start the server as the primary or as its standby, after ``pg_rewind`` if needed."""
         server, primary = self.server, self.cluster.primary
         if self.leaving:
             self.leaving = False

@@ -1,8 +1,8 @@
-"""Whether Kubernetes calls a pod ready, which is all that the operator goes by.
+"""Pod readiness in Kubernetes, which is the operator's only failure signal.
 
 Source: ``evaluatePodReadinessGuards`` in CloudNativePG 1.30; "Detection of node-level failures" in
-its manual; Kubernetes' kubelet (``pleg``, ``prober``) and ``pkg/controller/nodelifecycle``,
-whose times are measured in ``tests/fidelity/data/kubernetes-nodes-real``.
+its manual; Kubernetes' kubelet (``pleg``, ``prober``) and ``pkg/controller/nodelifecycle``, whose
+times are measured in ``tests/fidelity/data/kubernetes-nodes-real``.
 """
 
 from __future__ import annotations
@@ -17,16 +17,16 @@ from sengu.sim.state import Entity, computed, hidden, state
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
-Seen = Literal["unseen", "serves", "ended", "does not answer", "silent"]
+PodStatus = Literal["unseen", "serves", "ended", "does not answer", "silent"]
 
-_PROBED: Final = Uniform(0.0, 10.0)
+_PROBE_DELAY: Final = Uniform(0.0, 10.0)
 """``readinessProbe`` and ``startupProbe``: every 10 s (``specs/pods.go``)."""
-_FAILED: Final = Uniform(20.0, 30.0)
+_PROBE_FAILURE_DELAY: Final = Uniform(20.0, 30.0)
 """Three failures of the readiness probe in a row."""
-_ENDED: Final = Uniform(0.0, 1.0)
+_EXIT_DELAY: Final = Uniform(0.0, 1.0)
 """The kubelet lists its containers once a second."""
 _RENEWAL_NS: Final = from_seconds(10)
-"""So often a kubelet renews the lease of its node."""
+"""The interval at which a kubelet renews its node lease."""
 _MONITOR_NS: Final = from_seconds(5)
 """``--node-monitor-period``."""
 
@@ -39,23 +39,29 @@ class Pod(Entity):
     grace_ns: Final[int]
     change: Final[Timer]
     ready: bool = state(True)
-    last_seen: Seen = hidden("serves")
+    last_status: PodStatus = hidden("serves")
 
     def __init__(
         self, server: PostgresqlServer, answers: Callable[[str], bool], grace_ns: int
     ) -> None:
-        """``answers``: whether an API server answers that host."""
+        """Create it; ``answers`` tests whether an API server is reachable from a host."""
         super().__init__(server.kernel, f"{server.address}/pod")
         self.server = server
         self.answers = answers
         self.grace_ns = grace_ns
         self.change = Timer(self.kernel, f"{self.path}/change")
-        well: Seen = "serves"
-        Watch(self.kernel, f"{self.path}/seen", lambda: self.seen, self._see, initial=well)
+        healthy: PodStatus = "serves"
+        Watch(
+            self.kernel,
+            f"{self.path}/seen",
+            lambda: self.status,
+            self._on_status_change,
+            initial=healthy,
+        )
 
     @computed
-    def seen(self) -> Seen:
-        """Its status at the API server; ``unseen`` while none works, and nothing changes."""
+    def status(self) -> PodStatus:
+        """Its status at the API server; ``unseen`` while none works, so readiness is frozen."""
         process, host = self.server.process, self.server.process.host
         if not self.answers(""):
             return "unseen"
@@ -65,28 +71,30 @@ class Pod(Entity):
             return "ended"
         return "serves" if process.running and self.server.ready else "does not answer"
 
-    def _see(self, seen: Seen) -> None:
-        before, self.last_seen = self.last_seen, seen
-        if (before, seen) == ("ended", "silent"):
-            return  # its kubelet has reported its end
+    def _on_status_change(self, status: PodStatus) -> None:
+        before, self.last_status = self.last_status, status
+        if (before, status) == ("ended", "silent"):
+            return  # its kubelet has already reported the exit
         self.change.clear()
-        becomes = seen == "serves"
-        if seen != "unseen" and self.ready is not becomes:
-            self.change.set(self.kernel.now + self._after_ns(seen), lambda: self._become(becomes))
+        is_ready = status == "serves"
+        if status != "unseen" and self.ready is not is_ready:
+            self.change.set(
+                self.kernel.now + self._delay_ns(status), lambda: self._set_ready(is_ready)
+            )
 
-    def _after_ns(self, seen: Seen) -> int:
+    def _delay_ns(self, status: PodStatus) -> int:
         draws = self.kernel.stream(self.path, "change")
-        if seen == "silent":
-            # The last renewal was seen at the next look, and the end of the grace period is, too.
+        if status == "silent":
+            # The node controller sees both the last renewal and the expiry at its next check.
             return self.grace_ns - draws.between(0, _RENEWAL_NS) + draws.between(0, _MONITOR_NS)
-        delays: dict[Seen, Distribution] = {
-            "serves": _PROBED,
-            "ended": _ENDED,
-            "does not answer": _FAILED,
+        delays: dict[PodStatus, Distribution] = {
+            "serves": _PROBE_DELAY,
+            "ended": _EXIT_DELAY,
+            "does not answer": _PROBE_FAILURE_DELAY,
         }
-        return delays[seen].sample_ns(draws)
+        return delays[status].sample_ns(draws)
 
-    def _become(self, ready: bool) -> None:
+    def _set_ready(self, ready: bool) -> None:
         self.ready = ready
         if not ready:
             self.server.record("not-ready")

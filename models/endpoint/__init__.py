@@ -1,1 +1,1 @@
-"""The address of a data store that a provider or an orchestrator keeps."""
+"""The address of a data store, maintained by a cloud provider or an orchestrator."""

@@ -1,6 +1,6 @@
-"""Endpoints of a world: their current targets, and the cached ones on each host.
+"""The endpoints of a world: their current targets, and the targets cached on each host.
 
-Model card: ``docs/models/endpoint.md``. Who makes a server the master does not matter here.
+Model card: ``docs/models/endpoint.md``. Endpoints do not depend on what promotes the master.
 """
 
 from __future__ import annotations
@@ -34,14 +34,13 @@ from sengu.sim.watch import Watch
 class Endpoint(Entity):
     """A name or address that follows the master of a data store.
 
-    ``target``: the server that is the master. ``told``: the one that name servers know.
-
-    It leads to the last master while there is none.
+    ``target`` is the current master, or the last one while there is none. ``published`` is the
+    server that name servers return.
     """
 
     spec: Final[EndpointSpec]
     target: Server = state(cast("Server", None))
-    told: Server = state(cast("Server", None))
+    published: Server = state(cast("Server", None))
 
     def __init__(
         self,
@@ -53,47 +52,47 @@ class Endpoint(Entity):
     ) -> None:
         super().__init__(kernel, f"endpoint/{name}")
         self.spec = spec
-        self.target = self.told = first
-        known: Server | None = first
-        Watch(kernel, f"{self.path}/master", master, self._follow, initial=known)
-        if self._is_kept:
+        self.target = self.published = first
+        initial: Server | None = first
+        Watch(kernel, f"{self.path}/master", master, self._follow, initial=initial)
+        if self._is_cached:
             phase_ns = kernel.stream(self.path, "ttl").between(0, spec.ttl)
             grid = Regular(phase_ns, spec.ttl)
-            Ticker(kernel, f"{self.path}/ttl", grid, lambda: self._is_old, self._renew)
+            Ticker(kernel, f"{self.path}/ttl", grid, lambda: self._is_stale, self._renew)
 
     @property
     def host(self) -> Host:
-        """The host that gets what is sent to it now."""
+        """The host that currently receives its traffic."""
         return self.target.process.host
 
     @property
-    def _is_kept(self) -> bool:
+    def _is_cached(self) -> bool:
         return self.spec.leads_by == "name" and self.spec.ttl > 0
 
     @property
-    def _is_old(self) -> bool:
-        return self.told is not self.target
+    def _is_stale(self) -> bool:
+        return self.published is not self.target
 
     def _follow(self, master: Server | None) -> None:
         if master is not None:
             self.target = master
-            if not self._is_kept:
-                self.told = master
+            if not self._is_cached:
+                self.published = master
 
     def _renew(self) -> None:
-        """Look it up again, as what was kept has expired."""
-        self.told = self.target
+        """Refresh the cached record after its TTL has expired."""
+        self.published = self.target
 
 
 class Endpoints(dict[str, Endpoint]):
-    """The endpoints by store. Their names are shown in timelines as all published names are."""
+    """The endpoints by store. Timelines show their names like any other published name."""
 
     lanes: Final[tuple[Lane, ...]] = ()
 
-    def __init__(self, ground: Infrastructure, behind: BuildContext) -> None:
-        """Let each lead to the master that the design begins with."""
+    def __init__(self, ground: Infrastructure, context: BuildContext) -> None:
+        """Point each endpoint at the design's initial master."""
         kernel, design = ground.kernel, ground.design
-        managers = {name: behind.managers[name] for name in sorted(design.endpoint)}
+        managers = {name: context.managers[name] for name in sorted(design.endpoint)}
         super().__init__(
             (
                 name,
@@ -101,15 +100,15 @@ class Endpoints(dict[str, Endpoint]):
                     kernel,
                     name,
                     design.endpoint[name],
-                    partial(_master, one, _proxy(design.endpoint[name], one, behind)),
-                    one.store.first_master,
+                    partial(_master, manager, _proxy(design.endpoint[name], manager, context)),
+                    manager.store.first_master,
                 ),
             )
-            for name, one in managers.items()
+            for name, manager in managers.items()
         )
         self.names = Names()
         for name in design.hosts:
-            # Its own file has no endpoint, so the network's name server is asked.
+            # The hosts file has no endpoints, so lookups go to the network's name server.
             self.names.resolvers[name] = SystemResolver(
                 kernel,
                 ground.hosts[name],
@@ -120,41 +119,45 @@ class Endpoints(dict[str, Endpoint]):
             )
 
     def _answer(self, name: str) -> Reply:
-        """Return what the network's name server says."""
-        return Reply("noerror", (self[name].told.process.host.name,))
+        """Return the reply of the network's name server."""
+        return Reply("noerror", (self[name].published.process.host.name,))
 
     def cached(self, process: Process, name: str, runtime: Runtime) -> CachedName:
-        """Return the endpoint of a store as a process knows it; called while the world is built.
+        """Return a process's cached view of a store's endpoint; call this while building the world.
 
-        The address of a service never changes, so it matters only for a name how long that is kept.
+        The address of a Service never changes, so the runtime's DNS cache matters only for a name.
         """
-        kept = self[name].spec.leads_by == "name"
-        return self.names.cached(process, name, runtime if kept else "libc")
+        is_name = self[name].spec.leads_by == "name"
+        return self.names.cached(process, name, runtime if is_name else "libc")
 
     @property
     def remembered(self) -> dict[str, str]:
         """The target of each endpoint."""
-        return {name: one.host.name for name, one in self.items()}
+        return {name: endpoint.host.name for name, endpoint in self.items()}
 
 
-def _proxy(spec: EndpointSpec, manager: Manager, behind: BuildContext) -> KubeProxy | None:
-    """Return what leads to the pod that the manager names, if this is such a Service."""
+def _proxy(spec: EndpointSpec, manager: Manager, context: BuildContext) -> KubeProxy | None:
+    """Return the kube-proxy for a Service that follows the manager's label, if this is one."""
     if (
         spec.leads_by != "service"
         or manager.labelled is None
-        or "kubernetes" not in behind.clusters
+        or "kubernetes" not in context.clusters
     ):
         return None
-    api, store = behind.clusters["kubernetes"], manager.store
+    api, store = context.clusters["kubernetes"], manager.store
     return KubeProxy(api, store.name, tuple(store.on_hosts), lambda: manager.labelled)
 
 
 def _master(manager: Manager, proxy: KubeProxy | None) -> Server | None:
-    """Return who has been the master since the last failover, if it takes writes.
+    """Return the current master, if it accepts writes.
 
-    A Service leads to the pod that it has been told of, whatever that does.
+    A Service routes to the pod in its rules, whatever the state of that pod.
     """
     if proxy is not None:
         servers = manager.store.servers.values()
-        return next((one for one in servers if one.process.host.name == proxy.leads_to), None)
-    return next((one for one in manager.store.accepting if not manager.superseded(one)), None)
+        return next(
+            (server for server in servers if server.process.host.name == proxy.leads_to), None
+        )
+    return next(
+        (server for server in manager.store.accepting if not manager.superseded(server)), None
+    )

@@ -1,7 +1,7 @@
 """Failover of a managed database by its provider.
 
-How long that takes is stated by the design. The rest follows from what providers say they do: the
-old server gets no chance to write, and comes back as a replica.
+The design states how long it takes. The rest follows the providers' documentation: the old master
+is fenced, and returns as a replica.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from sengu.sim.watch import Watch
 
 
 class Provider(ManagerOf[Store]):
-    """Whoever runs a managed data store."""
+    """The cloud provider, as the manager of a data store."""
 
     title: ClassVar[str] = "the provider"
     ground: Final[Infrastructure]
@@ -33,16 +33,16 @@ class Provider(ManagerOf[Store]):
         self.ground = ground
 
     def would_promote(self, stand_by: Server, without: str) -> bool:
-        """Yes: that is what it is paid for."""
+        """Return True: a provider always promotes a replica."""
         return True
 
     @property
     def stage(self) -> Stage:
-        """Its failover is stated as a whole, and not in stages."""
+        """Always ``promote``: only the total failover time is known."""
         return "promote"
 
     def begin(self, runbook: Runbook) -> None:
-        """Watch the master from now on."""
+        """Start monitoring the master."""
         endpoint = self.ground.design.endpoint[self.store.name]
         assert endpoint.failover is not None
         readable = endpoint.readable_stand_bys
@@ -52,23 +52,24 @@ class Provider(ManagerOf[Store]):
 class ManagedFailover(Entity):
     """The failover manager of a cloud provider.
 
-    ``fenced``: the old masters that it has stopped. ``closed``: who turns all clients away.
+    ``fenced`` has the old masters that it has stopped, and ``closed`` the servers that refuse all
+    clients.
     """
 
     runbook: Final[Runbook]
     takes: Final[Distribution]
     network: Final[Network]
     hosts: Final[tuple[str, ...]]
-    hand: Final[Operator]
+    operator: Final[Operator]
     fenced: tuple[Server, ...] = state(())
     closed: tuple[str, ...] = hidden(())
 
     def __init__(
         self, ground: Infrastructure, runbook: Runbook, takes: Distribution, *, readable: bool
     ) -> None:
-        """``takes``: the time from the loss of the master until a replica takes writes.
+        """Create it; ``takes`` is the time from the loss of the master until writes resume.
 
-        ``readable``: clients can connect to a replica.
+        ``readable`` is whether clients can connect to a replica.
         """
         kernel, name = ground.kernel, runbook.store.name
         super().__init__(kernel, f"provider/{name}")
@@ -76,80 +77,96 @@ class ManagedFailover(Entity):
         self.takes = takes
         self.network = ground.network
         self.hosts = tuple(ground.design.hosts)
-        self.hand = Operator(kernel, f"provider/{name}", ground.trace)
-        nobody: tuple[str, ...] = ()
-        Watch(kernel, f"{self.path}/lost", lambda: self.master_lost, self._lose, initial=False)
-        Watch(kernel, f"{self.path}/back", lambda: self.returning, self._take_back, nobody)
-        Watch(kernel, f"{self.path}/astray", runbook.astray, self._put_right, nobody)
+        self.operator = Operator(kernel, f"provider/{name}", ground.trace)
+        empty: tuple[str, ...] = ()
+        Watch(
+            kernel,
+            f"{self.path}/lost",
+            lambda: self.master_lost,
+            self._on_master_lost,
+            initial=False,
+        )
+        Watch(kernel, f"{self.path}/back", lambda: self.returning, self._restart_as_replicas, empty)
+        Watch(kernel, f"{self.path}/astray", runbook.astray, self._repair, empty)
         if not readable:
-            Watch(kernel, f"{self.path}/stand-bys", lambda: self.stand_bys, self._close, nobody)
+            Watch(kernel, f"{self.path}/stand-bys", lambda: self.stand_bys, self._close, empty)
 
     @computed
     def master_lost(self) -> bool:
-        """Whether a replica is reached, and no master, whether or not that takes writes."""
-        heir = self.runbook.candidate()
-        if self.runbook.planned or heir is None or not self._is_reached(heir):
+        """Whether a replica is reachable but no master is, writable or not."""
+        successor = self.runbook.candidate()
+        if self.runbook.planned or successor is None or not self._is_reachable(successor):
             return False
-        return not any(self._is_reached(one) for one in self._masters())
+        return not any(self._is_reachable(server) for server in self._masters())
 
     def _masters(self) -> list[Server]:
         servers = self.runbook.store.servers.values()
-        return [one for one in servers if one.is_master and one.listening and one.process.running]
+        return [
+            server
+            for server in servers
+            if server.is_master and server.listening and server.process.running
+        ]
 
-    def _is_reached(self, server: Server) -> bool:
-        here = server.process.host.name
-        return any(self.network.route(one, here).open for one in self.hosts if one != here)
+    def _is_reachable(self, server: Server) -> bool:
+        own_host = server.process.host.name
+        return any(
+            self.network.route(host, own_host).open for host in self.hosts if host != own_host
+        )
 
-    def _lose(self, lost: bool) -> None:
+    def _on_master_lost(self, lost: bool) -> None:
         if lost:
-            self.hand.do_after(self.takes, self._fail_over)
+            self.operator.do_after(self.takes, self._fail_over)
         else:
-            self.hand.cancel()
+            self.operator.cancel()
 
     def _fail_over(self) -> bool:
-        heir, store = self.runbook.candidate(), self.runbook.store
-        if heir is None:
+        successor, store = self.runbook.candidate(), self.runbook.store
+        if successor is None:
             return False
-        old = tuple(one for one in store.servers.values() if one.is_master and one is not heir)
-        for server in old:
+        old_masters = tuple(
+            server
+            for server in store.servers.values()
+            if server.is_master and server is not successor
+        )
+        for server in old_masters:
             server.process.stop()
-        self.fenced = (*self.fenced, *old)
-        self.hand.record("fails-over", server=heir.address)
-        self.runbook.promote(heir)
+        self.fenced = (*self.fenced, *old_masters)
+        self.operator.record("fails-over", server=successor.address)
+        self.runbook.promote(successor)
         return True
 
     @computed
     def returning(self) -> tuple[str, ...]:
         """The old masters that can be started as replicas."""
-        masters = [one.process.host.name for one in self._masters()]
+        masters = [master.process.host.name for master in self._masters()]
         return tuple(
-            one.address
-            for one in self.fenced
-            if one.process.host.running
-            if any(self.network.route(here, one.process.host.name).open for here in masters)
+            server.address
+            for server in self.fenced
+            if server.process.host.running
+            if any(self.network.route(host, server.process.host.name).open for host in masters)
         )
 
-    def _take_back(self, addresses: tuple[str, ...]) -> None:
-        back = [one for one in self.fenced if one.address in addresses]
-        self.fenced = tuple(one for one in self.fenced if one not in back)
-        for server in back:
+    def _restart_as_replicas(self, addresses: tuple[str, ...]) -> None:
+        returned = [server for server in self.fenced if server.address in addresses]
+        self.fenced = tuple(server for server in self.fenced if server not in returned)
+        for server in returned:
             server.process.enabled = True
             self.runbook.start_as_replica(server)
 
     @computed
     def stand_bys(self) -> tuple[str, ...]:
-        """The servers to which no client may connect."""
+        """The replicas, to which clients may not connect."""
         servers = self.runbook.store.servers.values()
-        return tuple(one.address for one in servers if not one.is_master)
+        return tuple(server.address for server in servers if not server.is_master)
 
     def _close(self, stand_bys: tuple[str, ...]) -> None:
-        """Turn the clients of these away, and let them to the others."""
+        """Refuse logins on these servers, and allow them on all others."""
         for address in {*self.closed} ^ {*stand_bys}:
             process = self.runbook.store.servers[address].process
             process.logins_refused += 1 if address in stand_bys else -1
         self.closed = stand_bys
 
-    def _put_right(self, astray: tuple[str, ...]) -> None:
+    def _repair(self, astray: tuple[str, ...]) -> None:
         if astray and not self.runbook.planned:
             self.runbook.put_right()
 
@@ -157,7 +174,7 @@ class ManagedFailover(Entity):
 def start_providers(
     ground: Infrastructure, stores: Mapping[str, Store], clusters: Clusters
 ) -> Iterator[Provider]:
-    """Have the managed stores looked after."""
+    """Start a provider for each managed store."""
     for name, endpoint in sorted(ground.design.endpoint.items()):
         if endpoint.failover is not None:
             yield Provider(ground, stores[name])

@@ -18,67 +18,70 @@ from sengu.sim.distributions import distribution_to_text
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
-# What managed databases say of their failovers. A service says no more than a typical time: that is
-# stated here, and not simulated.
-VALUES: Final[dict[str, dict[str, Any]]] = {
+# Providers document only a typical failover time, so it is an input here and not simulated.
+PROVIDER_DEFAULTS: Final[dict[str, dict[str, Any]]] = {
     # Amazon RDS User Guide, "Failing over a Multi-AZ DB instance": typically 60 to 120 s.
     # Its replica serves no reads ("Multi-AZ DB instance deployments").
     "rds-multi-az": {
         "failover": {"law": "uniform", "low": "60s", "high": "120s"},
         "readable-stand-bys": False,
     },
-    # "Failing over a Multi-AZ DB cluster": typically under 35 s, here the longest of them.
+    # "Failing over a Multi-AZ DB cluster": typically under 35 s; this is the upper bound.
     "rds-multi-az-cluster": {"failover": "35s"},
-    # Amazon Aurora User Guide, "High availability for Amazon Aurora": typically less than 60 s, and
-    # often less than 30 s, with a replica; here the longer half. Its names have a ttl of 5 s
-    # (AWS re:Post, "aurora-mysql-redirected-endpoint-writer"), as those of RDS are taken to have.
+    # Amazon Aurora User Guide, "High availability for Amazon Aurora": with a replica, typically
+    # less than 60 s and often less than 30 s; this is the upper half. Its names have a TTL of 5 s
+    # (AWS re:Post, "aurora-mysql-redirected-endpoint-writer"), which is assumed for RDS too.
     "aurora": {"failover": {"law": "uniform", "low": "30s", "high": "60s"}},
-    # Cloud SQL, "About high availability": it begins after some 60 s without a heartbeat, and takes
-    # a few seconds more, which nobody states. So this is the least. The address stays.
+    # Cloud SQL, "About high availability": a failover starts after about 60 s without a heartbeat,
+    # and takes an unspecified few seconds more, so this is a lower bound. The address is kept.
     "cloud-sql": {"failover": "60s", "leads-by": "address", "readable-stand-bys": False},
-    # Kubernetes, "Virtual IPs and Service Proxies": a Service leads new connections to the pods
-    # that its selector names, such as the one with the label of the primary.
+    # Kubernetes, "Virtual IPs and Service Proxies": a Service routes new connections to the pods
+    # that match its selector, such as the one with the primary label.
     "kubernetes": {"leads-by": "service"},
 }
-"""By provider, the values of an endpoint's options that the design does not give."""
+"""The default options of an endpoint, by provider."""
 
 if TYPE_CHECKING:
     Provider = str
 else:
-    Provider = Literal[tuple(VALUES)]
+    Provider = Literal[tuple(PROVIDER_DEFAULTS)]
 
 
-Way = Literal["name", "service", "address"]
+Routing = Literal["name", "service", "address"]
 
 
 class EndpointSpec(StrictModel):
-    """An address that leads to the master of the data store of the same name, wherever that is.
+    """An address that always routes to the master of the data store of the same name.
 
-    It is a name in DNS, a Service of Kubernetes, or that of a managed database. Who promotes a
-    replica of a managed one is not simulated: `failover` states how long that takes.
+    It is a DNS name, a Kubernetes Service, or the endpoint of a managed database. The failover of a
+    managed database is not simulated: `failover` states how long it takes.
     """
 
     kind: ClassVar[str] = "endpoint"
     short_form: ClassVar[tuple[str, ...] | None] = ("provider",)
     provider: Provider | None = None
-    """Whose typical failover time, and way to lead clients, hold where no value is given:
-    a managed database, or `kubernetes`, where something else promotes a replica"""
+    """Supplies defaults for the failover time and the routing: a managed database, or `kubernetes`,
+    which leaves the promotion to another program.
+    """
     failover: DistributionField | None = None
-    """How long it takes from the loss of the master until a replica takes writes. Default: that
-    which `provider` states, or nobody promotes by itself"""
-    leads_by: Way = "name"
-    """What moves: a `name` in DNS, which others keep for a while; a `service`, which leads new
-    connections to the new master at once; or the `address` itself, whose new host refuses old
-    connections. With the other two, those stay with the old server"""
+    """The time from the loss of the master until a replica accepts writes. Default: the time that
+    `provider` documents; without one, the endpoint promotes nothing
+    """
+    leads_by: Routing = "name"
+    """How clients reach the new master: a DNS `name`, which resolvers cache; a `service`, which
+    routes new connections immediately; or the `address` itself, whose new host resets old
+    connections. With `name` and `service`, old connections stay on the old server.
+    """
     ttl: Duration = from_seconds(5)
-    """How long name servers keep a `name`."""
+    """How long name servers cache a `name`."""
     readable_stand_bys: YesNo = True
-    """Whether clients can connect to a replica of a managed database. Then who finds the old
-    master, by a name that was kept, stays with a server that takes no writes"""
+    """Whether clients can connect to a replica of a managed database. If so, a client with a stale
+    DNS entry can get stuck on the old master, which is now read-only.
+    """
     other_names: ClassVar[Mapping[str, str]] = {
         **dict.fromkeys(
             ("primary", "master", "replicas", "hosts"),
-            "the servers stand in the block of the data store, under the same name",
+            "list the servers in a data store block with the same name",
         ),
         "failover-time": "failover",
         "service": "leads-by: service",
@@ -87,39 +90,45 @@ class EndpointSpec(StrictModel):
 
     @model_validator(mode="before")
     @classmethod
-    def _as_its_provider(cls, values: Any) -> Any:
-        """Take what is not given from the provider."""
-        if not isinstance(values, dict) or str(values.get("provider")) not in VALUES:
+    def _apply_provider_defaults(cls, values: Any) -> Any:
+        """Fill in omitted options from the provider's defaults."""
+        if not isinstance(values, dict) or str(values.get("provider")) not in PROVIDER_DEFAULTS:
             return values
-        given = {file_key(key) for key in values}
-        own = VALUES[values["provider"]]
-        return values | {key: value for key, value in own.items() if key not in given}
+        keys = {file_key(key) for key in values}
+        defaults = PROVIDER_DEFAULTS[values["provider"]]
+        return values | {key: value for key, value in defaults.items() if key not in keys}
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Nothing that a drawing shows, on the hosts of the store."""
+        """Yield an invisible program on each host of the store."""
         for host in hosts:
             yield PlacedProgram(ENDPOINT, (), "endpoint", host)
 
     def in_words(self, name: str) -> str:
-        """Its stated behaviour, for a reader of results; empty if there is none."""
+        """Return a note on the stated failover time; empty if there is none."""
         if self.failover is None:
             return ""
-        whose = f"as {self.provider} states it" if self.provider else "as the design states it"
-        took = distribution_to_text(self.failover)
-        return f"a failover of {name} takes {took}, {whose}; that time is not simulated"
+        origin = f"as {self.provider} documents it" if self.provider else "as the design states it"
+        duration = distribution_to_text(self.failover)
+        return f"a failover of {name} takes {duration}, {origin}; that time is not simulated"
 
     def check_beside(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless it leads to a store, whose failover is nobody else's."""
+        """Raise FieldError unless it belongs to a store that has no other failover manager."""
         name = str(place[-1])
-        servers = [one for one in design.programs() if one.group == name and one.system.stores_data]
+        servers = [
+            program
+            for program in design.programs()
+            if program.group == name and program.system.stores_data
+        ]
         if not servers:
             known = listed(design.stores)
-            raise FieldError(place, f"endpoint '{name}' leads to no data store; there is {known}")
+            raise FieldError(
+                place, f"endpoint '{name}' matches no data store; the design has {known}"
+            )
         if self.failover is None:
             return
         watched = {monitor.of for monitor in design.mysqlfailover.values()} | {*design.orchestrator}
         if name in {*design.patroni, *design.cloudnative_pg, *design.sentinel, *watched}:
-            told = f"something else promotes a replica of '{name}' already; leave failover out"
-            raise FieldError(place, told)
+            message = f"'{name}' already has a failover manager; leave failover out"
+            raise FieldError(place, message)
         if len(servers) == 1:
             raise FieldError(place, f"'{name}' has no replica that a failover could promote")

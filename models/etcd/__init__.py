@@ -1,1 +1,1 @@
-"""etcd: a store of keys that expire with a lease."""
+"""etcd: a replicated key-value store with leases."""

@@ -1,4 +1,4 @@
-"""One etcd cluster: its members, and the keys that they have agreed on.
+"""An etcd cluster: its members and its committed keys.
 
 Model card: ``docs/models/etcd.md``.
 """
@@ -31,49 +31,48 @@ if TYPE_CHECKING:
 
 _CLOSED_AFTER_S: Final = 5.0
 
-# Chosen so that clusters of three lose their leader as often, and know one for as long, as real
+# Fitted so that three-member clusters lose their leader as often, and have one for as long, as real
 # ones (``etcd_loss.csv`` in ``tests/fidelity/data/own``).
 _P_MEASURED: Final = (0.0, 0.1, 0.2, 0.3, 0.4)
 _WAIT_MEASURED_S: Final = (0.2, 0.25, 0.35, 0.35, 0.6)
 
 
 class Heartbeats(LossyConnection):
-    """The connection between two members, on a network that loses packets.
+    """The connection between two members on a lossy network.
 
-    ``stalled``: no heartbeat arrives, for longer than ``shortest_s``, the election time-out. A
-    leader sends one every 100 ms, whether or not the last one has arrived. **A member that has
-    heard nothing for 5 s closes the connection** and opens another (``ConnReadTimeout`` in
-    ``rafthttp/peer.go`` of etcd 3.4.23). So TCP never gets as slow as for clients that wait.
+    It is ``stalled`` when no heartbeat arrives for longer than ``shortest_s``, the election
+    timeout. The leader sends one every 100 ms, whether or not the previous one arrived. **After 5 s
+    of silence a member closes the connection** and opens another (``ConnReadTimeout`` in
+    ``rafthttp/peer.go`` of etcd 3.4.23), so TCP's backoff never grows as long as for a client.
     """
 
     @property
     def _wait_s(self) -> float:
-        """Until TCP sends a lost heartbeat again."""
+        """The time until TCP retransmits a lost heartbeat."""
         return interpolate_wait_s(self.loss.p, _P_MEASURED, _WAIT_MEASURED_S)
 
     def begins_per_s(self) -> float:
-        """Return how often a second a silence begins while heartbeats arrive."""
+        """Return the rate per second at which stalls start."""
         return self.exchanges_per_s * p_silence(self.loss.p, self._wait_s, self.shortest_s)
 
     def length_s(self) -> float:
-        """Return how long the silence that begins now lasts, s."""
+        """Sample the length in seconds of a stall that starts now."""
         drawn_s = silence_s(self.loss.p, self._wait_s, self.shortest_s, self.uniform())
         return min(drawn_s, max(_CLOSED_AFTER_S, self.shortest_s))
 
 
 def lease_times(spec: EtcdSpec) -> LeaseTimes:
-    """Return the rules of ``lease/lessor.go`` (``runLoop``, ``Promote``) in etcd 3.4.23."""
+    """Return the lease timing of etcd 3.4.23 (``runLoop``, ``Promote`` in ``lease/lessor.go``)."""
     # minTTL in ``NewServer`` (etcdserver/server.go): 1.5 election timeouts, in whole seconds.
     least_ns = -(-spec.election_timeout * 3 // 2 // NS_PER_S) * NS_PER_S
     return LeaseTimes(least_ns, spec.election_timeout, from_seconds(0.5))
 
 
 class EtcdCluster(Entity):
-    """The whole cluster. ``processes`` has the etcd process of each member, by host.
+    """An etcd cluster. ``processes`` has the etcd process of each member, by host.
 
-    That of a Kubernetes control plane has another ``name``, and leases with other ``times``.
-
-    Raises ValueError if a member of the spec has no process.
+    A Kubernetes control plane passes its own ``name`` and lease ``times``. Raises ValueError if a
+    member has no process.
     """
 
     network: Final[Network]
@@ -106,55 +105,61 @@ class EtcdCluster(Entity):
         self._connect(network)
 
     def connections(self, client: Process) -> tuple[Connection, ...]:
-        """Return the connections of a client to the members, closed."""
-        return tuple(Connection(client, self.network, one) for one in self.members.values())
+        """Create a client's connections to the members, initially closed."""
+        return tuple(Connection(client, self.network, member) for member in self.members.values())
 
     def _connect(self, network: Network) -> None:
         shortest_s = to_seconds(self.spec.election_timeout)
         connections = {
-            (one, other): Heartbeats(
+            (first, second): Heartbeats(
                 self.kernel,
-                f"{self.path}/heartbeats/{one}={other}",
-                network.route(one, other).loss,
+                f"{self.path}/heartbeats/{first}={second}",
+                network.route(first, second).loss,
                 exchanges_per_s=1 / to_seconds(self.spec.heartbeat_interval),
                 shortest_s=shortest_s,
             )
-            for one, other in combinations(self.members, 2)
+            for first, second in combinations(self.members, 2)
         }
         for host, member in self.members.items():
-            member.others = tuple(one for one in self.members.values() if one is not member)
+            member.others = tuple(peer for peer in self.members.values() if peer is not member)
             member.connections = tuple(
-                connections[min(host, one.host), max(host, one.host)] for one in member.others
+                connections[min(host, peer.host), max(host, peer.host)] for peer in member.others
             )
 
     @computed
     def leader(self) -> Member | None:
         """The leader that can commit now, if there is one."""
-        leading = [one for one in self.members.values() if one.role == "leader" and one.has_quorum]
-        return max(leading, key=lambda one: one.term, default=None)
+        leaders = [
+            member
+            for member in self.members.values()
+            if member.role == "leader" and member.has_quorum
+        ]
+        return max(leaders, key=lambda member: member.term, default=None)
 
     @property
     def programs(self) -> Iterable[Member]:
-        """Those that understand ``commands``."""
+        """The members, which accept ``commands``."""
         return self.members.values()
 
     @property
     def lane(self) -> Lane:
-        """Its lane in a timeline: does it have a leader, and do all members follow?"""
+        """Its timeline lane, which shows whether it has a leader and all members follow."""
 
         def state() -> str:
             leader = self.leader
             if leader is None:
                 return "no leader"
-            in_step = all(one is leader or leader.reaches(one) for one in self.members.values())
-            return "leader" if in_step else "members missing"
+            is_complete = all(
+                member is leader or leader.reaches(member) for member in self.members.values()
+            )
+            return "leader" if is_complete else "members missing"
 
         return Lane(self.path, self.path, state)
 
     def bootstrap(self, leader: str = "") -> None:
-        """Put the cluster into its steady state now; call it once, before the run.
+        """Put the cluster into its steady state; call this once, before the run.
 
-        ``leader`` is the host whose member leads; otherwise it is drawn.
+        ``leader`` is the host of the initial leader; by default it is random.
         """
         running = [member for member in self.members.values() if member.process.running]
         if not running:
@@ -171,19 +176,19 @@ def build_etcd(
     stores: Mapping[str, Store],
     applications: Mapping[str, tuple[Application, ...]],
 ) -> EtcdCluster:
-    """Start its members in the steady state; whoever keeps keys there comes later."""
+    """Start the members in the steady state; their clients are built later."""
     spec = ground.design.etcd
     assert spec is not None
-    return started_cluster(ground, spec, "etcd", spec.restart)
+    return start_etcd_cluster(ground, spec, "etcd", spec.restart)
 
 
-def started_cluster(
-    ground: Infrastructure, spec: EtcdSpec, program: str, restart: Distribution | None, *more: Any
+def start_etcd_cluster(
+    ground: Infrastructure, spec: EtcdSpec, program: str, restart: Distribution | None, *args: Any
 ) -> EtcdCluster:
-    """Start members that run in this program; ``more`` are further arguments of the cluster."""
+    """Start a cluster whose members run as ``program``; ``args`` go to `EtcdCluster`."""
     hosts = sorted(spec.members)
     processes = {host: ground.table.make(program, host, restart) for host in hosts}
-    cluster = EtcdCluster(ground.kernel, ground.trace, ground.network, spec, processes, *more)
+    cluster = EtcdCluster(ground.kernel, ground.trace, ground.network, spec, processes, *args)
     for process in processes.values():
         process.start()
     cluster.bootstrap()

@@ -1,4 +1,4 @@
-"""Commands that scripts can send to a member of etcd."""
+"""Commands that scripts can send to an etcd member."""
 
 from __future__ import annotations
 
@@ -9,34 +9,34 @@ from sengu.models.base.stores.leased_keys import LeasedKeys
 from sengu.models.etcd.member import Member
 
 
-def _agreed(at: Member) -> LeasedKeys:
-    """Return the keys that all have agreed on; raises OSError if the member cannot know them."""
-    if not at.serves("read"):
+def _committed_keys(member: Member) -> LeasedKeys:
+    """Return the committed keys; raise OSError if the member has no leader."""
+    if not member.serves("read"):
         raise OSError("etcdserver: no leader")
-    return at.keys
+    return member.keys
 
 
-def _healthy(at: Member) -> bool:
-    return bool(_agreed(at))
+def _is_healthy(member: Member) -> bool:
+    return bool(_committed_keys(member))
 
 
-def _get(at: Member, key: str) -> str | None:
-    item = _agreed(at).get(_short(key))
+def _get(member: Member, key: str) -> str | None:
+    item = _committed_keys(member).get(_strip_prefix(key))
     return None if item is None else str(item.value)
 
 
-def _put(at: Member, key: str, value: str) -> str:
-    _agreed(at).put(_short(key), value)
+def _put(member: Member, key: str, value: str) -> str:
+    _committed_keys(member).put(_strip_prefix(key), value)
     return "OK"
 
 
-def _short(key: str) -> str:
-    """Return the key as the model has it: Patroni's without /service and the cluster's name."""
+def _strip_prefix(key: str) -> str:
+    """Remove Patroni's ``/service/<cluster>/`` prefix, which the model omits."""
     return key.split("/", 3)[-1] if key.startswith("/service/") else key
 
 
 ETCD_COMMANDS: Final = (
-    Command("endpoint health", _healthy, "`True`; an OSError without a leader"),
+    Command("endpoint health", _is_healthy, "`True`; an OSError without a leader"),
     Command("get <key>", _get, "the value of a key such as `/service/orders/leader`, or `None`"),
     Command("put <key> <value>", _put, '`"OK"`', acts=True),
 )

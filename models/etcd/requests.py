@@ -1,13 +1,14 @@
-"""Requests to one member of etcd: how long they take, and what becomes of them.
+"""Requests to one etcd member: their latency and their outcome.
 
 Source: ``processInternalRaftRequestOnce``, ``LeaseRenew`` and ``waitLeader`` in
-``etcdserver/v3_server.go`` of etcd 3.4.23. A member answers a read that allows old data from its
-own memory. All else needs the leader:
+``etcdserver/v3_server.go`` of etcd 3.4.23. A member serves a serializable read from its own state.
+Every other request needs the leader:
 
-* A member that knows of no leader keeps the request until there is one.
-* **What it has passed to a leader that has fallen silent is lost**, also when there is a new one
-  soon after. The client waits for its own time-out, or 5 s and two election timeouts for an error.
-* A renewal looks for the leader once an election timeout only.
+- A member without a leader queues the request until one is elected.
+- **A request that was forwarded to an unresponsive leader is lost**, even if a new one is elected
+  soon after. The client waits for its own timeout, or gets an error after 5 s plus two election
+  timeouts.
+- A lease renewal checks for a leader only once per election timeout.
 """
 
 from __future__ import annotations
@@ -24,14 +25,13 @@ from sengu.sim.clock import from_seconds
 from sengu.sim.network import Network
 
 # ``ReqTimeout`` in etcdserver/config.go, without the two election timeouts.
-_GIVES_UP_NS: Final = from_seconds(5)
+_REQUEST_TIMEOUT_NS: Final = from_seconds(5)
 
 
 class Connection:
-    """The connection of a ``client`` to one member: ``EtcdConnection`` of
-    ``models/base/stores/dcs.py``.
+    """A client's connection to one member; implements ``EtcdConnection`` in ``stores/dcs.py``.
 
-    ``life``: the incarnation of the member to which it is open, None if it is closed.
+    ``member_incarnation`` identifies the member process that it is open to; None if it is closed.
     """
 
     def __init__(self, client: Process, network: Network, member: Member) -> None:
@@ -39,34 +39,34 @@ class Connection:
         self.network = network
         self.member = member
         self.process = member.process
-        self.life: int | None = None
+        self.member_incarnation: int | None = None
 
     @property
     def items(self) -> Items:
-        """The keys as the member has them."""
+        """The keys as this member sees them."""
         return self.member.items
 
     @property
     def knows_leader(self) -> bool:
-        """Whether the member believes that somebody leads."""
+        """Whether the member knows of a leader."""
         return self.member.known_leader is not None
 
     def serves(self, kind: Kind) -> bool:
-        """Whether the member would serve such a request now."""
+        """Return whether the member can serve this kind of request now."""
         return self.member.serves(kind)
 
     @property
     def is_open(self) -> bool:
-        """Whether it has been opened and not closed since."""
-        return self.life is not None
+        """Whether the client considers the connection open."""
+        return self.member_incarnation is not None
 
     def open(self) -> None:
-        """Have it open, as in the steady state."""
-        self.life = self.process.incarnation
+        """Mark it as open, as in the steady state."""
+        self.member_incarnation = self.process.incarnation
 
     def close(self) -> None:
         """Close it."""
-        self.life = None
+        self.member_incarnation = None
 
     @property
     def answers(self) -> bool:
@@ -75,19 +75,19 @@ class Connection:
 
     @property
     def refused(self) -> bool:
-        """Whether the member's host says at once that nobody is there."""
-        here = self.client.host.name
-        return call_now(self.network, here, self.process, arrives=self.answers) == "refused"
+        """Whether the member's host refuses connections."""
+        client_host = self.client.host.name
+        return call_now(self.network, client_host, self.process, arrives=self.answers) == "refused"
 
-    def _round_trip_ns(self, one: str, other: str) -> int:
-        return self.network.path(one, other).delay_ns + self.network.path(other, one).delay_ns
+    def _round_trip_ns(self, first: str, second: str) -> int:
+        return self.network.path(first, second).delay_ns + self.network.path(second, first).delay_ns
 
     def ask(self, kind: Kind, limits: Limits, apply: Callable[[], object]) -> Work[Outcome]:
-        """Send a request; ``apply`` is called when the cluster has agreed on it."""
+        """Send a request; ``apply`` is called when the cluster has committed it."""
         kernel, member, process = self.client.kernel, self.member, self.process
         until_ns = kernel.now + limits.total_ns
         held_ns = limits.held_ns
-        if self.life != process.incarnation:
+        if self.member_incarnation != process.incarnation:
             yield Wait(
                 kernel.now + min(limits.connect_ns, limits.total_ns),
                 lambda: self.refused or (self.answers and process.listening),
@@ -98,10 +98,10 @@ class Connection:
                 return "silent"
             self.open()
             held_ns = 0
-        life = process.incarnation
+        member_incarnation = process.incarnation
 
         def broken() -> bool:
-            return self.refused or process.incarnation != life
+            return self.refused or process.incarnation != member_incarnation
 
         yield Wait(until_ns, lambda: broken() or (self.answers and process.running))
         arrived_ns = kernel.now
@@ -110,15 +110,15 @@ class Connection:
         if arrived_ns >= until_ns:
             return "silent"
         election_ns = member.spec.election_timeout
-        error_ns = arrived_ns + _GIVES_UP_NS + 2 * election_ns
+        error_ns = arrived_ns + _REQUEST_TIMEOUT_NS + 2 * election_ns
         limit_ns = min(until_ns, error_ns)
         if kind != "read":
-            found = yield from self._find_leader(kind, limit_ns, broken)
+            has_leader = yield from self._find_leader(kind, limit_ns, broken)
             if broken():
                 return "refused"
-            if not found:
+            if not has_leader:
                 return "silent" if until_ns <= error_ns else "unavailable"
-        done_ns = kernel.now + held_ns + self._work_ns(kind)
+        done_ns = kernel.now + held_ns + self._latency_ns(kind)
         yield Wait(min(done_ns, limit_ns))
         if broken():
             return "refused"
@@ -128,7 +128,7 @@ class Connection:
         return "answered"
 
     def _find_leader(self, kind: Kind, limit_ns: int, broken: Callable[[], bool]) -> Work[bool]:
-        """Wait until the request is with a leader that can serve it; False: never."""
+        """Wait until the request reaches a leader that can serve it; return False if none does."""
         member = self.member
         kernel, election_ns = self.client.kernel, member.spec.election_timeout
         while not broken() and kernel.now < limit_ns:
@@ -141,25 +141,27 @@ class Connection:
             elif member.serves(kind):
                 return True
             elif kind == "renew" and _leader_refuses(member):
-                # It tries again at once, as long as nobody answers there.
+                # The member retries immediately while the leader's host refuses connections.
                 yield Wait(limit_ns, lambda: broken() or not _leader_refuses(member))
             else:
                 yield Wait(limit_ns, broken)
         return False
 
-    def _work_ns(self, kind: Kind) -> int:
-        """How long a request takes while all is well."""
+    def _latency_ns(self, kind: Kind) -> int:
+        """Return the latency of a request in a healthy cluster."""
         member = self.member
-        takes_ns = self._round_trip_ns(self.client.host.name, member.host)
+        latency_ns = self._round_trip_ns(self.client.host.name, member.host)
         leader = member.known_leader
         if kind == "read" or leader is None:
-            return takes_ns
-        takes_ns += self._round_trip_ns(member.host, leader.host)
+            return latency_ns
+        latency_ns += self._round_trip_ns(member.host, leader.host)
         if kind == "write":
-            followers = sorted(self._round_trip_ns(leader.host, one.host) for one in leader.others)
-            takes_ns += leader.process.host.fsync_ns
-            takes_ns += followers[leader.majority - 2] if followers else 0
-        return takes_ns
+            followers = sorted(
+                self._round_trip_ns(leader.host, peer.host) for peer in leader.others
+            )
+            latency_ns += leader.process.host.fsync_ns
+            latency_ns += followers[leader.majority - 2] if followers else 0
+        return latency_ns
 
 
 def _leader_refuses(member: Member) -> bool:

@@ -1,6 +1,6 @@
-"""Options of an etcd cluster, under the names of etcd's own flags.
+"""Options of an etcd cluster, named after etcd's flags.
 
-Source: ``embed/config.go`` of etcd 3.4.23 (``NewConfig``).
+Source: ``NewConfig`` in ``embed/config.go`` of etcd 3.4.23.
 """
 
 from __future__ import annotations
@@ -23,13 +23,13 @@ from sengu.models.etcd.system import ETCD
 from sengu.sim.clock import format_duration, from_seconds
 
 # ``maxElectionMs`` in embed/config.go.
-_LONGEST_ELECTION_NS = from_seconds(50)
+_MAX_ELECTION_TIMEOUT_NS = from_seconds(50)
 
 
 class EtcdSpec(StrictModel):
-    """The etcd cluster in which the Patronis keep the keys of their leaders.
+    """The etcd cluster that Patroni uses as its DCS.
 
-    Options as etcd's flags. Defaults are those of etcd 3.4.
+    Options are named after etcd's flags, with the defaults of etcd 3.4.
     """
 
     kind: ClassVar[str] = "etcd"
@@ -38,25 +38,27 @@ class EtcdSpec(StrictModel):
     members: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b", "c"]])
     """The hosts that run a member."""
     heartbeat_interval: PositiveDuration = from_seconds(0.1)
-    """Time between two heartbeats of the leader."""
+    """The interval between the leader's heartbeats."""
     election_timeout: PositiveDuration = from_seconds(1)
-    """How long a member waits for a heartbeat before it stands for election; it adds up to as much
-    again, at random."""
+    """How long a member waits for a heartbeat before it starts an election. The actual wait is
+    random, between one and two times this value.
+    """
     pre_vote: YesNo = False
-    """Ask whether an election can be won before standing for it. etcd 3.5 and later do; in 3.4 a
-    member that returns after a cut costs the leader its place."""
+    """Check that an election can be won before starting it, as etcd 3.5 and later do by default. In
+    3.4, a member that returns from a partition forces the leader to step down.
+    """
     restart: SupervisorDelay = None
 
     @model_validator(mode="after")
-    def _timers_fit(self) -> EtcdSpec:
-        """Refuse what etcd refuses to start with (``Validate`` in ``embed/config.go``)."""
+    def _check_timers(self) -> EtcdSpec:
+        """Reject what etcd rejects at startup (``Validate`` in ``embed/config.go``)."""
         if 5 * self.heartbeat_interval > self.election_timeout:
-            least = format_duration(5 * self.heartbeat_interval)
+            minimum = format_duration(5 * self.heartbeat_interval)
             raise FieldError(
                 ("election_timeout",),
-                f"etcd wants at least 5 times heartbeat-interval here, which is {least}",
+                f"etcd needs at least 5 times heartbeat-interval here, which is {minimum}",
             )
-        if self.election_timeout > _LONGEST_ELECTION_NS:
+        if self.election_timeout > _MAX_ELECTION_TIMEOUT_NS:
             raise FieldError(("election_timeout",), "etcd allows at most 50s here")
         return self
 

@@ -1,1 +1,1 @@
-"""Kubernetes: the API server, in which Patroni's operators keep the key of the leader."""
+"""Kubernetes: the API server, Services and pod placement."""

@@ -1,6 +1,6 @@
-"""The control plane of a design: API servers that agree by their etcd.
+"""The Kubernetes control plane: API servers, each with an etcd member.
 
-Nothing expires in it. Who reads a key there decides by its own clock whether it still counts.
+Keys never expire here. Each reader decides by its own clock whether a key is still valid.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.hosts.ground import Infrastructure
 from sengu.models.base.stores.leased_keys import LeaseTimes
 from sengu.models.base.stores.store import Store
-from sengu.models.etcd.cluster import EtcdCluster, started_cluster
+from sengu.models.etcd.cluster import EtcdCluster, start_etcd_cluster
 from sengu.models.etcd.spec import EtcdSpec
 from sengu.sim.clock import YEAR_NS
 
@@ -26,18 +26,18 @@ def build_kubernetes(
     stores: Mapping[str, Store],
     applications: Mapping[str, tuple[Application, ...]],
 ) -> EtcdCluster:
-    """Start its API servers in the steady state, each with its member of etcd."""
+    """Start the API servers in the steady state, each with its etcd member."""
     spec = ground.design.kubernetes
     assert spec is not None
     members = EtcdSpec(members=tuple(sorted(spec.control_plane)), pre_vote=True)
-    return started_cluster(ground, members, "kube-apiserver", spec.restart, "kubernetes", _NEVER)
+    return start_etcd_cluster(ground, members, "kube-apiserver", spec.restart, "kubernetes", _NEVER)
 
 
 def answers(api: EtcdCluster, host: str) -> bool:
-    """Whether an API server that works answers a program on that host; for '' any program."""
+    """Return whether a working API server is reachable from a host; for '', from anywhere."""
     leader = api.leader
     return leader is not None and any(
-        one is leader or leader.reaches(one)
-        for one in api.members.values()
-        if one.process.running and (not host or api.network.route(host, one.host).tcp)
+        member is leader or leader.reaches(member)
+        for member in api.members.values()
+        if member.process.running and (not host or api.network.route(host, member.host).tcp)
     )

@@ -28,10 +28,10 @@ _DIAL_TIMEOUT_NS: Final = from_seconds(30)
 
 
 class KubeProxy(Entity):
-    """The kube-proxy of the clients' nodes.
+    """The kube-proxy on the clients' nodes.
 
-    ``leads_to``: the host of the pod in its rules, if any. ``lost_ns``: when it lost the last API
-    server. ``refused``: every API server has been down since then, so its watch is closed.
+    ``leads_to`` is the host of the pod in its rules, if any. ``lost_ns`` is when it lost the last
+    API server. ``refused`` is set if all API servers were down since then, which closes its watch.
     """
 
     api: Final[EtcdCluster]
@@ -49,7 +49,7 @@ class KubeProxy(Entity):
         nodes: Collection[str],
         endpoint: Callable[[], str | None],
     ) -> None:
-        """``nodes``: the hosts of the store's pods; ``endpoint``: the pod that the API names."""
+        """Create it for the pods on ``nodes``; ``endpoint`` returns the pod listed in the API."""
         super().__init__(api.kernel, f"kube-proxy/{store}")
         self.api, self.nodes, self.endpoint = api, nodes, endpoint
         self.leads_to = first = endpoint()
@@ -85,14 +85,14 @@ class KubeProxy(Entity):
             self.refused |= api_state == "down"
 
     def _relisted_ns(self) -> int:
-        """A restarted API server rejects the old watch, so the relist takes one more backoff."""
+        """Return when it relists: one backoff after a restarted API server rejects its watch."""
         at_ns, backoffs_ns = self.lost_ns, self._backoffs_ns()
         while at_ns < self.kernel.now:
             at_ns += next(backoffs_ns)
         return at_ns + next(backoffs_ns)
 
     def _redialled_ns(self) -> int:
-        """A silence closes the watch when a ping times out; new connections then wait for a SYN."""
+        """Return when it reconnects after a silence, which closes the watch on a ping timeout."""
         now, backoffs_ns = self.kernel.now, self._backoffs_ns()
         ping_ns = self.lost_ns + self.kernel.stream(self.path, "ping").between(0, _READ_IDLE_NS)
         if now <= ping_ns + _PING_TIMEOUT_NS:
@@ -106,7 +106,7 @@ class KubeProxy(Entity):
         return connects_at(now, dialled_ns, redial_ns, syns_ns)[0]
 
     def _backoffs_ns(self) -> Iterator[int]:
-        """Yield a reflector's waits: doubled each time, with a jitter of up to as much again."""
+        """Yield a reflector's backoff delays: exponential, with up to 100 % jitter."""
         draws, wait_ns = self.kernel.stream(self.path, "waits"), _FIRST_BACKOFF_NS
         while True:
             yield draws.between(wait_ns, 2 * wait_ns)

@@ -1,4 +1,4 @@
-"""The control plane of a Kubernetes cluster, as far as failovers hang on it."""
+"""The control plane of a Kubernetes cluster, as far as failovers depend on it."""
 
 from __future__ import annotations
 
@@ -14,18 +14,20 @@ from sengu.sim.clock import from_seconds
 
 
 class KubernetesSpec(StrictModel):
-    """The Kubernetes cluster in whose API the Patronis keep the key of their leader.
+    """The Kubernetes cluster whose API Patroni uses as its DCS.
 
-    So do the operators of Zalando, Crunchy Data and Percona.
+    The operators of Zalando, Crunchy Data and Percona run Patroni this way.
     """
 
     kind: ClassVar[str] = "kubernetes"
     short_form: ClassVar[tuple[str, ...] | None] = ("control-plane",)
     control_plane: tuple[Name, ...] = Field(min_length=1, examples=[["k1", "k2", "k3"]])
-    """The hosts that run an API server, each with a member of etcd, as kubeadm puts them."""
+    """The hosts that run an API server, each with an etcd member, as in kubeadm's stacked topology.
+    """
     node_monitor_grace_period: PositiveDuration = from_seconds(50)
-    """How long a node may be silent before its pods are called not ready; 40s before Kubernetes
-    1.32."""
+    """How long a node may be unresponsive before its pods are marked not ready; 40s before
+    Kubernetes 1.32.
+    """
     restart: SupervisorDelay = None
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:

@@ -1,1 +1,1 @@
-"""vip-manager: an IP address that follows the leader of a Patroni cluster."""
+"""vip-manager: a virtual IP address that follows the leader of a Patroni cluster."""

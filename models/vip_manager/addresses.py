@@ -1,4 +1,4 @@
-"""The addresses that vip-manager keeps with Patroni's leader."""
+"""Build the virtual IP addresses that vip-manager keeps on Patroni's leader."""
 
 from __future__ import annotations
 
@@ -26,68 +26,71 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-def start_vip_manager(ground: Infrastructure, behind: BuildContext) -> Addresses:
-    """Start all in the steady state: the leader's host has the address."""
+def start_vip_manager(ground: Infrastructure, context: BuildContext) -> Addresses:
+    """Start all vip-managers in the steady state, with the address on the leader's host."""
 
     def start(name: str, spec: VipManagerSpec) -> VirtualAddress:
         return VirtualAddress(
-            ground, name, lambda announce: _daemons(ground, behind, name, spec, announce)
+            ground, name, lambda announce: _start_daemons(ground, context, name, spec, announce)
         )
 
-    # The members of etcd have heard of their leader before anybody asks them.
+    # Let the etcd members learn their leader before they are queried.
     ground.kernel.settle()
-    return Addresses((start(*one) for one in sorted(ground.design.vip_manager.items())), _lane_of)
+    return Addresses(
+        (start(*entry) for entry in sorted(ground.design.vip_manager.items())), _lane_of
+    )
 
 
-def misled(addresses: Front | None, store: Store) -> list[Process]:
-    """Return the vip-managers that run and have the address, or not, against what is so.
-
-    A restart puts them right.
-    """
-    masters = [one.process.host for one in store.accepting]
+def find_stale_daemons(addresses: Front | None, store: Store) -> list[Process]:
+    """Return the running vip-managers whose address state is wrong; a restart fixes them."""
+    masters = [server.process.host for server in store.accepting]
     if not isinstance(addresses, Addresses) or len(masters) != 1:
         return []
     return [
-        one.process
+        daemon.process
         for address in addresses.values()
-        for one in address.holders
-        if one.process.running and one.holds != (one.process.host in masters)
+        for daemon in address.holders
+        if daemon.process.running and daemon.holds != (daemon.process.host in masters)
     ]
 
 
-def _daemons(
+def _start_daemons(
     ground: Infrastructure,
-    behind: BuildContext,
+    context: BuildContext,
     name: str,
     spec: VipManagerSpec,
     announce: Announce,
 ) -> tuple[VipManager, ...]:
-    found: list[VipManager] = []
+    daemons: list[VipManager] = []
     for host in sorted(spec.hosts):
         process = ground.table.make("vip-manager", host, spec.restart)
-        own = "200" if spec.dcs_type == "patroni" else host
-        checker = _checker(ground.design, behind, process, spec)
-        value = spec.trigger_value or own
-        found.append(VipManager(name, process, value, checker, announce, found))
+        default = "200" if spec.dcs_type == "patroni" else host
+        checker = _build_checker(ground.design, context, process, spec)
+        value = spec.trigger_value or default
+        daemons.append(VipManager(name, process, value, checker, announce, daemons))
         process.start()
-    return tuple(found)
+    return tuple(daemons)
 
 
-def _checker(
-    design: DesignSpec, behind: BuildContext, process: Process, spec: VipManagerSpec
+def _build_checker(
+    design: DesignSpec, context: BuildContext, process: Process, spec: VipManagerSpec
 ) -> Checker:
-    """Return how the vip-manager of a process asks."""
+    """Return the leader checker for one vip-manager process."""
     host = process.host.name
-    cluster = behind.managers[next(iter(design.patroni))]
+    cluster = context.managers[next(iter(design.patroni))]
     assert isinstance(cluster, PatroniCluster)
     if spec.dcs_type == "patroni":
         return PatroniChecker(spec, cluster.patronis[host].api)
     if spec.dcs_type == "etcd":
-        etcd: EtcdCluster = behind.clusters["etcd"]
-        asked = spec.dcs_endpoints or [host]
-        members = tuple(one for one in etcd.connections(process) if one.process.host.name in asked)
+        etcd: EtcdCluster = context.clusters["etcd"]
+        endpoints = spec.dcs_endpoints or [host]
+        members = tuple(
+            connection
+            for connection in etcd.connections(process)
+            if connection.process.host.name in endpoints
+        )
         return EtcdChecker(spec, members, etcd.spec.election_timeout, process)
-    consul: ConsulCluster = behind.clusters["consul"]
+    consul: ConsulCluster = context.clusters["consul"]
     agent, keys = consul.http(host), cluster.agreed.keys
 
     def read() -> Items | None:
@@ -97,14 +100,14 @@ def _checker(
 
 
 def _lane_of(daemon: VipManager, group: str) -> Lane:
-    """Return the lane of one host: whether it has the address, and whether it is alone in that."""
+    """Return the timeline lane of one host, which shows whether it alone has the address."""
 
     def state() -> str:
         if daemon.holds:
             if not daemon.process.alive:
                 return "left behind"
-            alone = sum(one.holds for one in daemon.peers) == 1
-            return "has the address" if alone else "two have it"
+            is_only_holder = sum(peer.holds for peer in daemon.peers) == 1
+            return "has the address" if is_only_holder else "two have it"
         return daemon.process.halt or "waits"
 
     return Lane(daemon.process.path, "vip-manager", state, group)

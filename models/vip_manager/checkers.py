@@ -1,18 +1,17 @@
 """Leader checks of vip-manager, and their delays.
 
-Source: ``checker/*_leader_checker.go`` of vip-manager 1.0.2 to 5.0.0. It watches the key in etcd;
-the two others it asks again and again.
+Source: ``checker/*_leader_checker.go`` of vip-manager 1.0.2 to 5.0.0. It watches the key in etcd,
+and polls Consul or Patroni.
 
-* **A member of etcd ends a watch only if the client wants that**, as vip-manager does since 5.0:
-  when it has known no leader at three looks in a row, one each election timeout
+- **An etcd member cancels a watch only if the client requires a leader**, as vip-manager does since
+  5.0. This happens after three consecutive checks without a leader, one per election timeout
   (``monitorLeader`` in ``etcdserver/api/v3rpc/interceptor.go`` of etcd 3.4.23).
-* **5.0 asks for the key once a watch**, for ``interval`` and for 1 s at the least. If nobody can be
-  reached then, it only hears of the next change, and Patroni does not write the key again while
-  its leader stays.
-* **2.0 to 2.2 wait for an answer without a time-out**, and ask the members in turn. So a silent one
-  holds them until TCP gives up, and a frozen one for as long as it is frozen.
-* **A member that is gone tells nothing**, and its client connects again after ever longer waits
-  (``backoff/backoff.go`` of gRPC), so news may come up to two minutes after the member is back.
+- **5.0 reads the key once per watch**, with a timeout of ``interval`` but at least 1 s. If that
+  fails, it sees only the next change, and Patroni does not rewrite the key for the same leader.
+- **2.0 to 2.2 poll the members in turn, without a timeout.** An unreachable member blocks them
+  until TCP gives up, and a frozen one for as long as it is frozen.
+- **A dead member sends no events**, and the client reconnects with exponential backoff
+  (``backoff/backoff.go`` of gRPC). Events may resume up to two minutes after the member is back.
 """
 
 from __future__ import annotations
@@ -38,16 +37,15 @@ from sengu.sim.watch import Watch
 if TYPE_CHECKING:
     from sengu.models.patroni.rest_api import RestApi
 
-_LOOKS_WITHOUT_LEADER: Final = 3
-_LONGEST_WAIT_S: Final = 120.0
+_CHECKS_WITHOUT_LEADER: Final = 3
+_MAX_BACKOFF_S: Final = 120.0
 
 
 class Reading(NamedTuple):
     """The result of one leader check.
 
-    ``answer``: None if there is none. ``connected``: whether there is anybody to ask.
-
-    ``revision`` counts the changes of the key, where it matters.
+    ``answer`` is None if there was no response. ``connected`` is whether any server is reachable.
+    ``revision`` is the key's revision, for the versions where that matters.
     """
 
     answer: str | None = None
@@ -56,68 +54,68 @@ class Reading(NamedTuple):
 
 
 class Checker(Protocol):
-    """One of the three ways to ask. ``backs_off``: it connects again as gRPC does.
+    """A leader checker for etcd, Consul or Patroni.
 
-    ``asks_for_ns``: how long it asks for the key when it starts or has lost a watch, and not again;
-    None: as long as it takes.
+    ``backs_off`` is whether it reconnects with gRPC's backoff. ``read_timeout_ns`` is the timeout
+    of its single read of the key at the start of a watch; None means no timeout.
     """
 
     backs_off: bool
-    asks_for_ns: int | None
+    read_timeout_ns: int | None
 
     @property
-    def waits(self) -> bool:
-        """Whether it waits for an answer, and hears nothing. Observable."""
+    def is_blocked(self) -> bool:
+        """Whether it is blocked on a request, and so sees no changes. Observable."""
 
     def started(self) -> None:
-        """Begin anew, with new connections."""
+        """Start again, with new connections."""
 
     @property
-    def told(self) -> Reading:
+    def reading(self) -> Reading:
         """The value that it would read now. Observable."""
 
-    def delay_ns(self, told: Reading, draws: Stream) -> int | None:
-        """Return how long it takes until it acts on a change; None: it never does."""
+    def delay_ns(self, reading: Reading, draws: Stream) -> int | None:
+        """Return the delay until it acts on a change; None if it never does."""
 
 
-def leader_in(items: Items) -> str:
-    """Return the value of the leader's key, "" if there is none."""
-    found = find(items, "leader")
-    return "" if found is None else str(found.value)
+def leader_value(items: Items) -> str:
+    """Return the value of the leader key, or an empty string."""
+    item = find(items, "leader")
+    return "" if item is None else str(item.value)
 
 
-def next_attempt_ns(lasted_ns: int, draws: Stream) -> int:
-    """Return when gRPC connects again to what has been gone for ``lasted_ns``."""
+def next_attempt_ns(outage_ns: int, draws: Stream) -> int:
+    """Return the delay until gRPC reconnects to a server that was down for ``outage_ns``."""
     tried_ns, wait_s = 0, 1.0
-    while tried_ns < lasted_ns:
+    while tried_ns < outage_ns:
         tried_ns += round(wait_s * (0.8 + 0.4 * draws.uniform()) * NS_PER_S)
-        wait_s = min(1.6 * wait_s, _LONGEST_WAIT_S)
-    return tried_ns - lasted_ns
+        wait_s = min(1.6 * wait_s, _MAX_BACKOFF_S)
+    return tried_ns - outage_ns
 
 
-class Patient:
-    """Somebody who never waits for long."""
+class PollingChecker:
+    """Base class of the checkers that poll, and never block for long."""
 
     backs_off = False
-    asks_for_ns: int | None = None
-    waits = False
+    read_timeout_ns: int | None = None
+    is_blocked = False
 
     def started(self) -> None:
-        """Nothing to do."""
+        """Do nothing: a polling checker has no state."""
 
 
-class EtcdWait(Entity):
-    """The questions of 2.0 to 2.2, each to the next member: one that falls silent holds them.
+class EtcdPoller(Entity):
+    """The etcd polling of 2.0 to 2.2, which blocks when it reaches an unresponsive member.
 
-    ``lost``: the silent members to which there is no connection any more.
+    ``lost`` has the unresponsive members whose connections have already timed out.
     """
 
     process: Final[Process]
     members: Final[tuple[EtcdConnection, ...]]
-    turn_ns: Final[int]
-    over: Final[Alarm]
-    waits: bool = state(False)
-    asked_ns: int = hidden(0)
+    round_ns: Final[int]
+    unblock: Final[Alarm]
+    is_blocked: bool = state(False)
+    blocked_since_ns: int = hidden(0)
     lost: frozenset[str] = hidden(frozenset())
 
     def __init__(
@@ -126,49 +124,51 @@ class EtcdWait(Entity):
         kernel, path = process.kernel, f"{process.path}/questions"
         super().__init__(kernel, path)
         self.process, self.members = process, members
-        self.turn_ns = len(members) * interval_ns
-        self.over = Alarm(kernel, f"{path}/over")
-        nobody: tuple[str, ...] = ()
-        Watch(kernel, f"{path}/silent", lambda: self._silent, self._changed, initial=nobody)
-        Watch(kernel, f"{path}/ends", lambda: self.over.due, self._end, initial=False)
+        self.round_ns = len(members) * interval_ns
+        self.unblock = Alarm(kernel, f"{path}/over")
+        none_silent: tuple[str, ...] = ()
+        Watch(kernel, f"{path}/silent", lambda: self._silent, self._changed, initial=none_silent)
+        Watch(kernel, f"{path}/ends", lambda: self.unblock.due, self._end, initial=False)
 
     @property
     def _silent(self) -> tuple[str, ...]:
-        """The members that do not answer and do not refuse."""
+        """The members that neither respond nor refuse connections."""
         return tuple(
-            one.process.host.name
-            for one in self.members
-            if not (one.refused or (one.answers and one.process.running))
+            member.process.host.name
+            for member in self.members
+            if not (member.refused or (member.answers and member.process.running))
         )
 
     def _changed(self, silent: tuple[str, ...]) -> None:
         now = self.kernel.now
         self.lost &= frozenset(silent)
-        if not self.waits and set(silent) - self.lost:
-            self.waits = True
-            self.asked_ns = now + self.kernel.stream(self.path, "turn").between(0, self.turn_ns)
-        if not self.waits:
+        if not self.is_blocked and set(silent) - self.lost:
+            self.is_blocked = True
+            self.blocked_since_ns = now + self.kernel.stream(self.path, "turn").between(
+                0, self.round_ns
+            )
+        if not self.is_blocked:
             return
-        held = [one for one in self.members if one.process.host.name in silent]
-        if not held:
-            self.over.arm(resumes_at(now, min(self.asked_ns, now), None))
-        elif all(one.answers and one.process.host.running for one in held):
-            self.over.disarm()  # The kernel of a frozen member acknowledges: TCP never gives up.
+        blocking = [member for member in self.members if member.process.host.name in silent]
+        if not blocking:
+            self.unblock.arm(resumes_at(now, min(self.blocked_since_ns, now), None))
+        elif all(member.answers and member.process.host.running for member in blocking):
+            self.unblock.disarm()  # A frozen member's kernel still ACKs, so TCP never gives up.
         else:
-            self.over.arm(max(now, self.asked_ns + TCP_TIMEOUT_NS))
+            self.unblock.arm(max(now, self.blocked_since_ns + TCP_TIMEOUT_NS))
 
-    def _end(self, over: bool) -> None:
-        if over:
+    def _end(self, unblock: bool) -> None:
+        if unblock:
             self.started()
 
     def started(self) -> None:
-        """Ask those that answer, by new connections."""
-        self.over.disarm()
-        self.lost, self.waits = frozenset(self._silent), False
+        """Resume polling the responsive members, over new connections."""
+        self.unblock.disarm()
+        self.lost, self.is_blocked = frozenset(self._silent), False
 
 
 class EtcdChecker:
-    """The key in etcd. ``election_ns``: etcd's election timeout."""
+    """Checks the leader key in etcd. ``election_ns`` is etcd's election timeout."""
 
     def __init__(
         self,
@@ -182,72 +182,72 @@ class EtcdChecker:
         self.election_ns = election_ns
         self.backs_off = self.watches = WATCHES_ETCD.holds(spec.version)
         self.needs_leader = NOTICES_SILENCE.holds(spec.version) or not self.watches
-        once = NOTICES_SILENCE.holds(spec.version)
-        self.asks_for_ns = max(spec.interval, NS_PER_S) if once else None
-        waits = WAITS_FOR_ETCD.holds(spec.version) and not self.watches
-        self.questions = EtcdWait(process, members, spec.interval) if waits else None
+        reads_once = NOTICES_SILENCE.holds(spec.version)
+        self.read_timeout_ns = max(spec.interval, NS_PER_S) if reads_once else None
+        may_block = WAITS_FOR_ETCD.holds(spec.version) and not self.watches
+        self.poller = EtcdPoller(process, members, spec.interval) if may_block else None
 
     @property
-    def waits(self) -> bool:
-        """Whether it waits for an answer."""
-        return self.questions is not None and self.questions.waits
+    def is_blocked(self) -> bool:
+        """Whether it is blocked on a request."""
+        return self.poller is not None and self.poller.is_blocked
 
     def started(self) -> None:
-        """Begin anew, with new connections."""
-        if self.questions is not None:
-            self.questions.started()
+        """Start again, with new connections."""
+        if self.poller is not None:
+            self.poller.started()
 
     @property
-    def told(self) -> Reading:
-        """The value at the first member that answers; a watch may deliver a stale one."""
-        there = [one for one in self.members if one.answers and one.process.running]
-        for one in there:
-            if one.knows_leader or not self.needs_leader:
-                found = find(one.items, "leader")
-                if found is None:
+    def reading(self) -> Reading:
+        """The value at the first member that responds; a watch may deliver a stale one."""
+        reachable = [member for member in self.members if member.answers and member.process.running]
+        for member in reachable:
+            if member.knows_leader or not self.needs_leader:
+                item = find(member.items, "leader")
+                if item is None:
                     return Reading("", connected=True)
-                revision = found.revision if self.asks_for_ns is not None else 0
-                return Reading(str(found.value), connected=True, revision=revision)
-        return Reading(connected=bool(there))
+                revision = item.revision if self.read_timeout_ns is not None else 0
+                return Reading(str(item.value), connected=True, revision=revision)
+        return Reading(connected=bool(reachable))
 
-    def delay_ns(self, told: Reading, draws: Stream) -> int | None:
-        """At once while it watches."""
+    def delay_ns(self, reading: Reading, draws: Stream) -> int | None:
+        """Return the delay until it acts on a change, which is 0 with a live watch."""
         if not self.watches:
-            if self.questions is not None:
-                # An answer without a key changes nothing, and without a leader there is none.
-                return draws.between(0, self.spec.interval) if told.answer else None
-            waits_ns = 0 if told.answer is not None else len(self.members) * NS_PER_S
+            if self.poller is not None:
+                # A response without the key changes nothing, and without a leader none arrives.
+                return draws.between(0, self.spec.interval) if reading.answer else None
+            waits_ns = 0 if reading.answer is not None else len(self.members) * NS_PER_S
             return draws.between(0, self.spec.interval) + waits_ns
-        if told.answer is not None:
+        if reading.answer is not None:
             return 0
-        if not told.connected:
+        if not reading.connected:
             return None
         first_ns = draws.between(0, self.election_ns)
-        ended_ns = first_ns + (_LOOKS_WITHOUT_LEADER - 1) * self.election_ns
-        # It waits a second, and its question for the key is not answered.
+        ended_ns = first_ns + (_CHECKS_WITHOUT_LEADER - 1) * self.election_ns
+        # It sleeps for a second, and then its read of the key times out.
         return ended_ns + NS_PER_S + max(self.spec.interval, NS_PER_S)
 
 
-class ConsulChecker(Patient):
-    """The key in Consul, by the agent on its host. ``read``: what the agent answers, if it does."""
+class ConsulChecker(PollingChecker):
+    """Checks the leader key through the local Consul agent; ``read`` returns its response."""
 
     def __init__(self, spec: VipManagerSpec, read: Callable[[], Items | None]) -> None:
         self.spec = spec
         self.read = read
 
     @property
-    def told(self) -> Reading:
+    def reading(self) -> Reading:
         """The value of the key."""
         items = self.read()
-        return Reading() if items is None else Reading(leader_in(items), connected=True)
+        return Reading() if items is None else Reading(leader_value(items), connected=True)
 
-    def delay_ns(self, told: Reading, draws: Stream) -> int:
-        """It waits a second for a change, and then sleeps for ``interval``."""
+    def delay_ns(self, reading: Reading, draws: Stream) -> int:
+        """Return the delay of a loop that blocks for a second, and then sleeps for ``interval``."""
         return max(0, draws.between(0, NS_PER_S + self.spec.interval) - NS_PER_S)
 
 
-class PatroniChecker(Patient):
-    """A page of the Patroni on its host."""
+class PatroniChecker(PollingChecker):
+    """Checks an endpoint of the local Patroni's REST API."""
 
     backs_off = False
 
@@ -256,15 +256,15 @@ class PatroniChecker(Patient):
         self.api = api
 
     @property
-    def told(self) -> Reading:
+    def reading(self) -> Reading:
         """The status code."""
         if not (self.api.listening and self.api.process.running):
             return Reading()
         code = self.api.status_code(self.spec.trigger_key or "/leader")
         return Reading(None if code is None else str(code), connected=True)
 
-    def delay_ns(self, told: Reading, draws: Stream) -> int | None:
-        """It asks every ``interval``; 4.2 and older take no answer for no news."""
-        if told.answer is None and not NOTICES_SILENCE.holds(self.spec.version):
+    def delay_ns(self, reading: Reading, draws: Stream) -> int | None:
+        """Return the delay until the next poll; 4.2 and older ignore a missing response."""
+        if reading.answer is None and not NOTICES_SILENCE.holds(self.spec.version):
             return None
         return draws.between(0, self.spec.interval)

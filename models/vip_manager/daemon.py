@@ -1,8 +1,8 @@
-"""One vip-manager: it has the address while its question is answered with the trigger value.
+"""One vip-manager process, which holds the address while its check returns the trigger value.
 
-Source: ``ipmanager/ip_manager.go`` and ``main.go`` of vip-manager 5.0.0. A new one first takes an
-address away that another one has left. **It gives the address up on SIGINT only**, and systemd
-stops it by SIGTERM: so the address stays, as after a crash.
+Source: ``ipmanager/ip_manager.go`` and ``main.go`` of vip-manager 5.0.0. On startup it removes an
+address that a previous process left behind. **It releases the address only on SIGINT**, but systemd
+stops it with SIGTERM, so the address stays, as after a crash.
 """
 
 from __future__ import annotations
@@ -21,12 +21,14 @@ from sengu.sim.watch import Watch
 class VipManager(Entity):
     """One vip-manager process.
 
-    ``holds``: the address is on the interface. ``peers``: all that may have it.
-
-    ``since_ns``: since when it is connected, or is not. ``deaf_until_ns``: it has not connected
-    again until then, though it could. ``gives_up_ns``: until when it asks for the key; None: it has
-    an answer, or will ask again. ``missed``: the change of the key of which it has not heard.
-    ``watch_ended``: etcd has ended its watch, and it tries to have another.
+    Attributes:
+        holds: whether the address is on the interface.
+        peers: all vip-managers of this address.
+        since_ns: when it last connected or disconnected.
+        reconnect_ns: when gRPC's backoff lets it reconnect.
+        read_deadline_ns: the deadline of a pending read of the key, if there is one.
+        missed: the revision of the key that it failed to read.
+        watch_ended: whether etcd has cancelled its watch, so that it is opening a new one.
     """
 
     process: Final[Process]
@@ -37,10 +39,10 @@ class VipManager(Entity):
     draws: Final[Stream]
     decision: Final[Alarm]
     holds: bool = state(False)
-    before: Reading = state(Reading())
+    last_reading: Reading = state(Reading())
     since_ns: int = hidden(0)
-    deaf_until_ns: int = hidden(0)
-    gives_up_ns: int | None = hidden(None)
+    reconnect_ns: int = hidden(0)
+    read_deadline_ns: int | None = hidden(None)
     missed: int | None = hidden(None)
     watch_ended: bool = hidden(False)
 
@@ -53,7 +55,7 @@ class VipManager(Entity):
         announce: Callable[[VipManager], object],
         peers: list[VipManager],
     ) -> None:
-        """``value``: the answer with which it takes the address."""
+        """Create it; ``value`` is the trigger value for which it takes the address."""
         kernel, path = process.kernel, f"{process.path}/{name}"
         super().__init__(kernel, path)
         self.process, self.value, self.checker, self.announce = process, value, checker, announce
@@ -61,8 +63,10 @@ class VipManager(Entity):
         self.draws = kernel.stream(path, "delay")
         self.decision = Alarm(kernel, f"{path}/decision")
         process.program = self
-        Watch(kernel, f"{path}/told", lambda: self.told, self._hear, initial=Reading())
-        Watch(kernel, f"{path}/decides", self._decides, self._ring, initial=False)
+        Watch(kernel, f"{path}/told", lambda: self.reading, self._on_reading, initial=Reading())
+        Watch(
+            kernel, f"{path}/decides", self._is_decision_due, self._on_decision_due, initial=False
+        )
 
     @property
     def host(self) -> str:
@@ -70,55 +74,55 @@ class VipManager(Entity):
         return self.process.host.name
 
     @property
-    def told(self) -> Reading:
-        """The value that it reads now; nothing while it is frozen, or waits for an answer."""
-        hears = self.process.running and not self.checker.waits
-        return self.checker.told if hears else self.before
+    def reading(self) -> Reading:
+        """The value that it reads now; unchanged while it is frozen or blocked."""
+        is_responsive = self.process.running and not self.checker.is_blocked
+        return self.checker.reading if is_responsive else self.last_reading
 
-    def _hear(self, told: Reading) -> None:
+    def _on_reading(self, reading: Reading) -> None:
         now = self.kernel.now
-        if told.connected != self.before.connected:
-            if told.connected and self.checker.backs_off:
-                self.deaf_until_ns = now + next_attempt_ns(now - self.since_ns, self.draws)
+        if reading.connected != self.last_reading.connected:
+            if reading.connected and self.checker.backs_off:
+                self.reconnect_ns = now + next_attempt_ns(now - self.since_ns, self.draws)
             elif self.watch_ended:
-                self._ask()
+                self._start_read()
             self.since_ns = now
-        self.before = told
-        delay_ns = self.checker.delay_ns(told, self.draws)
+        self.last_reading = reading
+        delay_ns = self.checker.delay_ns(reading, self.draws)
         self.decision.disarm()
-        if delay_ns is None or (told.answer is not None and self._misses(told)):
+        if delay_ns is None or (reading.answer is not None and self._is_missed(reading)):
             return
-        at_ns = max(now + delay_ns, self.deaf_until_ns)
+        at_ns = max(now + delay_ns, self.reconnect_ns)
         if at_ns > now:
             self.decision.arm(at_ns)
         else:
             self._decide()
 
-    def _ask(self) -> None:
-        """Ask for the key, while nobody can be reached."""
-        lasts_ns = self.checker.asks_for_ns
-        self.gives_up_ns = None if lasts_ns is None else self.kernel.now + lasts_ns
+    def _start_read(self) -> None:
+        """Start the single read of the key, while no server is reachable."""
+        timeout_ns = self.checker.read_timeout_ns
+        self.read_deadline_ns = None if timeout_ns is None else self.kernel.now + timeout_ns
 
-    def _misses(self, told: Reading) -> bool:
-        """Whether the key is as it was when the question for it had been given up."""
-        if self.gives_up_ns is not None:
-            self.missed = told.revision if self.kernel.now > self.gives_up_ns else None
-            self.gives_up_ns = None
-        return told.revision == self.missed
+    def _is_missed(self, reading: Reading) -> bool:
+        """Return whether the key is unchanged since the read of it timed out."""
+        if self.read_deadline_ns is not None:
+            self.missed = reading.revision if self.kernel.now > self.read_deadline_ns else None
+            self.read_deadline_ns = None
+        return reading.revision == self.missed
 
-    def _decides(self) -> bool:
+    def _is_decision_due(self) -> bool:
         return self.decision.due and self.process.running
 
-    def _ring(self, decides: bool) -> None:
-        if decides and self._decides():  # It may have heard something else in this event.
+    def _on_decision_due(self, is_due: bool) -> None:
+        if is_due and self._is_decision_due():  # The reading may have changed again in this event.
             self._decide()
 
     def _decide(self) -> None:
         self.decision.disarm()
-        self.watch_ended = self.before.answer is None
+        self.watch_ended = self.last_reading.answer is None
         if self.watch_ended:
-            self.gives_up_ns = self.missed = None
-        self._set(self.before.answer == self.value)
+            self.read_deadline_ns = self.missed = None
+        self._set(self.last_reading.answer == self.value)
 
     def _set(self, holds: bool) -> None:
         if holds == self.holds:
@@ -129,18 +133,22 @@ class VipManager(Entity):
             self.announce(self)
 
     def started(self) -> None:
-        """Ask, and take away an address that it should not have."""
+        """Check the leader, and remove an address that it should not have."""
         self.checker.started()
-        self.before, self.since_ns, self.deaf_until_ns = self.checker.told, self.kernel.now, 0
-        self.missed, self.gives_up_ns, self.watch_ended = None, None, False
-        if not self.before.connected:
-            self._ask()
-        self._set(self.before.answer == self.value)
+        self.last_reading, self.since_ns, self.reconnect_ns = (
+            self.checker.reading,
+            self.kernel.now,
+            0,
+        )
+        self.missed, self.read_deadline_ns, self.watch_ended = None, None, False
+        if not self.last_reading.connected:
+            self._start_read()
+        self._set(self.last_reading.answer == self.value)
 
     def stopped(self) -> None:
-        """Leave the address where it is, unless the host is gone too."""
+        """Leave the address on the interface, unless the host is down too."""
         self.decision.disarm()
         self.holds = self.holds and not self.process.host.down
 
     def resumed(self, paused_ns: int) -> None:
-        """Nothing: it looks at the newest answer."""
+        """Do nothing: it acts on the latest reading."""

@@ -1,4 +1,4 @@
-"""Small etcd clusters for tests, with a Patroni's client on each host."""
+"""Small etcd clusters for tests, with Patroni's client on each host."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ RETRY_TIMEOUT_S = 10.0
 
 
 class Caller:
-    """A process that uses the client: it connects, and then does one ``work``."""
+    """A process that runs ``work`` with the client; by default it only connects."""
 
     def __init__(self, process: Process, client: Dcs) -> None:
         self.process = process
@@ -35,22 +35,22 @@ class Caller:
         process.program = self
 
     def started(self) -> None:
-        """Begin."""
+        """Start the client and the work."""
         self.client.started()
         self.thread.run(self.work())
 
     def stopped(self) -> None:
-        """Forget everything."""
+        """Stop the work and the client."""
         self.thread.stop()
         self.client.stopped()
 
     def resumed(self, paused_ns: int) -> None:
-        """Go on."""
+        """Continue after a suspension."""
         self.client.resumed()
         self.thread.resumed()
 
     def begin(self, call: Callable[[], Work[T]]) -> list[tuple[float, T | str]]:
-        """Begin a call; the list gets (seconds that it took, what came back or the error)."""
+        """Start a call; the returned list gets its duration in seconds and its result or error."""
         kernel = self.process.kernel
         since_ns = kernel.now
         results: list[tuple[float, T | str]] = []
@@ -68,7 +68,7 @@ class Caller:
         return results
 
     def call(self, call: Callable[[], Work[T]]) -> tuple[float, T | str]:
-        """Do a call to its end; return as ``begin`` does."""
+        """Run a call to completion; return its duration in seconds and its result or error."""
         results, kernel = self.begin(call), self.process.kernel
         while not results:
             kernel.run_until(kernel.now + from_seconds(0.01))
@@ -135,7 +135,7 @@ class EtcdWorld:
         return self.clients[name]
 
     def run(self, seconds: float) -> None:
-        """Go on for that long."""
+        """Advance the simulation by this many seconds."""
         self.kernel.run_until(self.kernel.now + from_seconds(seconds))
 
     def isolate(self, host: str, by: int = 1) -> None:
@@ -145,9 +145,9 @@ class EtcdWorld:
         self.kernel.settle()
 
     def call(self, name: str, call: Callable[[], Work[T]]) -> tuple[float, T | str]:
-        """Do a call to its end; return (seconds that it took, what came back or the error)."""
+        """Run a call to completion; return its duration in seconds and its result or error."""
         return self.callers[name].call(call)
 
     def events(self, event: str) -> list[Record]:
-        """The trace's records of one kind, in order."""
+        """Return the trace records of one event, in order."""
         return [record for record in self.trace.records if record.event == event]

@@ -19,7 +19,7 @@ from sengu.models.base.people.on_call import (
 )
 from sengu.models.base.people.operator import UNSAID, Operator, RestoreSpec
 from sengu.models.base.stores.runbook import Runbook
-from sengu.models.vip_manager.addresses import misled
+from sengu.models.vip_manager.addresses import find_stale_daemons
 from sengu.sim.distributions import Fixed
 from sengu.sim.repair import Crew
 from sengu.sim.watch import Watch
@@ -91,7 +91,7 @@ def start_operators(
         if on_call is not None:
             written = world.directory.written[name]
             addresses = world.fronts.get("vip_manager") if name in ground.design.patroni else None
-            is_misrouted = partial(misled, addresses, runbook.store)
+            is_misrouted = partial(find_stale_daemons, addresses, runbook.store)
             reconnect_clients(on_call, _pools_of(world, name), runbook, written, is_misrouted)
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:

@@ -117,8 +117,8 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
             "patroni.more={}",
         ),
     ),
-    ("cloudnative-pg 'x' has no postgresql", ("cloudnative-pg.x={}",)),
-    ("patroni promotes a standby of 'orders' already", ("cloudnative-pg.orders={}",)),
+    ("cloudnative-pg 'x' needs a postgresql block", ("cloudnative-pg.x={}",)),
+    ("'orders' is already managed by patroni", ("cloudnative-pg.orders={}",)),
     ("CloudNativePG needs Kubernetes", ("kubernetes=null",)),
     # Consul, its services and names.
     (
@@ -158,16 +158,19 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     # Addresses that move.
     ("'web01' has the keepalived", ("keepalived.b={priority: [web01, db01]}",)),
     ("nothing called 'x' runs on", ("keepalived.shop-address.track-script={a: {of: x}}",)),
-    ("vip-manager follows the leader", ("patroni={}",)),
-    ("'api01' has a vip-manager already", ("vip-manager.b=[api01]",)),
-    ("'api02' may lead and has no vip-manager", ("vip-manager.orders-address.hosts=[api01]",)),
-    ("Patroni keeps its keys in etcd", ("vip-manager.orders-address.dcs-type=consul",)),
-    ("the key of the leader is", ("vip-manager.orders-address.trigger-key=/service/x/leader",)),
-    ("say by dcs-endpoints whom to ask", ("vip-manager.orders-address.dcs-endpoints=[db01]",)),
+    ("vip-manager needs a patroni block", ("patroni={}",)),
+    ("'api01' already has a vip-manager", ("vip-manager.b=[api01]",)),
+    (
+        "'api02' can become the leader, but has no vip-manager",
+        ("vip-manager.orders-address.hosts=[api01]",),
+    ),
+    ("Patroni uses etcd as its DCS", ("vip-manager.orders-address.dcs-type=consul",)),
+    ("the leader key is", ("vip-manager.orders-address.trigger-key=/service/x/leader",)),
+    ("set dcs-endpoints to hosts from", ("vip-manager.orders-address.dcs-endpoints=[db01]",)),
     ("unknown host 'x'; the hosts are", ("address.jobs-address=[x]",)),
     ("'web01' is named twice", ("address.jobs-address=[web01, web01]",)),
-    ("endpoint 'x' leads to no data store", ("endpoint.x=kubernetes",)),
-    ("something else promotes a replica", ("endpoint.orders.failover=30s",)),
+    ("endpoint 'x' matches no data store", ("endpoint.x=kubernetes",)),
+    ("already has a failover manager", ("endpoint.orders.failover=30s",)),
     (
         "'more' has no replica",
         (

@@ -1,6 +1,6 @@
-"""CloudNativePG: when a replica takes over, and who keeps it from doing so.
+"""CloudNativePG: when a replica is promoted, and what prevents that.
 
-The times come from its source and its manual, and from what its users have measured.
+The times come from its source, its manual, and its users' measurements.
 """
 
 from __future__ import annotations
@@ -19,19 +19,19 @@ MIN = 60.0
 
 
 def seconds(column: str, faults: str | list[str], *settings: str) -> float:
-    found = sengu.inject("cloudnative-pg", faults, until="20min", settings=[*settings])
-    return float(found.milestones[column].iloc[0])
+    trials = sengu.inject("cloudnative-pg", faults, until="20min", settings=[*settings])
+    return float(trials.milestones[column].iloc[0])
 
 
 @pytest.mark.parametrize(
     ("fault", "settings", "least_s", "most_s"),
     [
         ("kill postgresql@node-a at 60s", (), 1, 6),
-        # Nobody gives the lease back: a replica watches it for 15 s.
+        # The lease is not released, so a replica waits 15 s for it to expire.
         ("kill instance-manager@node-a at 60s", (), 16, 23),
         # "about 40 to 55 seconds" in the manual, and 10 more since Kubernetes 1.32; then the lease.
         ("down node-a at 60s for 10min", (), 55, 77),
-        # Users measured 35 to 42 s until it began: the report in docs/models/cloudnative_pg.md.
+        # Users measured 35 to 42 s until the failover starts; see docs/models/cloudnative_pg.md.
         (
             "down node-a at 60s for 10min",
             (
@@ -45,7 +45,7 @@ def seconds(column: str, faults: str | list[str], *settings: str) -> float:
         ("drain node-a at 60s", (), 1, 10),
         ("evict node-a at 60s", (), 1, 10),
         ("drain node-b at 60s", (), 0, 0),
-        # Nobody replaces a primary that is fenced, or has no room for its log.
+        # No failover happens while the primary is fenced or its WAL disk is full.
         ("fence instance-manager@node-a at 60s for 5min", (), 300, 315),
         ("disk-full postgresql@node-a at 60s for 5min", (), 300, 315),
         # No shutdown begins while it hangs, so switchoverDelay does not matter.
@@ -56,42 +56,42 @@ def seconds(column: str, faults: str | list[str], *settings: str) -> float:
         ),
     ],
 )
-def test_how_long_nobody_can_write(
+def test_write_outage_of_each_fault(
     fault: str, settings: tuple[str, ...], least_s: float, most_s: float
 ) -> None:
-    """If this fails, somebody plans with an outage that is another one."""
+    """The simulated outage would differ from the documented or measured one."""
     assert least_s <= seconds("down_s", fault, *settings) <= most_s
 
 
-def test_an_api_server_that_is_away_stops_no_writes() -> None:
-    """Patroni's primary would step down."""
-    lost = [f"down control-{one} at 60s for 10min" for one in "ab"]
+def test_api_server_outage_does_not_block_writes() -> None:
+    """The primary would step down, as it does with Patroni."""
+    lost = [f"down control-{zone} at 60s for 10min" for zone in "ab"]
     assert seconds("down_s", lost) == 0.0
 
 
-def test_the_operator_on_the_node_that_dies_comes_back_after_its_eviction() -> None:
-    """A deployment has one pod of it, and that stays on a lost node for 5 min."""
+def test_operator_on_a_lost_node_returns_after_its_eviction() -> None:
+    """The failover would not wait for the only operator pod, which is evicted after 5 min."""
     alone = "cloudnative-pg.orders.operator=[node-a]"
     assert 5 * MIN < seconds("down_s", "down node-a at 60s for 15min", alone) < 8 * MIN
 
 
-def test_a_database_that_hangs_blocks_the_lease_of_the_first_release() -> None:
-    """Nobody takes over with 1.30.0; later ones kill it."""
+def test_hung_primary_keeps_the_lease_in_1_30_0() -> None:
+    """1.30.0 would fail over from a hung primary, or later versions would not."""
     hangs, old = "hang postgresql@node-a at 60s for 10min", "cloudnative-pg.orders.version=1.30.0"
     assert seconds("down_s", hangs, old) > 9 * MIN
     assert seconds("down_s", hangs) < 2 * MIN
 
 
-def test_a_primary_that_is_alone_lets_its_clients_write_for_3_min() -> None:
-    """The kubelet ends its pod in order, and PostgreSQL waits for who is connected."""
-    cut = [f"cut zone-a-zone-{one} at 60s for 5min" for one in "bc"]
-    at_once = "cloudnative-pg.orders.smart-shutdown-timeout=0s"
-    assert seconds("db_lost", cut) > 4 * seconds("db_lost", cut, at_once) > 0
+def test_isolated_primary_accepts_writes_for_3_min() -> None:
+    """The smart shutdown of an isolated primary would not wait for its connected clients."""
+    cut = [f"cut zone-a-zone-{zone} at 60s for 5min" for zone in "bc"]
+    no_wait = "cloudnative-pg.orders.smart-shutdown-timeout=0s"
+    assert seconds("db_lost", cut) > 4 * seconds("db_lost", cut, no_wait) > 0
 
 
 @pytest.mark.parametrize(("stop_delay", "waits_s"), [("30min", 180), ("3min", 0)])
 def test_a_primary_that_is_deleted_waits_for_its_clients(stop_delay: str, waits_s: float) -> None:
-    """Its pod ends after smartShutdownTimeout, unless stopDelay leaves no time for that."""
+    """The smartShutdownTimeout would be ignored, or apply although stopDelay is too short."""
     settings = [f"cloudnative-pg.orders.stop-delay={stop_delay}"]
     _, design = load_design("cloudnative-pg", settings)
     script = parse_script(design, ("evict node-a at 60s",))
@@ -103,33 +103,33 @@ def test_a_primary_that_is_deleted_waits_for_its_clients(stop_delay: str, waits_
 
 def test_the_quorum_check_promotes_no_replica_that_may_lack_a_commit() -> None:
     """With the primary and one replica lost, the last one would take over without it."""
-    lost = [f"down node-{one} at 60s for 10min" for one in "ab"]
-    wanted = "cloudnative-pg.orders.synchronous={number: 1, data-durability: preferred%s}"
-    assert seconds("down_s", lost, wanted % "") < 2 * MIN
-    assert seconds("down_s", lost, wanted % ", failover-quorum: yes") > 10 * MIN
+    lost = [f"down node-{node} at 60s for 10min" for node in "ab"]
+    synchronous = "cloudnative-pg.orders.synchronous={number: 1, data-durability: preferred%s}"
+    assert seconds("down_s", lost, synchronous % "") < 2 * MIN
+    assert seconds("down_s", lost, synchronous % ", failover-quorum: yes") > 10 * MIN
 
 
 @pytest.mark.parametrize(
     "fault", ["down node-a at 60s for 5min", "restart postgresql@node-b at 60s after 5min"]
 )
-def test_commits_that_need_every_replica_go_on_when_all_are_back(fault: str) -> None:
-    """The Service stayed with the old primary, and a server that was held down stayed down."""
+def test_commits_that_need_every_replica_resume_when_all_are_back(fault: str) -> None:
+    """The Service would stay on the old primary, or a stopped server would never restart."""
     down_s = seconds("down_s", fault, "cloudnative-pg.orders.synchronous={number: 2}")
     assert 5 * MIN <= down_s < 8 * MIN
 
 
 def test_the_quorum_check_counts_only_the_replicas_that_commits_wait_for() -> None:
-    """A replica that was long away, and is in no quorum, would block the failover."""
+    """A long-absent replica that is in no quorum would block the failover."""
     lost = ["down node-b at 60s for 1h", "down node-a at 5min for 1h"]
-    wanted = "{number: 1, data-durability: preferred, failover-quorum: yes}"
-    assert seconds("down_s", lost, f"cloudnative-pg.orders.synchronous={wanted}") < 2 * MIN
+    synchronous = "{number: 1, data-durability: preferred, failover-quorum: yes}"
+    assert seconds("down_s", lost, f"cloudnative-pg.orders.synchronous={synchronous}") < 2 * MIN
 
 
 @pytest.mark.parametrize(("least", "waits_for"), [(0, 0), (1, 1)])
 def test_max_sync_replicas_falls_to_the_minimum(least: int, waits_for: int) -> None:
     """With one of two replicas away, replication would be taken as synchronous when it is not."""
-    wanted = f"{{number: 2, data-durability: preferred, min-sync-replicas: {least}}}"
-    _, design = load_design("cloudnative-pg", [f"cloudnative-pg.orders.synchronous={wanted}"])
+    synchronous = f"{{number: 2, data-durability: preferred, min-sync-replicas: {least}}}"
+    _, design = load_design("cloudnative-pg", [f"cloudnative-pg.orders.synchronous={synchronous}"])
     script = parse_script(design, ("down node-b at 60s for 1h",))
     trial = run_trial(TrialConfig(design, script, from_seconds(300)))
     assert trial.world.stores["orders"].first_master.synchronous_number == waits_for
@@ -142,7 +142,7 @@ def test_the_full_disk_of_a_replica_holds_a_failover_back() -> None:
 
 
 def test_a_target_on_a_lost_node_is_dropped_only_after_its_eviction() -> None:
-    """A second failure during a failover would cost 2 min, where it costs 7."""
+    """A second failure during a failover would cost 2 min instead of 7."""
     hit = [
         seconds("down_s", ["down node-a at 60s for 1h", f"down node-{host} at 119s for 1h"])
         for host in "bc"
@@ -174,18 +174,18 @@ def test_a_killed_backend_ends_the_container() -> None:
 
 @pytest.mark.parametrize(("version", "accepts_writes"), [("1.24", False), ("1.25", True)])
 def test_data_durability_exists_since_1_25(version: str, accepts_writes: bool) -> None:
-    """An old cluster would seem to go on without its replicas."""
+    """An old cluster would appear to accept writes without its replicas."""
     lost = [f"down node-{host} at 60s for 1h" for host in "bc"]
-    wanted = "synchronous={number: 1, data-durability: preferred}"
-    assert bool(store_after(lost, wanted, f"version={version}").accepting) is accepts_writes
+    synchronous = "synchronous={number: 1, data-durability: preferred}"
+    assert bool(store_after(lost, synchronous, f"version={version}").accepting) is accepts_writes
 
 
 @pytest.mark.parametrize(("version", "promotes"), [("1.26", True), ("1.27", False)])
 def test_the_failover_quorum_exists_since_1_27(version: str, promotes: bool) -> None:
     """An old cluster would seem safe from promoting a replica that lacks commits."""
     lost = [f"down node-{host} at 60s for 1h" for host in "ab"]
-    wanted = "synchronous={number: 1, data-durability: preferred, failover-quorum: yes}"
-    assert bool(store_after(lost, wanted, f"version={version}").accepting) is promotes
+    synchronous = "synchronous={number: 1, data-durability: preferred, failover-quorum: yes}"
+    assert bool(store_after(lost, synchronous, f"version={version}").accepting) is promotes
 
 
 def test_required_durability_names_replicas_that_are_not_ready() -> None:

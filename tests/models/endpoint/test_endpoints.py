@@ -1,4 +1,4 @@
-"""Endpoints: a name in DNS, a Service of Kubernetes, the address of a managed database."""
+"""Endpoints: a DNS name, a Kubernetes Service, or the address of a managed database."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def down_s(
     more: dict[str, Any] | None = None,
     until: str = "40min",
 ) -> float:
-    """How long users are down in a design with PostgreSQL, s."""
+    """Return the downtime in seconds of a PostgreSQL design with this endpoint."""
     use = {"write-rate": "1/s", "client": client, "workers": 1, **(more or {})}
     design = {
         "hosts": HOSTS,
@@ -36,33 +36,33 @@ def down_s(
 
 
 def test_a_failover_takes_the_stated_time() -> None:
-    """If this fails, the time of a managed database is simulated, or added to something."""
-    patient = {"read-timeout": "1s", "connect-timeout": "1s"}
+    """The failover of a managed database would take longer or shorter than stated."""
+    timeouts = {"read-timeout": "1s", "connect-timeout": "1s"}
     for stated_s in (20.0, 200.0):
         endpoint = {"failover": f"{stated_s}s", "ttl": "0s"}
-        assert down_s(endpoint, more=patient) == pytest.approx(stated_s, abs=3.0)
+        assert down_s(endpoint, more=timeouts) == pytest.approx(stated_s, abs=3.0)
 
 
 def test_a_master_that_comes_back_first_stays() -> None:
-    """If this fails, a crash that ends in seconds costs a failover."""
+    """A crash that is over in seconds would cost a failover."""
     assert down_s({"failover": "60s"}, "kill postgresql@a at 60s") < 15.0
 
 
-def test_nobody_fails_over_to_a_stand_by_that_is_cut_off() -> None:
-    """If this fails, a master that waits for its stand-by is stopped in favour of that one."""
+def test_no_failover_to_an_isolated_replica() -> None:
+    """A master that is waiting for its isolated replica would be replaced by that replica."""
     design = {
         "hosts": HOSTS,
         "redis": {"db": {"master": "a", "replicas": ["b"], "min-replicas-to-write": 1}},
         "endpoint": {"db": "cloud-sql"},
         "applications": {"app": {"instances": ["web"], "stores": ["db"]}},
     }
-    found = sengu.inject(sengu.design(design), "isolate b at 60s for 5min", until="10min")
-    (row,) = found.rows
+    trials = sengu.inject(sengu.design(design), "isolate b at 60s for 5min", until="10min")
+    (row,) = trials.rows
     assert 280.0 < float(row["down_s"]) < 310.0
 
 
-def test_names_that_are_kept_lead_to_the_old_server() -> None:
-    """If this fails, nobody is surprised by the ttl of a name, or by the cache of a JVM."""
+def test_cached_names_route_to_the_old_server() -> None:
+    """A DNS TTL or a JVM's cache would not prolong the outage."""
     quick = {"read-timeout": "1s", "connect-timeout": "1s"}
 
     def more_s(ttl: str, runtime: str = "libc") -> float:
@@ -76,7 +76,7 @@ def test_names_that_are_kept_lead_to_the_old_server() -> None:
 
 
 def test_a_java_client_stays_with_the_old_writer() -> None:
-    """Told of Aurora: writes fail until maxLifetime, 30 min, as the name was kept too long."""
+    """The known Aurora problem would be missed: writes fail until maxLifetime, 30 min."""
     aurora = {"failover": "30s"}
     pool = {"write-rate": "20/s", "workers": None}
     assert down_s(aurora, HUNG, client="hikaricp", more=pool) > 300.0
@@ -86,8 +86,8 @@ def test_a_java_client_stays_with_the_old_writer() -> None:
     assert down_s(closed, HUNG, client="hikaricp", more=pool) < 90.0
 
 
-def test_the_way_decides_what_becomes_of_old_connections() -> None:
-    """If this fails, a Service closes connections to a silent server, or an address does not."""
+def test_routing_decides_the_fate_of_old_connections() -> None:
+    """A Service would close connections to a dead server, or a moved address would not."""
     by_service, by_address = (
         down_s({"failover": "20s", "leads-by": way}) for way in ("service", "address")
     )
@@ -95,8 +95,8 @@ def test_the_way_decides_what_becomes_of_old_connections() -> None:
     assert by_address < 25.0
 
 
-def test_a_service_follows_whom_patroni_promotes() -> None:
-    """If this fails, an endpoint leads to a managed database only."""
+def test_service_follows_the_patroni_leader() -> None:
+    """An endpoint would work only with a managed database."""
     stores = {"pg": {"write-rate": "20/s", "client": "sqlalchemy", "read-timeout": "2s"}}
     design = {
         "hosts": ["a", "b", "c", "web"],
@@ -105,15 +105,15 @@ def test_a_service_follows_whom_patroni_promotes() -> None:
         "endpoint": {"pg": "kubernetes"},
         "applications": {"app": {"instances": ["web"], "stores": stores}},
     }
-    chosen = sengu.design(design)
-    assert chosen.spec.applications["app"].stores["pg"].resolver == "endpoint"
-    assert not chosen.spec.stated
-    (row,) = sengu.inject(chosen, LOST, until="20min").rows
+    loaded = sengu.design(design)
+    assert loaded.spec.applications["app"].stores["pg"].resolver == "endpoint"
+    assert not loaded.spec.stated
+    (row,) = sengu.inject(loaded, LOST, until="20min").rows
     assert 15.0 < float(row["down_s"]) < 60.0
 
 
-def test_the_old_master_comes_back_as_a_stand_by() -> None:
-    """If this fails, two servers take writes after a failover of a managed database."""
+def test_old_master_returns_as_a_replica() -> None:
+    """Two servers would accept writes after the failover of a managed database."""
     for store in ("redis", "mysql", "postgresql"):
         design = {
             "hosts": HOSTS,
@@ -124,23 +124,23 @@ def test_the_old_master_comes_back_as_a_stand_by() -> None:
             },
         }
         _, (order,) = ordered_trials(design, "isolate a at 60s for 5min", until="20min")
-        found = simulate_consequences(order, passes=False)
-        assert 25.0 < found.down_s < 60.0, store
-        assert (found.split_brain_s, found.protection) == (0.0, "after repair"), store
+        outcome = simulate_consequences(order, passes=False)
+        assert 25.0 < outcome.down_s < 60.0, store
+        assert (outcome.split_brain_s, outcome.protection) == (0.0, "after repair"), store
 
 
 @pytest.mark.parametrize(
     ("changes", "words"),
     [
-        ({"endpoint": {"other": "aurora"}}, "leads to no data store; there is pg"),
+        ({"endpoint": {"other": "aurora"}}, "matches no data store; the design has pg"),
         ({"endpoint": {"pg": "rds"}}, "rds-multi-az"),
-        ({"endpoint": {"pg": "aurora"}, "patroni": ["pg"]}, "promotes a replica of 'pg' already"),
+        ({"endpoint": {"pg": "aurora"}, "patroni": ["pg"]}, "'pg' already has a failover manager"),
         ({"endpoint": {"pg": "aurora"}, "postgresql": {"pg": "a"}}, "has no replica"),
         ({"endpoint": {}}, "'pg' has no endpoint; add one, such as endpoint: {pg: kubernetes}"),
     ],
 )
-def test_mistakes_are_told(changes: dict[str, Any], words: str) -> None:
-    """If this fails, an endpoint that cannot work is simulated, or nobody learns why not."""
+def test_invalid_endpoint_is_rejected(changes: dict[str, Any], words: str) -> None:
+    """An endpoint that cannot work would be simulated, or rejected without a reason."""
     stores = {"pg": {"resolver": "endpoint"}}
     design = {
         "hosts": HOSTS,

@@ -1,4 +1,4 @@
-"""An etcd cluster as its clients see it: who leads, when a lease ends, what a request costs."""
+"""An etcd cluster as its clients see it: leadership, lease expiry and request times."""
 
 from __future__ import annotations
 
@@ -9,27 +9,27 @@ from tests.support.etcd_worlds import TTL_S, EtcdWorld
 
 
 def _ended_s(world: EtcdWorld, since_ns: int) -> float:
-    """Return when the lease of the leader's key ended, s after ``since_ns``."""
+    """Return when the lease of the leader key expired, in seconds after ``since_ns``."""
     (ended,) = (r for r in world.events("lease-expired") if dict(r.fields)["keys"] == "leader")
     return (ended.time_ns - since_ns) / 1e9
 
 
 @pytest.mark.parametrize("seed", range(5))
-def test_a_new_leader_begins_every_lease_anew(seed: int) -> None:
-    """If this fails, a dead host's key goes too early when etcd's leader was on that host."""
+def test_new_leader_restarts_every_lease(seed: int) -> None:
+    """A dead host's key would expire too early if etcd's leader was on that host."""
     world = EtcdWorld(seed=seed, leader="a")
     assert world.call("a", world["a"].attempt_to_acquire_leader)[1] is True
     world.run(20.0)
     since_ns = world.kernel.now
     world.isolate("a")
     world.run(60.0)
-    # One to two election timeouts, one more on top of the ttl, and the look every half a second.
+    # One to two election timeouts, one more on top of the ttl, and the check every 0.5 s.
     assert TTL_S + 2.0 <= _ended_s(world, since_ns) <= TTL_S + 4.0
 
 
 @pytest.mark.parametrize("seed", range(5))
 def test_a_lease_ends_a_ttl_after_its_renewal(seed: int) -> None:
-    """If this fails, a failover begins at the wrong time while etcd itself is well."""
+    """A failover would start at the wrong time although etcd is healthy."""
     world = EtcdWorld(seed=seed, leader="b")
     world.call("a", world["a"].attempt_to_acquire_leader)
     world.run(5.0)
@@ -42,8 +42,8 @@ def test_a_lease_ends_a_ttl_after_its_renewal(seed: int) -> None:
     assert find(world["b"].items, "leader") is None
 
 
-def test_one_takes_the_key() -> None:
-    """If this fails, two become the leader."""
+def test_only_one_client_acquires_the_key() -> None:
+    """Two members would become the leader."""
     world = EtcdWorld()
     assert world.call("a", world["a"].attempt_to_acquire_leader)[1] is True
     assert world.call("b", world["b"].attempt_to_acquire_leader)[1] is False
@@ -52,10 +52,10 @@ def test_one_takes_the_key() -> None:
     assert world.call("b", world["b"].attempt_to_acquire_leader)[1] is True
 
 
-def test_only_the_key_of_the_standby_is_written_again() -> None:
-    """If this fails, a primary without etcd goes on for a retry_timeout longer than it really does.
+def test_only_the_sync_key_is_retried() -> None:
+    """A primary without etcd would keep running for one retry_timeout too long.
 
-    The client gives one member a third of its 10 s.
+    The client gives each member a third of its 10 s.
     """
     for key, least_s, most_s in (("status", 3.3, 3.4), ("sync", 8.0, 25.0)):
         world = EtcdWorld()

@@ -1,4 +1,4 @@
-"""Naive, fast and audit give the same trace of an etcd cluster and its clients under faults."""
+"""All three engines give the same trace of an etcd cluster and its clients under faults."""
 
 from __future__ import annotations
 
@@ -26,12 +26,12 @@ def _fault(world: EtcdWorld, draw: Stream, at_s: float) -> None:
     length_s = draw.choice((0.3, 2.0, 15.0, 60.0)) * (0.5 + draw.uniform())
     host, member = world.hosts[name], world.etcd[name]
     client = world.callers[name].process
-    path = world.network.path(name, draw.choice([one for one in "abcd" if one != name]))
+    path = world.network.path(name, draw.choice([peer for peer in "abcd" if peer != name]))
 
     def cut(by: int) -> None:
         path.dropping += by
 
-    acts: dict[str, tuple[Callable[[], object], Callable[[], object]]] = {
+    actions: dict[str, tuple[Callable[[], object], Callable[[], object]]] = {
         "etcd-kill": (member.kill, member.start),
         "etcd-hang": (member.hang, member.proceed),
         "power": (host.power_off, host.power_on),
@@ -40,14 +40,14 @@ def _fault(world: EtcdWorld, draw: Stream, at_s: float) -> None:
         "cut": (lambda: cut(1), lambda: cut(-1)),
         "client-kill": (client.kill, client.start),
     }
-    begin, end = acts[kind]
+    begin, end = actions[kind]
     kernel, rank = world.kernel, world.kernel.claim_rank(f"fault/{at_s}")
     kernel.call_at(from_seconds(at_s), rank, begin)
     kernel.call_at(from_seconds(at_s + length_s), rank, end)
 
 
 def _work(world: EtcdWorld, name: str) -> Work[None]:
-    """Take the leader's key and keep it, over and over, as Patroni does."""
+    """Acquire and renew the leader key in a loop, as Patroni does."""
     client = world[name]
     yield from client.connect()
     while True:
@@ -63,7 +63,7 @@ def _work(world: EtcdWorld, name: str) -> Work[None]:
 
 
 def storm(seed: int, engine: Engine, version: str) -> tuple[list[Record], object]:
-    """Return the trace of a stormy half hour, and the keys at its end."""
+    """Return the trace of half an hour of random faults, and the final keys."""
     spec = EtcdSpec(members=tuple("abc"), pre_vote=seed % 2 == 0)
     world = EtcdWorld(engine=engine, seed=seed, spec=spec, version=version)
     for name, caller in world.callers.items():
@@ -79,7 +79,7 @@ def storm(seed: int, engine: Engine, version: str) -> tuple[list[Record], object
 
 @pytest.mark.parametrize("seed", slow_unless(lambda seed: seed < 2, range(4)))
 def test_engines_agree(seed: int) -> None:
-    """If this fails, a guard of the etcd model reads what is no observable state."""
+    """A guard of the etcd model would read state that is not observable."""
     version: str = "3.0" if seed % 3 else "4.1"
     fast = storm(seed, "fast", version)
     assert storm(seed, "naive", version) == fast
@@ -87,21 +87,21 @@ def test_engines_agree(seed: int) -> None:
     assert len(fast[0]) > FAULTS_PER_RUN
 
 
-def test_quiet_costs_nothing() -> None:
-    """If this fails, something of the etcd model ticks in a world where nothing happens."""
+def test_healthy_cluster_generates_no_events() -> None:
+    """The etcd model would tick while nothing happens."""
     world = EtcdWorld()
     world.run(100.0)
-    so_far = world.kernel.events
+    events_before = world.kernel.events
     world.run(365 * 86_400.0)
-    assert world.kernel.events == so_far
+    assert world.kernel.events == events_before
 
 
-def test_lasting_damage_costs_nothing() -> None:
-    """If this fails, something ticks for as long as something stays broken."""
+def test_lasting_failure_generates_no_events() -> None:
+    """The model would tick for as long as something stays broken."""
     world = EtcdWorld()
     world.isolate("b")
     world.etcd["c"].stop()
     world.run(3600.0)
-    so_far = world.kernel.events
+    events_before = world.kernel.events
     world.run(100 * 86_400.0)
-    assert world.kernel.events - so_far < 5
+    assert world.kernel.events - events_before < 5

@@ -1,4 +1,4 @@
-"""vip-manager: the address follows Patroni's leader, or stays where nobody takes it away."""
+"""vip-manager: the address follows Patroni's leader, or is left behind on the old one."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from sengu.sim.clock import from_seconds, to_seconds
 from tests.support.shipped_specs import design_of
 
 DAEMON = "vip-manager.pg-address"
-AWAY = "down patroni@a at 10s for 10min"
-"""Patroni releases the key when it is stopped, so b takes it at once."""
+STOP_PATRONI = "down patroni@a at 10s for 10min"
+"""Patroni releases the key when it is stopped, so b takes it immediately."""
 
 
-def tried(
+def run_faults(
     *faults: str, until_s: float = 60.0, sets: tuple[str, ...] = (), replication: int = 0
 ) -> Trial:
-    """Run a trial of the shipped design: a leads, and has the address."""
+    """Run a trial of the shipped design, in which a is the leader and has the address."""
     design = design_of("patroni-vip-manager", sets)
     script = parse_script(design, faults)
     return run_trial(TrialConfig(design, script, from_seconds(until_s), 0, replication))
@@ -26,73 +26,75 @@ def tried(
 
 def holders(trial: Trial) -> list[str]:
     (address,) = trial.world.fronts["vip_manager"].values()
-    return [one.host for one in address.holders if one.holds]
+    return [daemon.host for daemon in address.holders if daemon.holds]
 
 
 def moves(trial: Trial, event: str) -> list[tuple[float, str]]:
-    """Who took the address, or gave it up, and when, s since the fault."""
+    """Return the time in seconds since the fault, and the host, of each such address event."""
     return [
-        (to_seconds(one.time_ns - trial.fault_ns), one.entity.partition("@")[2])
-        for one in trial.world.trace.records
-        if one.event == f"{event} address"
+        (to_seconds(record.time_ns - trial.fault_ns), record.entity.partition("@")[2])
+        for record in trial.world.trace.records
+        if record.event == f"{event} address"
     ]
 
 
 def acquired_s(trial: Trial) -> float:
-    """When another host became the leader."""
-    taken = next(one for one in trial.world.trace.records if one.event == "acquired-lock")
-    return to_seconds(taken.time_ns - trial.fault_ns)
+    """Return when another host became the leader, in seconds since the fault."""
+    acquired = next(
+        record for record in trial.world.trace.records if record.event == "acquired-lock"
+    )
+    return to_seconds(acquired.time_ns - trial.fault_ns)
 
 
 def test_the_address_follows_the_leader_at_once() -> None:
-    """If this fails, a failover lasts longer for clients of the address than for all others."""
-    trial = tried("down a at 10s for 10min")
-    ((taken_s, who),) = moves(trial, "Configuring")
-    assert holders(trial) == [who]
+    """Clients of the address would see a longer failover than all others."""
+    trial = run_faults("down a at 10s for 10min")
+    ((taken_s, host),) = moves(trial, "Configuring")
+    assert holders(trial) == [host]
     assert taken_s == acquired_s(trial)
 
 
 @pytest.mark.parametrize("verb", ["kill vip-manager@a at 5s", "down vip-manager@a at 5s for 10min"])
-def test_one_that_has_ended_leaves_the_address_behind(verb: str) -> None:
-    """If this fails, an old leader gives up an address that nobody takes away from it.
+def test_stopped_daemon_leaves_the_address_behind(verb: str) -> None:
+    """The old leader would lose the address although no vip-manager runs there.
 
-    systemd stops it by SIGTERM, for which it does nothing.
+    systemd stops vip-manager with SIGTERM, which it does not handle.
     """
-    trial = tried(verb, AWAY, sets=(f"{DAEMON}.restart=null",))
+    trial = run_faults(verb, STOP_PATRONI, sets=(f"{DAEMON}.restart=null",))
     assert holders(trial) == ["a", moves(trial, "Configuring")[0][1]]
 
 
-def test_a_new_one_takes_away_what_the_old_one_left() -> None:
-    """If this fails, two hosts have the address for ever after one crash."""
-    trial = tried("kill vip-manager@a at 5s", AWAY, sets=(f"{DAEMON}.restart=20s",))
+def test_restarted_daemon_removes_a_leftover_address() -> None:
+    """Two hosts would have the address forever after one crash."""
+    trial = run_faults("kill vip-manager@a at 5s", STOP_PATRONI, sets=(f"{DAEMON}.restart=20s",))
     assert moves(trial, "Removing") == [(20.0, "a")]
 
 
 @pytest.mark.parametrize(("version", "gives_up"), [("5.0.0", True), ("4.2.0", False)])
 def test_a_leader_without_etcd_gives_the_address_up(version: str, gives_up: bool) -> None:
-    """If this fails, clients go on writing to a host that will lose it, or stop too soon.
+    """Clients would keep writing to an isolated leader, or stop too early.
 
-    5.0.0 needed 5.5 to 7 s, and 4.2.0 kept the address until the cut was over.
+    The real 5.0.0 took 5.5 to 7 s, and 4.2.0 kept the address until the partition ended.
     """
     cuts = "cut a-b at 10s for 10min", "cut a-c at 10s for 10min"
-    trial = tried(*cuts, until_s=25.0, sets=(f"{DAEMON}.version={version}",))
-    given = moves(trial, "Removing")
+    trial = run_faults(*cuts, until_s=25.0, sets=(f"{DAEMON}.version={version}",))
+    removals = moves(trial, "Removing")
     assert holders(trial) == ([] if gives_up else ["a"])
-    assert all(5.0 < at_s < 7.0 for at_s, _ in given) and len(given) == gives_up
+    assert all(5.0 < at_s < 7.0 for at_s, _ in removals) and len(removals) == gives_up
 
 
-def test_one_whose_etcd_is_gone_hears_nothing() -> None:
-    """If this fails, the address leaves an old leader whose member of etcd is down.
+def test_daemon_without_its_etcd_member_misses_the_failover() -> None:
+    """The address would leave an old leader whose etcd member is down.
 
-    With all members to ask, it hears of the new leader as before.
+    With all members as endpoints, the daemon does see the new leader.
     """
-    faults = "down etcd@a at 5s for 50s", AWAY
-    assert "a" in holders(tried(*faults, until_s=50.0))
-    known = (f"{DAEMON}.dcs-endpoints=[a, b, c]",)
-    assert "a" not in holders(tried(*faults, until_s=50.0, sets=known))
-    # It was down for 50 s: the next attempt to connect comes up to 27 s later, give or take 20 %.
-    ((given_s, who),) = moves(tried(*faults, until_s=120.0), "Removing")
-    assert who == "a" and 50.0 < given_s < 90.0
+    faults = "down etcd@a at 5s for 50s", STOP_PATRONI
+    assert "a" in holders(run_faults(*faults, until_s=50.0))
+    all_endpoints = (f"{DAEMON}.dcs-endpoints=[a, b, c]",)
+    assert "a" not in holders(run_faults(*faults, until_s=50.0, sets=all_endpoints))
+    # After 50 s down, the next connection attempt comes within 27 s, plus or minus 20 %.
+    ((removed_s, host),) = moves(run_faults(*faults, until_s=120.0), "Removing")
+    assert host == "a" and 50.0 < removed_s < 90.0
 
 
 @pytest.mark.parametrize(
@@ -103,26 +105,26 @@ def test_one_whose_etcd_is_gone_hears_nothing() -> None:
         (("etcd=null", "consul={servers: [a, b, c]}", f"{DAEMON}.dcs-type=consul"), 1.0),
     ],
 )
-def test_who_has_to_ask_is_told_later(sets: tuple[str, ...], most_s: float) -> None:
-    """If this fails, an option that says how often it asks has no effect."""
+def test_polling_delays_the_address_move(sets: tuple[str, ...], most_s: float) -> None:
+    """The polling interval would have no effect."""
     late_s = []
     for replication in range(5):
-        trial = tried(AWAY, sets=sets, replication=replication)
-        ((taken_s, who),) = moves(trial, "Configuring")
-        assert holders(trial) == [who]
+        trial = run_faults(STOP_PATRONI, sets=sets, replication=replication)
+        ((taken_s, host),) = moves(trial, "Configuring")
+        assert holders(trial) == [host]
         late_s.append(taken_s - acquired_s(trial))
     assert 0.0 < max(late_s) < most_s
 
 
 def test_the_same_trigger_value_on_all_hosts() -> None:
-    """If this fails, a file that was copied from host to host works as well as one for each."""
-    trial = tried(AWAY, sets=(f"{DAEMON}.trigger-value=a",))
+    """A file copied unchanged between hosts would appear to work."""
+    trial = run_faults(STOP_PATRONI, sets=(f"{DAEMON}.trigger-value=a",))
     assert holders(trial) == []
-    assert sorted(who for _, who in moves(trial, "Removing")) == ["a", "b", "c"]
+    assert sorted(host for _, host in moves(trial, "Removing")) == ["a", "b", "c"]
 
 
 def test_the_address_is_back_when_consul_is() -> None:
-    """If this fails, news that come together with older ones are lost, and nobody has it again."""
+    """A change that arrives together with an older one would be lost, and the address with it."""
     design = {
         "hosts": ["h1", "h2"],
         "postgresql": {"pg": ["h1"]},
@@ -135,51 +137,56 @@ def test_the_address_is_back_when_consul_is() -> None:
     assert max(float(row["down_s"]) for row in trials.rows) < 300.0
 
 
-def test_old_ones_wait_for_a_silent_member() -> None:
-    """If this fails, clients of 2.2 are down for half a minute, where TCP really costs 15.
+def test_old_versions_block_on_an_unresponsive_member() -> None:
+    """Clients of 2.2 would be down for half a minute, where TCP really takes 15 min.
 
-    Measured with ``tcp_retries2`` 8, which stands for 102 s: 2.2.0 saw the new leader 77 s after
-    the key had changed, and later versions at once.
+    Measured with ``tcp_retries2`` 8, which gives 102 s: 2.2.0 saw the new leader 77 s after the key
+    had changed, and later versions immediately.
     """
     ask_all = f"{DAEMON}.dcs-endpoints=[a, b, c]"
     old, new = (
-        tried("down a at 10s for 30min", until_s=1200.0, sets=(ask_all, f"{DAEMON}.version={one}"))
-        for one in ("2.2.0", "4.2.0")
+        run_faults(
+            "down a at 10s for 30min", until_s=1200.0, sets=(ask_all, f"{DAEMON}.version={version}")
+        )
+        for version in ("2.2.0", "4.2.0")
     )
     assert moves(new, "Configuring")[0][0] == acquired_s(new)
     assert 924.6 < moves(old, "Configuring")[0][0] < 930.0
 
 
-def test_a_start_without_etcd_is_not_made_up_for() -> None:
-    """If this fails, an address comes back by itself that 5.0 leaves away until the next failover.
+def test_version_5_never_recovers_from_a_start_without_etcd() -> None:
+    """The address would come back, although 5.0 waits for the next failover.
 
-    Measured with etcd away for the first 10 s: 4.2.0 had the answer 1.1 s after it was back, and
+    Measured with etcd down for the first 10 s: 4.2.0 had the value 1.1 s after etcd was back, and
     5.0.0 had none within 60 s.
     """
     faults = "down etcd@c at 10s for 30s", "restart vip-manager@a at 20s after 1s"
     sets = f"{DAEMON}.dcs-endpoints=[c]", "etcd.members=[c]", "patroni.pg.failsafe-mode=yes"
-    held = {
-        version: holders(tried(*faults, until_s=600.0, sets=(*sets, f"{DAEMON}.version={version}")))
+    holders_by_version = {
+        version: holders(
+            run_faults(*faults, until_s=600.0, sets=(*sets, f"{DAEMON}.version={version}"))
+        )
         for version in ("4.2.0", "5.0.0")
     }
-    assert held == {"4.2.0": ["a"], "5.0.0": []}
-    ((_, who),) = moves(
-        tried(*faults, AWAY.replace("10s", "300s"), until_s=600.0, sets=sets), "Configuring"
+    assert holders_by_version == {"4.2.0": ["a"], "5.0.0": []}
+    ((_, host),) = moves(
+        run_faults(*faults, STOP_PATRONI.replace("10s", "300s"), until_s=600.0, sets=sets),
+        "Configuring",
     )
-    assert who != "a"
+    assert host != "a"
 
 
 def test_a_pause_of_etcds_leader_costs_no_address() -> None:
-    """If this fails, 2.4 s without etcd's leader cost the address, and it may never come back."""
+    """A 2.4 s pause of etcd's leader would remove the address, possibly for good."""
     faults = "down etcd@b at 10s for 1h", "hang etcd@c at 60s for 2.4s"
     sets = (f"{DAEMON}.dcs-endpoints=[a, b, c]",)
     for replication in range(6):
-        trial = tried(*faults, until_s=120.0, sets=sets, replication=replication)
+        trial = run_faults(*faults, until_s=120.0, sets=sets, replication=replication)
         assert holders(trial) == ["a"] and not moves(trial, "Removing")
 
 
-def test_either_of_two_answers_a_client_that_has_booted() -> None:
-    """If this fails, clients always, or never, find the host that kept the address by mistake."""
+def test_rebooted_client_reaches_either_holder() -> None:
+    """Clients would always, or never, reach the host that kept the address by mistake."""
     faults = "down patroni@a at 10s for 1h", "down c at 30s for 10s"
     sets = (
         f"{DAEMON}.dcs-type=patroni",
@@ -188,15 +195,18 @@ def test_either_of_two_answers_a_client_that_has_booted() -> None:
         "applications.app.instances=[c]",
     )
     down = [
-        "down" in tried(*faults, until_s=200.0, sets=sets, replication=one).world.service.second
-        for one in range(12)
+        "down"
+        in run_faults(
+            *faults, until_s=200.0, sets=sets, replication=replication
+        ).world.service.second
+        for replication in range(12)
     ]
     assert 0 < sum(down) < len(down)
 
 
-def test_old_ones_cannot_ask_patroni() -> None:
-    """A design would be simulated that nobody can build."""
+def test_old_versions_cannot_check_patroni() -> None:
+    """A design that cannot be built would be simulated without a warning."""
     values = {"hosts": ("a",), "trigger-key": "/leader", "dcs-type": "patroni"}
     VipManagerSpec.model_validate({**values, "version": "2.8.0"})
-    with pytest.warns(UserWarning, match="came with 2.8.0"):
+    with pytest.warns(UserWarning, match="requires 2.8.0"):
         VipManagerSpec.model_validate({**values, "version": "2.0"})
