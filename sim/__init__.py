@@ -1,1 +1,1 @@
-"""The kernel: time, observable state, keyed randomness, laws, faults, network, trace, metering."""
+"""The simulation kernel: clock, observable state, random streams, faults, network and trace."""

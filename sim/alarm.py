@@ -1,4 +1,4 @@
-"""Conditions on time, turned into state: "has this moment come?" """
+"""Expose a deadline as observable state."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from sengu.sim.timer import Timer
 
 
 class Alarm(Entity):
-    """Observable ``due``, which turns true at the time for which the alarm was last armed.
+    """A deadline whose observable ``due`` turns true at the armed time.
 
-    A guard may not read the clock. What a program decides by comparing times (longer than
-    down-after?) is an alarm armed for the moment at which the comparison turns.
+    Guards may not read the clock. Where a program compares times, such as "silent for longer than
+    down-after-milliseconds", its model arms an alarm for the instant at which the result changes.
     """
 
     due: bool = state(False)
@@ -24,17 +24,17 @@ class Alarm(Entity):
         self._timer = Timer(kernel, path)
 
     def arm(self, at_ns: int) -> None:
-        """Be due from ``at_ns`` (ns) on, and not before; replaces an earlier arming."""
+        """Set the deadline to ``at_ns``, replacing any earlier one."""
         self.disarm()
         if at_ns <= self.kernel.now:
             self.due = True
         else:
-            self._timer.set(at_ns, self._ring)
+            self._timer.set(at_ns, self._fire)
 
     def disarm(self) -> None:
-        """Never be due until armed again."""
+        """Cancel the deadline and clear ``due``."""
         self._timer.clear()
         self.due = False
 
-    def _ring(self) -> None:
+    def _fire(self) -> None:
         self.due = True

@@ -1,10 +1,11 @@
-"""Puts a world back to where it was, so that it can begin again without being built again.
+"""Snapshot and restore a world, so that it can be reused without being rebuilt.
 
-A world is some thousand objects that refer to each other. A checkpoint finds them all and notes
-what each holds: attributes, entries, the variables of closures. To go back is to give each object
-what it held. What has come since is forgotten. That takes a tenth of the time of building a world.
+A world is a graph of a few thousand objects. A checkpoint traverses it and saves every attribute,
+container entry and closure variable. Restoring writes them back in place, which takes a tenth of
+the time of building a world.
 
-What cannot be given back is refused: the place of a generator, or what a type hides in C.
+State that cannot be restored, such as a suspended generator or the fields of a C type, raises
+SnapshotError.
 """
 
 from __future__ import annotations
@@ -29,162 +30,169 @@ from types import (
 )
 from typing import Any, Final, NamedTuple
 
-_UNCHANGING: Final = (
+_STATELESS: Final = (
     *(str, bytes, int, float, NoneType, type, ModuleType, Enum),
-    # Copied and never added to (streams.py).
+    # Only ever copied, never updated (streams.py).
     blake2b,
-    # That numbers go on does not matter: only their order does.
+    # Counters may keep advancing: only the order of their values matters.
     count,
-    # What it has kept is as right after a return.
+    # Cached results remain valid after a restore.
     type(cache(id)),
 )
-"""Where the search ends; and at a frozen model of pydantic: nobody changes a design."""
+"""Types at which the traversal stops. It also stops at frozen pydantic models, such as a design."""
 
-_REFERRING: Final = (tuple, frozenset, MappingProxyType, MethodType, BuiltinFunctionType, partial)
-"""These refer to the same things for ever."""
+_IMMUTABLE_CONTAINERS: Final = (
+    tuple,
+    frozenset,
+    MappingProxyType,
+    MethodType,
+    BuiltinFunctionType,
+    partial,
+)
+"""Types whose references never change."""
 
 _WORD: Final = tuple.__itemsize__
 
 
 class SnapshotError(TypeError):
-    """An object has a state that nobody can give back to it."""
+    """An object has state that cannot be restored."""
 
 
 class Checkpoint:
     """Snapshot of all mutable state reachable from a root object; may raise SnapshotError."""
 
     def __init__(self, root: object) -> None:
-        # What empties each container, what fills it again, and with what.
-        self._empty: list[Callable[[], None]] = []
-        self._fill: list[Callable[[Any], None]] = []
-        self._held: list[object] = []
-        self._variables: list[tuple[CellType, object]] = []
+        # To restore a container, call its clear method, then its fill method with the saved
+        # contents.
+        self._clears: list[Callable[[], None]] = []
+        self._fills: list[Callable[[Any], None]] = []
+        self._saved_contents: list[object] = []
+        self._cells: list[tuple[CellType, object]] = []
         self._slots: dict[Callable[[list[tuple[object, ...]]], None], list[tuple[object, ...]]] = {}
-        known: dict[int, object] = {}
-        found: list[Any] = [root]
-        while found:
-            one = found.pop()
-            # Most that is found is a number or a name.
-            if (note := _NOTING[type(one)]) is not None and id(one) not in known:
-                known[id(one)] = one
-                found += note(self, one)
+        visited: dict[int, object] = {}
+        pending: list[Any] = [root]
+        while pending:
+            obj = pending.pop()
+            # Most objects are numbers or strings.
+            if (save := _SAVERS[type(obj)]) is not None and id(obj) not in visited:
+                visited[id(obj)] = obj
+                pending += save(self, obj)
 
     def restore(self) -> None:
-        """Give all objects what they held."""
-        # Whoever tries thousands of faults spends a quarter of the time here. So as much as can be
-        # is looped over in C.
-        deque(map(call, self._empty), maxlen=0)
-        deque(map(call, self._fill, self._held), maxlen=0)
-        for variable, value in self._variables:
-            variable.cell_contents = value
+        """Restore every object to its saved state."""
+        # A fault search spends a quarter of its time here, so the loops run in C where possible.
+        deque(map(call, self._clears), maxlen=0)
+        deque(map(call, self._fills, self._saved_contents), maxlen=0)
+        for cell, value in self._cells:
+            cell.cell_contents = value
         for write, rows in self._slots.items():
             write(rows)
 
-    # Each of these notes what an object holds, and returns what it refers to.
+    # Each of these methods saves an object's state and returns the objects that it references.
 
-    def _function(self, one: FunctionType) -> Iterable[object]:
-        return (*(one.__closure__ or ()), one.__defaults__, one.__kwdefaults__)
+    def _save_function(self, obj: FunctionType) -> Iterable[object]:
+        return (*(obj.__closure__ or ()), obj.__defaults__, obj.__kwdefaults__)
 
-    def _variable(self, one: CellType) -> Iterable[object]:
+    def _save_cell(self, obj: CellType) -> Iterable[object]:
         try:
-            value = one.cell_contents
+            value = obj.cell_contents
         except ValueError:
             raise SnapshotError("a variable of a closure has no value yet") from None
-        self._variables.append((one, value))
+        self._cells.append((obj, value))
         return (value,)
 
-    def _mapping(self, one: dict[object, object]) -> Iterable[object]:
-        self._contents(one.clear, one.update, one.copy())
-        return (*one, *one.values())
+    def _save_mapping(self, obj: dict[object, object]) -> Iterable[object]:
+        self._save_contents(obj.clear, obj.update, obj.copy())
+        return (*obj, *obj.values())
 
-    def _set(self, one: set[object]) -> Iterable[object]:
-        self._contents(one.clear, one.update, one.copy())
-        return one
+    def _save_set(self, obj: set[object]) -> Iterable[object]:
+        self._save_contents(obj.clear, obj.update, obj.copy())
+        return obj
 
-    def _sequence(self, one: list[object] | deque[object]) -> Iterable[object]:
-        self._contents(one.clear, one.extend, list(one))
-        return one
+    def _save_sequence(self, obj: list[object] | deque[object]) -> Iterable[object]:
+        self._save_contents(obj.clear, obj.extend, list(obj))
+        return obj
 
-    def _contents(
-        self, empty: Callable[[], None], fill: Callable[[Any], None], held: Collection[object]
+    def _save_contents(
+        self, clear: Callable[[], None], fill: Callable[[Any], None], contents: Collection[object]
     ) -> None:
-        self._empty.append(empty)
-        if held:
-            self._fill.append(fill)
-            self._held.append(held)
+        self._clears.append(clear)
+        if contents:
+            self._fills.append(fill)
+            self._saved_contents.append(contents)
 
-    def _frozen(self, one: object) -> Iterable[object]:
-        return gc.get_referents(one)
+    def _save_frozen(self, obj: object) -> Iterable[object]:
+        return gc.get_referents(obj)
 
-    def _attributes(self, one: object) -> Iterable[object]:
-        kind = type(one)
-        slots = _slots(kind)  # type: ignore[arg-type]
+    def _save_attributes(self, obj: object) -> Iterable[object]:
+        cls = type(obj)
+        slots = _slots(cls)  # type: ignore[arg-type]
         try:
-            row, constant = slots.row(one), slots.constant(one)
+            row, constant = slots.row(obj), slots.constant(obj)
         except AttributeError:
-            # A slot that is not set yet is not read before it is set.
-            there = frozenset(name for name in _slot_names(kind) if hasattr(one, name))
-            slots = _slots(kind, there)  # type: ignore[arg-type]
-            row, constant = slots.row(one), slots.constant(one)
+            # Skip unassigned slots: they are always assigned before they are read.
+            assigned = frozenset(name for name in _slot_names(cls) if hasattr(obj, name))
+            slots = _slots(cls, assigned)  # type: ignore[arg-type]
+            row, constant = slots.row(obj), slots.constant(obj)
         if len(row) > 1:
             self._slots.setdefault(slots.write, []).append(row)
-        return (*row[1:], *constant[1:], getattr(one, "__dict__", None))
+        return (*row[1:], *constant[1:], getattr(obj, "__dict__", None))
 
 
-Note = Callable[[Checkpoint, Any], Iterable[object]]
+Saver = Callable[[Checkpoint, Any], Iterable[object]]
 
 
-class _Noting(dict[type, Note | None]):
-    """The function that snapshots objects of a type; None if they have no state."""
+class _SaverCache(dict[type, Saver | None]):
+    """Map from a type to the function that saves its instances, or None if they are stateless."""
 
-    def __missing__(self, kind: type) -> Note | None:
-        self[kind] = _noting(kind)
-        return self[kind]
-
-
-_NOTING: Final = _Noting()
+    def __missing__(self, cls: type) -> Saver | None:
+        self[cls] = _find_saver(cls)
+        return self[cls]
 
 
-def _noting(kind: type) -> Note | None:
-    """Return what notes objects of a type, None if there is nothing to note."""
-    if issubclass(kind, _UNCHANGING) or getattr(kind, "model_config", {}).get("frozen"):
+_SAVERS: Final = _SaverCache()
+
+
+def _find_saver(cls: type) -> Saver | None:
+    """Return the function that saves instances of a type, or None if they are stateless."""
+    if issubclass(cls, _STATELESS) or getattr(cls, "model_config", {}).get("frozen"):
         return None
-    if kind is FunctionType:
-        return Checkpoint._function
-    if kind is CellType:
-        return Checkpoint._variable
-    if issubclass(kind, dict):
-        return Checkpoint._mapping
-    if issubclass(kind, set):
-        return Checkpoint._set
-    if issubclass(kind, list | deque):
-        return Checkpoint._sequence
-    parameters = getattr(kind, "__dataclass_params__", None)
-    if issubclass(kind, _REFERRING) or (parameters is not None and parameters.frozen):
-        return Checkpoint._frozen
-    if _words_explained(kind) < kind.__basicsize__ // _WORD:
-        raise SnapshotError(f"{kind.__module__}.{kind.__qualname__} holds more than attributes")
-    return Checkpoint._attributes
+    if cls is FunctionType:
+        return Checkpoint._save_function
+    if cls is CellType:
+        return Checkpoint._save_cell
+    if issubclass(cls, dict):
+        return Checkpoint._save_mapping
+    if issubclass(cls, set):
+        return Checkpoint._save_set
+    if issubclass(cls, list | deque):
+        return Checkpoint._save_sequence
+    parameters = getattr(cls, "__dataclass_params__", None)
+    if issubclass(cls, _IMMUTABLE_CONTAINERS) or (parameters is not None and parameters.frozen):
+        return Checkpoint._save_frozen
+    if _visible_words(cls) < cls.__basicsize__ // _WORD:
+        raise SnapshotError(f"{cls.__module__}.{cls.__qualname__} has state outside its attributes")
+    return Checkpoint._save_attributes
 
 
-def _words_explained(kind: type) -> int:
-    """How many words an object takes with the attributes that Python shows."""
-    slots = sum(len(vars(base).get("__slots__", ())) for base in kind.__mro__)
+def _visible_words(cls: type) -> int:
+    """Return the size, in words, that an instance's Python-visible attributes account for."""
+    slots = sum(len(vars(base).get("__slots__", ())) for base in cls.__mro__)
     return (
         object.__basicsize__ // _WORD
         + slots
-        + (kind.__dictoffset__ > 0)
-        + (kind.__weakrefoffset__ > 0)
+        + (cls.__dictoffset__ > 0)
+        + (cls.__weakrefoffset__ > 0)
     )
 
 
 class _Slots(NamedTuple):
-    """Accessors for the slots of a type; the first of a row is the object itself.
+    """Accessors for the slots of a type. A row is the object followed by its slot values.
 
     Attributes:
-        row: reads those that may change.
-        constant: reads those that are declared `Final`: set once, when an object is made.
-        write: gives those that may change what rows have.
+        row: reads the mutable slots.
+        constant: reads the slots declared `Final`.
+        write: assigns the mutable slots from a list of rows.
     """
 
     row: Callable[[object], tuple[object, ...]]
@@ -193,33 +201,34 @@ class _Slots(NamedTuple):
 
 
 @cache
-def _slots(kind: type, there: frozenset[str] | None = None) -> _Slots:
-    """The slots of a type, or some of them.
+def _slots(cls: type, assigned: frozenset[str] | None = None) -> _Slots:
+    """Generate accessors for the slots of a type, or only for the ``assigned`` ones.
 
-    Written out, as in `state.py`: a world has ten thousand, and ``setattr`` takes three times as
-    long. One for each type, as Python learns where the attributes of one type are.
+    The code is generated, as in `state.py`, because a world has ten thousand slots and ``setattr``
+    is three times slower. Each type gets its own functions so that the interpreter can specialise
+    them.
     """
-    declared = (vars(base).get("__annotations__", {}) for base in kind.__mro__)
-    notes = {name: str(note) for some in declared for name, note in some.items()}
-    names = [name for name in _slot_names(kind) if there is None or name in there]
-    constant = [name for name in names if notes.get(name, "").startswith("Final")]
-    changing = [name for name in names if name not in constant]
+    declared = (vars(base).get("__annotations__", {}) for base in cls.__mro__)
+    hints = {name: str(hint) for annotations in declared for name, hint in annotations.items()}
+    names = [name for name in _slot_names(cls) if assigned is None or name in assigned]
+    constant = [name for name in names if hints.get(name, "").startswith("Final")]
+    mutable = [name for name in names if name not in constant]
 
-    def listed(some: list[str], before: str) -> str:
-        return ", ".join(["one", *(f"{before}{name}" for name in some)])
+    def join(slots: list[str], prefix: str) -> str:
+        return ", ".join(["obj", *(f"{prefix}{name}" for name in slots)])
 
     namespace: dict[str, Any] = {}
     exec(
-        f"def row(one):\n    return ({listed(changing, 'one.')},)\n"
-        f"def constant(one):\n    return ({listed(constant, 'one.')},)\n"
-        f"def write(rows):\n    for {listed(changing, 'new_')}, in rows:\n        "
-        + ("; ".join(f"one.{name} = new_{name}" for name in changing) or "pass"),
+        f"def row(obj):\n    return ({join(mutable, 'obj.')},)\n"
+        f"def constant(obj):\n    return ({join(constant, 'obj.')},)\n"
+        f"def write(rows):\n    for {join(mutable, 'new_')}, in rows:\n        "
+        + ("; ".join(f"obj.{name} = new_{name}" for name in mutable) or "pass"),
         namespace,
     )
     return _Slots(namespace["row"], namespace["constant"], namespace["write"])
 
 
-def _slot_names(kind: type) -> list[str]:
-    """The slots of a type and of those below it, but for what Python itself has there."""
-    names: list[str] = copyreg._slotnames(kind)  # type: ignore[attr-defined]
+def _slot_names(cls: type) -> list[str]:
+    """Return the slot names of a type and its bases, except ``__dict__`` and ``__weakref__``."""
+    names: list[str] = copyreg._slotnames(cls)  # type: ignore[attr-defined]
     return names

@@ -1,19 +1,17 @@
-"""Control variates: how far the random draws of a run lie from their means.
+"""Control variates: how far the random draws of a run deviate from their means.
 
-A bad year may come from the design or from bad luck. The draws of a run are known, and so are their
-means. Their difference is 0 on average, whatever the models do, so it measures the luck, which can
-then be taken out of the result (``statistics/control_variates.py``).
+A bad year may be caused by the design or by chance. The deviation of the draws from their known
+means measures the chance, so it can be regressed out of the result
+(``statistics/control_variates.py``).
 
-There is one number for each kind of draw, summed over the run:
+Each kind of draw has one variate, summed over the run:
 
-* for a duration (of a fault, of a reaction to a page): the draw less the mean, in seconds. It
-counts
-  when it is drawn, also if the run ends earlier.
-* for arrivals with an exponential law: the number of faults, less the time spent waiting for them
-  over their mean.
+- For a duration, such as a fault or the response to a page: the draw minus the mean, in seconds. It
+  counts when it is drawn, even if the run ends first.
+- For exponential arrivals: the number of faults minus the exposure divided by the MTBF.
 
-How many draws there are depends on the run itself. The mean is exactly 0 all the same, because each
-sum is a martingale (optional stopping).
+The number of draws depends on the run, but each sum is a martingale, so its mean is exactly 0 by
+the optional stopping theorem.
 """
 
 from __future__ import annotations
@@ -25,9 +23,9 @@ from sengu.sim.distributions import Distribution, Exponential, Fixed, Replay
 
 
 class Arrivals:
-    """Faults of one source, against the time for which it waited to strike; times in ns."""
+    """The number of faults of one source and its exposure time, in ns."""
 
-    __slots__ = ("_mean_ns", "_since_ns", "_struck", "_waited_ns", "name")
+    __slots__ = ("_count", "_mean_ns", "_past_exposure_ns", "_since_ns", "name")
 
     name: Final[str]
     _mean_ns: Final[float]
@@ -35,70 +33,80 @@ class Arrivals:
     def __init__(self, name: str, every: Exponential) -> None:
         self.name = name
         self._mean_ns = every.mean_s * 1e9
-        self._struck = 0
-        self._waited_ns = 0
+        self._count = 0
+        self._past_exposure_ns = 0
         self._since_ns: int | None = None
 
     def wait(self, now_ns: int) -> None:
-        """It waits from now on."""
+        """Start accumulating exposure."""
         self._since_ns = now_ns
 
-    def strike(self, now_ns: int) -> None:
-        """It strikes now."""
-        self._waited_ns = self._waited(now_ns)
+    def arrive(self, now_ns: int) -> None:
+        """Count a fault and stop accumulating exposure."""
+        self._past_exposure_ns = self._exposure_ns(now_ns)
         self._since_ns = None
-        self._struck += 1
+        self._count += 1
 
-    def surprise(self, now_ns: int) -> float:
-        """How many more have struck than was to be expected up to now."""
-        return self._struck - self._waited(now_ns) / self._mean_ns
+    def excess(self, now_ns: int) -> float:
+        """Return the number of faults so far minus the expected number."""
+        return self._count - self._exposure_ns(now_ns) / self._mean_ns
 
-    def _waited(self, now_ns: int) -> int:
-        return self._waited_ns + (now_ns - self._since_ns if self._since_ns is not None else 0)
+    def _exposure_ns(self, now_ns: int) -> int:
+        return self._past_exposure_ns + (
+            now_ns - self._since_ns if self._since_ns is not None else 0
+        )
 
 
 class Controls:
-    """The control variates of one run, by the name of what was drawn."""
+    """The control variates of one run, keyed by the name of the draw."""
 
-    __slots__ = ("_arrivals", "_heard", "_sums_s")
+    __slots__ = ("_arrivals", "_listeners", "_sums_s")
 
     def __init__(self) -> None:
         self._sums_s: dict[str, float] = {}
         self._arrivals: list[Arrivals] = []
-        self._heard: list[Callable[[str, Distribution, int], object]] = []
+        self._listeners: list[Callable[[str, Distribution, int], object]] = []
 
-    def listen(self, heard: Callable[[str, Distribution, int], object]) -> None:
-        """Have ``heard(name, law, drawn_ns)`` called for each random duration when it is drawn.
+    def listen(self, listener: Callable[[str, Distribution, int], object]) -> None:
+        """Call ``listener(name, distribution, drawn_ns)`` whenever a random duration is drawn.
 
-        Not for those that are ``foretold``, on which the run depends already.
+        Durations that are ``known_in_advance`` are skipped, because the run already depends on
+        them.
         """
-        self._heard.append(heard)
+        self._listeners.append(listener)
 
-    def drawn(self, name: str, law: Distribution, drawn_ns: int, *, foretold: bool = False) -> None:
-        """Count a duration that was drawn from ``law``; one that is not random is left out.
+    def add_duration(
+        self,
+        name: str,
+        distribution: Distribution,
+        drawn_ns: int,
+        *,
+        known_in_advance: bool = False,
+    ) -> None:
+        """Record a drawn duration. Deterministic distributions are ignored.
 
-        ``foretold``: something in the model depends on it from its beginning on.
+        ``known_in_advance`` means that the model uses the duration as soon as it is drawn.
         """
-        if not isinstance(law, Fixed | Replay):
-            self._sums_s[name] = self._sums_s.get(name, 0.0) + drawn_ns * 1e-9 - law.mean_s
-            for heard in () if foretold else self._heard:
-                heard(name, law, drawn_ns)
+        if not isinstance(distribution, Fixed | Replay):
+            self._sums_s[name] = self._sums_s.get(name, 0.0) + drawn_ns * 1e-9 - distribution.mean_s
+            for listener in () if known_in_advance else self._listeners:
+                listener(name, distribution, drawn_ns)
 
     def arrivals(self, name: str, every: Distribution) -> Arrivals | None:
-        """The count of a new source of faults; None if its distribution has a memory."""
+        """Register a fault source and return its counter, or None if it is not exponential."""
         if not isinstance(every, Exponential):
             return None
-        counted = Arrivals(name, every)
-        self._arrivals.append(counted)
-        return counted
+        counter = Arrivals(name, every)
+        self._arrivals.append(counter)
+        return counter
 
-    def of_durations(self) -> dict[str, float]:
-        """The control variates of durations alone, by name, s."""
+    def duration_values(self) -> dict[str, float]:
+        """Return the control variates of the durations, in seconds, by name."""
         return dict(self._sums_s)
 
     def values(self, now_ns: int) -> dict[str, float]:
-        """All control variates up to now, by name; sources of one name are added up."""
-        found = self.of_durations()
-        for counted in self._arrivals:
-            found[counted.name] = found.get(counted.name, 0.0) + counted.surprise(now_ns)
-        return {name: found[name] for name in sorted(found)}
+        """Return all control variates by name. Sources with the same name are summed."""
+        totals = self.duration_values()
+        for counter in self._arrivals:
+            totals[counter.name] = totals.get(counter.name, 0.0) + counter.excess(now_ns)
+        return {name: totals[name] for name in sorted(totals)}

@@ -1,17 +1,16 @@
-"""The kernel: a SimPy environment with a total order, observable state and three engines.
+"""The kernel: a SimPy environment with totally ordered events and observable state.
 
-The same model runs under three engines:
+A model runs under any of three engines:
 
-* ``naive``: every tick of every ticker is an event. Slow and simple: what the others must agree
-with.
-* ``fast``: a ticker whose guard is false sleeps, and wakes at its next tick once the guard turns
-  true. The trace is the same, event for event.
-* ``audit``: as ``fast``, but after every event each sleeping guard, watch and computed cell is
-  evaluated afresh. A difference raises :class:`AuditError`; a model that breaks a rule of
-  observable state raises :class:`~sengu.sim.state.StateError`.
+- ``naive``: every tick of every ticker is an event. This is the slow reference implementation.
+- ``fast``: a ticker sleeps while its guard is false, and wakes at its next tick once the guard
+  turns true. The trace is identical.
+- ``audit``: like ``fast``, but every sleeping guard, watch and computed cell is re-evaluated after
+  each event. A difference raises :class:`AuditError`, and a misuse of observable state raises
+  :class:`~sengu.sim.state.StateError`.
 
-Simultaneous events are served in the order of the rank of their source, which is a hash of the
-source's path: it depends neither on the engine nor on what else the world contains.
+Simultaneous events run in the order of their source's rank. The rank is a hash of the source's
+path, so it depends neither on the engine nor on the rest of the world.
 """
 
 from __future__ import annotations
@@ -39,82 +38,79 @@ Engine = Literal["fast", "naive", "audit"]
 
 
 class AuditError(AssertionError):
-    """A ticker slept although its next tick would matter: the kernel or a guard is wrong."""
+    """A ticker slept through a tick that mattered, because of a bug in the kernel or a guard."""
 
 
 class Sleeper(Rechecked, Protocol):
-    """A sleeping guard, which the kernel evaluates again after an event changes what it read."""
+    """A ticker or watch, which the kernel re-evaluates when state that it read has changed."""
 
     @property
     def rank(self) -> int:
-        """Its place among simultaneous events."""
+        """The sort key among simultaneous events."""
 
     def respond(self) -> None:
-        """Do what is to be done about the outcome."""
+        """React to the result of the last evaluation."""
 
     def audit(self) -> str | None:
-        """Return a complaint if a fresh evaluation disagrees with the present standing."""
+        """Return an error message if a fresh evaluation disagrees with the cached one."""
 
 
 def do_nothing(*_: object) -> Any:
-    """Replace, by doing nothing, what a retired thing called: that need not stay in memory."""
+    """No-op callback. Retired objects use it to release their references."""
 
 
 @lru_cache(maxsize=2**18)
 def rank_of(path: str) -> int:
-    """Return the place of a source among simultaneous events: 1 .. 2**56, by its path alone.
+    """Return the rank of an event source, a hash of its path from 1 to 2**56.
 
-    0 is below them all: nothing has been served at this instant yet.
+    Rank 0 is reserved to mean that no event has run at the current instant.
     """
     return 1 + int.from_bytes(blake2b(path.encode(), digest_size=7).digest())
 
 
 def validate_until(until: SimTime, now: SimTime) -> SimTime:
-    """Return the end of a run as a number; raises ValueError if it is not later than ``now``."""
+    """Return ``until`` as a number. Raises ValueError unless it is later than ``now``."""
     at = until if isinstance(until, int) else float(until)
     if at <= now:
         raise ValueError(f"until ({at}) must be greater than the current simulation time")
     return at
 
 
-def _whole_ns(time: SimTime) -> int:
-    """Return a time that SimPy's code gave; raises ValueError for a fraction of a nanosecond."""
+def _to_integer_ns(time: SimTime) -> int:
+    """Convert a SimPy time to an integer. Raises ValueError for a fraction of a nanosecond."""
     if time % 1:
         raise ValueError(
-            f"{time} ns: the kernel counts whole nanoseconds. For a clock in seconds take "
+            f"{time} ns: the kernel counts whole nanoseconds. For a clock in seconds, use "
             "sengu.sim.environment.Environment(kernel, path)"
         )
     return int(time)
 
 
 class ScheduledCall:
-    """One scheduled call; ``cancel`` drops it, and is harmless after it has happened.
-
-    ``call`` is None then.
-    """
+    """Handle of a scheduled call. ``call`` is None once it has run or been cancelled."""
 
     __slots__ = ("call",)
 
     call: Callable[[], object] | None
 
     def cancel(self) -> None:
-        """Make the call a no-op."""
+        """Cancel the call. This has no effect if it has already run."""
         self.call = None
 
 
 class Kernel(simpy.Environment):
-    """Time (integer nanoseconds), events, randomness and settling of one run.
+    """The clock, event queue and random streams of one run. Time is in integer nanoseconds.
 
-    SimPy's processes, events and resources work in it, with delays in whole nanoseconds. Code that
-    counts seconds gets an :class:`~sengu.sim.environment.Environment` of its own.
+    SimPy processes, events and resources work directly in the kernel, with delays in nanoseconds.
+    Code that counts in seconds needs an :class:`~sengu.sim.environment.Environment`.
 
-    ``rank_served`` is the highest rank served so far at this instant: a ticker that is woken now
-    still has its turn at this instant only if its own rank is higher.
+    ``rank_served`` is the highest rank that has run at the current instant. A ticker that wakes now
+    can still tick at this instant only if its own rank is higher.
     """
 
-    # Nothing is read more often; SimPy has a property for it.
+    # A plain attribute replaces SimPy's property, because nothing is read more often.
     now: int = 0
-    """Simulated time, ns since the start of the run."""
+    """Simulated time in nanoseconds since the start of the run."""
 
     def __init__(self, *, engine: Engine = "fast", seed: int = 0, replication: int = 0) -> None:
         super().__init__(initial_time=0)
@@ -123,7 +119,7 @@ class Kernel(simpy.Environment):
             enforce_rules()
         self.skips_ticks = engine != "naive"
         self.streams = Streams(seed, replication)
-        # The random stream that belongs to a path (entity, purpose), as Streams.stream has it.
+        # Shortcut: ``kernel.stream(entity, purpose)``.
         self.stream = self.streams.stream
         self.controls = Controls()
         self.events = 0
@@ -135,90 +131,90 @@ class Kernel(simpy.Environment):
         self.sleepers: dict[Sleeper, None] = {}
         self.redraws: list[Callable[[], object]] = []
         self._claimed: dict[int, str] = {}
-        # Models use calls: SimPy's processes take 1.2 to 1.4 times as long, and cannot be cancelled
-        # without an interrupt. An event of SimPy's waits in SimPy's own queue, which knows its
-        # place among its like, and a call here serves it.
+        # Models use plain calls, because SimPy processes are 1.2 to 1.4 times slower and need an
+        # interrupt to be cancelled. SimPy events stay in SimPy's queue, which orders them; a call
+        # in this queue steps it.
         self._calls: list[tuple[int, int, int, ScheduledCall]] = []
-        self._numbers = count()
+        self._sequence = count()
 
     def claim_rank(self, path: str) -> int:
-        """Return the rank of ``path`` for a source of events; every source claims its own once."""
+        """Register an event source and return its rank. Raises ValueError on a hash collision."""
         rank = rank_of(path)
         if self._claimed.setdefault(rank, path) != path:
             raise ValueError(f"{path} and {self._claimed[rank]} have the same rank; rename one")
         return rank
 
     def branch(self, number: int) -> None:
-        """Go on with other random numbers: the same past with another future.
+        """Switch to different random numbers, giving the same past a different future.
 
-        Faults that are to come (``redraws``) are drawn anew, given that they have not come so far.
-        What has begun (how long a present fault lasts) and what is drawn by index (the jitter of
-        ticks) stays as it is. Each future is as likely as any, but two are not independent.
+        Pending faults (``redraws``) are redrawn, conditional on not having occurred yet. Durations
+        already drawn and indexed draws, such as tick jitter, are unchanged. Branches are
+        identically distributed but not independent.
         """
         self.streams.branch(number)
         for redraw in self.redraws:
             redraw()
 
     def call_at(self, at_ns: int, rank: int, call: Callable[[], object]) -> ScheduledCall:
-        """Schedule ``call`` at an absolute time, ns, as the source ``rank``.
+        """Schedule ``call`` at the absolute time ``at_ns``; ``rank`` orders simultaneous calls.
 
         Raises ValueError for a time in the past.
         """
         if at_ns < self.now:
             raise ValueError(f"{at_ns} ns is in the past: it is {self.now} ns")
-        # Without an ``__init__``, which would take as long as the rest of this function.
-        occurrence = ScheduledCall()
-        occurrence.call = call
-        heappush(self._calls, (at_ns, rank, next(self._numbers), occurrence))
-        return occurrence
+        # An ``__init__`` would double the cost of this function.
+        scheduled = ScheduledCall()
+        scheduled.call = call
+        heappush(self._calls, (at_ns, rank, next(self._sequence), scheduled))
+        return scheduled
 
     def schedule(
         self, event: simpy.Event, priority: EventPriority = NORMAL, delay: SimTime = 0
     ) -> None:
-        """Have an event of SimPy's happen ``delay`` ns from now; events and processes call this."""
-        delay_ns = _whole_ns(delay)
+        """Schedule a SimPy event in ``delay`` nanoseconds."""
+        delay_ns = _to_integer_ns(delay)
         self.call_at(self.now + delay_ns, self.claim_rank("simpy"), super().step)
         self._now = self.now
         super().schedule(event, priority, delay_ns)
 
     def run(self, until: SimTime | simpy.Event | None = None) -> Any:
-        """Run as SimPy does: up to a time (ns), until an event has happened, or to the end.
+        """Run until a time in nanoseconds, until an event, or until no events remain.
 
-        Returns the value of the event. Raises ValueError for a time that is not to come.
+        Returns the value of the event. Raises ValueError if the time is not in the future.
         """
         self.settle()
         if until is None or isinstance(until, simpy.Event):
             value = super().run(until)
-            # The event that ended the run left ``step`` before it could settle.
+            # The final event exits ``step`` by an exception, before it settles.
             self.settle()
             return value
-        self.run_until(_whole_ns(validate_until(until, self.now)))
+        self.run_until(_to_integer_ns(validate_until(until, self.now)))
         return None
 
     def peek(self) -> float:
-        """Return when the next call is due, ns; infinity if there is none."""
+        """Return the time of the next call in ns, or infinity if there is none."""
         due_ns = self.next_due_ns()
         return inf if due_ns is None else due_ns
 
     def next_due_ns(self) -> int | None:
-        """Return when the next call is due that has not been cancelled; None if there is none."""
+        """Return the time of the next call that is not cancelled, or None if there is none."""
         while self._calls and self._calls[0][-1].call is None:
             heappop(self._calls)
         return self._calls[0][0] if self._calls else None
 
     def step(self) -> None:
-        """Serve the next call and settle; one that was cancelled is only dropped.
+        """Run the next call and settle. A cancelled call is discarded.
 
-        Raises SimPy's EmptySchedule if there is none.
+        Raises SimPy's EmptySchedule if the queue is empty.
         """
         try:
-            at_ns, rank, _, occurrence = heappop(self._calls)
+            at_ns, rank, _, scheduled = heappop(self._calls)
         except IndexError:
             raise EmptySchedule from None
-        call = occurrence.call
+        call = scheduled.call
         if call is None:
             return
-        occurrence.call = None
+        scheduled.call = None
         self.now = at_ns
         if self.instant != at_ns:
             self.instant, self.rank_served = at_ns, rank
@@ -229,20 +225,20 @@ class Kernel(simpy.Environment):
         self.settle()
 
     def settle(self) -> None:
-        """Check everything again that read what has changed, until nothing changes any more.
+        """Re-evaluate the readers of changed state until nothing changes any more.
 
-        In rounds: first all readings, then all reactions, by rank. A reaction in between would be
-        seen by some readers of its round and not by others, depending on who is cached.
+        Each round first evaluates all readers, then runs their reactions in rank order. If the two
+        were interleaved, the state that a reader saw would depend on caching.
         """
-        unfresh = self.stale_cells
-        while self.unsettled or unfresh:
-            while unfresh:
-                cell = unfresh.pop()
-                if cell.standing and cell.readers:
+        stale = self.stale_cells
+        while self.unsettled or stale:
+            while stale:
+                cell = stale.pop()
+                if cell.status and cell.readers:
                     cell.refresh()
             pending, self.unsettled = self.unsettled, {}
             reacting = recheck(pending)
-            # Readings are pure, so their order does not matter; that of reactions does.
+            # Evaluations are pure, so only the order of the reactions matters.
             if len(reacting) > 1:
                 reacting.sort(key=_by_rank)
             for sleeper in reacting:
@@ -251,7 +247,7 @@ class Kernel(simpy.Environment):
             self._audit()
 
     def run_until(self, at_ns: int) -> None:
-        """Run up to, and not including, the instant ``at_ns``."""
+        """Run all events before ``at_ns``, then advance the clock to it."""
         self.settle()
         calls, step = self._calls, self.step
         while calls and calls[0][0] < at_ns:
@@ -260,9 +256,9 @@ class Kernel(simpy.Environment):
 
     def _audit(self) -> None:
         for sleeper in self.sleepers:
-            complaint = sleeper.audit()
-            if complaint:
-                raise AuditError(f"at {self.now} ns: {complaint}")
+            problem = sleeper.audit()
+            if problem:
+                raise AuditError(f"at {self.now} ns: {problem}")
         for cell in self.cells:
-            if not cell.standing and cell.compute(cell.entity) != cell.value:
-                raise AuditError(f"at {self.now} ns: {cell} holds {cell.value!r}")
+            if not cell.status and cell.compute(cell.entity) != cell.value:
+                raise AuditError(f"at {self.now} ns: {cell} has the stale value {cell.value!r}")

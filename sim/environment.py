@@ -1,8 +1,7 @@
-"""A SimPy environment in the kernel's time, with its clock in seconds.
+"""A SimPy environment that shares the kernel's clock but counts in seconds.
 
-Programs written for SimPy run in it unchanged, beside everything else in the kernel. Their events
-have the times and the order that plain SimPy gives them, as SimPy's own queue keeps them. The
-kernel says when the next one has its turn.
+SimPy programs run in it unchanged, alongside the other models. Their events stay in SimPy's own
+queue, so they keep SimPy's timing and order; the kernel only decides when the next one runs.
 """
 
 from __future__ import annotations
@@ -19,7 +18,7 @@ from sengu.sim.engine import Kernel, validate_until
 
 
 class Environment(simpy.Environment):
-    """SimPy's environment for one program, which has its own place among simultaneous events."""
+    """A SimPy environment for one program; ``path`` ranks it among simultaneous events."""
 
     def __init__(self, kernel: Kernel, path: str) -> None:
         super().__init__()
@@ -28,8 +27,8 @@ class Environment(simpy.Environment):
 
     @property
     def now(self) -> SimTime:
-        """Simulated time, s since the start of the run."""
-        # The kernel's clock also moves between the events of this environment.
+        """Simulated time in seconds since the start of the run."""
+        # The kernel's clock also advances between the events of this environment.
         if from_seconds(self._now) != self.kernel.now:
             self._now = to_seconds(self.kernel.now)
         return self._now
@@ -37,32 +36,32 @@ class Environment(simpy.Environment):
     def schedule(
         self, event: simpy.Event, priority: EventPriority = NORMAL, delay: SimTime = 0
     ) -> None:
-        """Have an event happen ``delay`` seconds from now; after an infinite delay, never."""
+        """Schedule an event in ``delay`` seconds. An infinite delay never elapses."""
         at_s = self.now + delay
         if at_s < inf:
-            # Beyond a few weeks a float is coarser than a nanosecond, and may fall behind.
+            # After a few weeks a float is coarser than a nanosecond and may round into the past.
             at_ns = max(from_seconds(at_s), self.kernel.now)
             self.kernel.call_at(at_ns, self._rank, super().step)
             super().schedule(event, priority, delay)
 
     def peek(self) -> SimTime:
-        """Return when something happens next in the kernel, s; infinity if nothing will."""
+        """Return the time of the kernel's next event in seconds, or infinity if there is none."""
         return min(super().peek(), self.kernel.peek() / NS_PER_S)
 
     def step(self) -> None:
-        """Serve what is next in the kernel; raises SimPy's EmptySchedule if there is nothing."""
+        """Process the kernel's next event. Raises SimPy's EmptySchedule if there is none."""
         self.kernel.step()
 
     def run(self, until: SimTime | simpy.Event | None = None) -> Any:
-        """Run the kernel up to a time (s), until an event has happened, or to the end.
+        """Run the kernel until a time in seconds, until an event, or until no events remain.
 
-        Returns the value of the event. Raises ValueError for a time that is not to come.
+        Returns the value of the event. Raises ValueError if the time is not in the future.
         """
         if until is None or isinstance(until, simpy.Event):
             return self.kernel.run(until)
         at_s = validate_until(until, self.now)
         self.kernel.run_until(from_seconds(at_s))
-        # Ten times 0.1 s is before 1 s, by less than a nanosecond.
+        # Ten steps of 0.1 s end before 1 s, by less than a nanosecond.
         while super().peek() < at_s:
             self.kernel.step()
         self._now = at_s

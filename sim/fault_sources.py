@@ -1,19 +1,18 @@
-"""Random faults: after a random up time, or with a probability at each occasion.
+"""Sources of random faults: after a random up time, or with a probability at each occasion.
 
-``every`` is the distribution of the **up time**: from the end of one fault to the start of the
+``every`` is the distribution of the **up time**, from the end of one fault to the start of the
 next. Field data often give the time from start to start; subtract the time to repair.
 
-A run begins with systems in service, not with new ones. So the first fault comes after the rest of
-a life that has already begun (``first_residual_ns``), as in a renewal process that has been
-going on for ever. That matters: a new unit with Weibull(0.7) lives fails 1.4 times in its first
-mean life, one in service 1.0 times. No fault is in progress at time 0, though.
+Systems are already in service when a run starts, so the first fault occurs after a residual life
+(``first_residual_ns``), as in a stationary renewal process. This matters: with Weibull(0.7) lives,
+a new unit fails 1.4 times during its first mean life, and a unit in service 1.0 times. No fault is
+in progress at time 0.
 
-Some faults come with an event, not by themselves: a boot that overwrites a file, for example. They
-have a probability at each *occasion* instead of a distribution of up times.
+Some faults are caused by an event, such as a boot that overwrites a file. They have a probability
+at each *occasion* instead of an up time.
 
-Draws are keyed by the cause and the target, and by nothing else. So another host, or another order
-of the list, changes nobody's failures, and two designs that share a host see the same failures of
-it.
+Draws are keyed only by cause and target. Adding or reordering hosts changes no other host's faults,
+and two designs that share a host see the same faults on it.
 """
 
 from __future__ import annotations
@@ -29,18 +28,18 @@ from sengu.sim.faults import Effect, Fault, FaultBoard
 from sengu.sim.repair import Crew
 from sengu.sim.streams import Stream
 
-_REDRAWS: Final = 100
-"""How often to draw a life that is longer than the time that has passed. If none is, the life that
-was drawn first stays: it is longer, too."""
+_MAX_REDRAWS: Final = 100
+"""Attempts to redraw a life that exceeds the elapsed time. If all fail, the original draw is used.
+"""
 
 
-def source_path(cause: str, struck: str) -> str:
-    """Return the path of a source: ``struck`` is its one target, or the name of its group."""
-    return f"fault/{cause}/{struck}"
+def source_path(cause: str, target: str) -> str:
+    """Return the path of a fault source; ``target`` is a single target or the name of a group."""
+    return f"fault/{cause}/{target}"
 
 
-class _Course:
-    """Begins and ends the faults of one cause and target; a draw or a crew says when they end."""
+class _Lifecycle:
+    """Start and end of the faults of one cause and target, after a drawn time or a repair."""
 
     __slots__ = (
         "_rank",
@@ -88,83 +87,82 @@ class _Course:
         self.crew = crew
         self._rank = kernel.claim_rank(f"{path}/{self.target}/end")
 
-    def begin(self, over: Callable[[], object]) -> None:
-        """Begin a fault now; ``over`` is called when it has ended.
+    def begin(self, on_end: Callable[[], object]) -> None:
+        """Start a fault now, and call ``on_end`` when it has ended.
 
-        The crew is paged when the fault is noticed, which a dormant one may never be.
+        The crew is paged when the fault is noticed, which may never happen if it is dormant.
         """
         lasts_ns = self._duration_ns()
-        page = None if self.crew is None else partial(self._page, self.crew, over)
-        effect = self.effect.felt(lasts_ns, self.threshold_ns)
+        page = None if self.crew is None else partial(self._page, self.crew, on_end)
+        effect = self.effect.if_longer_than(lasts_ns, self.threshold_ns)
         fault = self.board.begin(self.cause, self.kind, self.target, effect, lasts_ns, page)
         if self.crew is not None:
             return
         if not lasts_ns:
-            self._end(over, fault)
+            self._end(on_end, fault)
         else:
-            end = partial(self._end, over, fault)
+            end = partial(self._end, on_end, fault)
             self.kernel.call_at(self.kernel.now + lasts_ns, self._rank, end)
 
-    def _page(self, crew: Crew, over: Callable[[], object], fault: Fault) -> None:
-        crew.call(self._job, partial(self._end, over, fault))
+    def _page(self, crew: Crew, on_end: Callable[[], object], fault: Fault) -> None:
+        crew.call(self._job_name, partial(self._end, on_end, fault))
 
-    def _end(self, over: Callable[[], object], fault: Fault) -> None:
+    def _end(self, on_end: Callable[[], object], fault: Fault) -> None:
         self.board.end(fault)
-        over()
+        on_end()
 
     @property
     def length(self) -> tuple[Distribution, Stream] | None:
-        """The law of how long a fault lasts, or its repair, and the stream of draws; else None."""
+        """The distribution and stream of the fault's duration or repair time, if it has one."""
         if self.crew is not None:
-            return self.crew.length_of(self._job)
+            return self.crew.length_of(self._job_name)
         if self.lasts is None:
             return None
         return self.lasts, self.kernel.stream(source_path(self.cause, self.target), "lasts")
 
     @property
-    def _job(self) -> str:
+    def _job_name(self) -> str:
         return f"{self.cause}/{self.target}"
 
     def _duration_ns(self) -> int | None:
-        """Return how long the fault will last, ns; None if a crew ends it."""
+        """Draw the duration of the fault in ns, or return None if a crew ends it."""
         if self.crew is not None:
             return None
         length = self.length
         if length is None:
             return 0
-        law, stream = length
-        lasts_ns = law.sample_ns(stream)
-        foretold = self.effect.on_duration is not None or self.threshold_ns > 0
-        self.kernel.controls.drawn(f"lasts/{self.cause}", law, lasts_ns, foretold=foretold)
+        distribution, stream = length
+        lasts_ns = distribution.sample_ns(stream)
+        known_in_advance = self.effect.on_duration is not None or self.threshold_ns > 0
+        self.kernel.controls.add_duration(
+            f"lasts/{self.cause}", distribution, lasts_ns, known_in_advance=known_in_advance
+        )
         return lasts_ns
 
 
 class FaultSource:
-    """Strikes all its members at once, again and again.
+    """A recurring fault that affects all its members at once.
 
-    ``path`` (:func:`source_path`) keys the draws of ``every``; the draws of ``lasts`` are keyed by
-    the cause and the member's own target. With several members (a group with a common cause) each
-    recovers on its own draw, or when the crew has got round to it, and the next up time begins
-    when the last one has recovered.
+    ``path`` (:func:`source_path`) keys the draws of ``every``. The draws of ``lasts`` are keyed by
+    the cause and each member's target, so the members of a common-cause group recover
+    independently. The next up time begins when the last one has recovered.
 
-    How a fault ends: after ``lasts``; or when the ``crew`` has repaired it; with neither it ends
-    at once after beginning (a kill: what follows is the supervisor's business). A crew is paged
-    when the fault begins, or, if it is dormant, when it is noticed.
+    A fault ends after ``lasts``, or when the ``crew`` has repaired it. With neither, it ends
+    immediately, like a kill. The crew is paged when the fault begins or, if it is dormant, when it
+    is noticed. A fault shorter than ``threshold_ns`` is counted but has no effect.
 
-    A fault that is over before ``threshold_ns`` is counted, and does nothing.
+    A ``driven`` source draws no up times and fails only on :meth:`trigger`.
 
-    One that is ``driven`` draws no up times: it strikes when it is told to (:meth:`strike`).
-
-    Raises ValueError for both ``lasts`` and ``crew``, for no member or a target named twice, and
-    for an up time of mean 0, with which the clock would stand still.
+    Raises ValueError if both ``lasts`` and ``crew`` are given, if the targets are empty or
+    repeated, or if the mean up time is 0, which would stop the clock.
     """
 
     __slots__ = (
         "_arrivals",
-        "_courses",
         "_down",
         "_life_ns",
-        "_occurrence",
+        "_lifecycles",
+        "_next_fault",
         "_rank",
         "_since_ns",
         "driven",
@@ -174,7 +172,7 @@ class FaultSource:
     )
 
     _arrivals: Final[Arrivals | None]
-    _courses: Final[tuple[_Course, ...]]
+    _lifecycles: Final[tuple[_Lifecycle, ...]]
     _rank: Final[int]
     every: Final[Distribution]
     kernel: Final[Kernel]
@@ -197,118 +195,116 @@ class FaultSource:
     ) -> None:
         targets = [target for target, _ in members]
         if not targets or len(set(targets)) != len(targets):
-            raise ValueError(f"{path}: needs targets, each once, not {targets}")
+            raise ValueError(f"{path}: needs one or more distinct targets, not {targets}")
         if lasts is not None and crew is not None:
-            raise ValueError(f"{path}: lasts a drawn time or is repaired by a crew, not both")
+            raise ValueError(f"{path}: takes a duration or a repair crew, not both")
         if every.mean_s <= 0:
             raise ValueError(f"{path}: the time between two faults must not be 0")
         self.kernel = kernel
         self.path = path
         self.every = every
         self.driven = driven
-        self._courses = tuple(
-            _Course(kernel, board, path, cause, kind, member, lasts, crew, threshold_ns)
-            # By name, so that the order of a file's list decides nothing (the crew's queue, the
-            # trace).
+        self._lifecycles = tuple(
+            _Lifecycle(kernel, board, path, cause, kind, member, lasts, crew, threshold_ns)
+            # Sorted, so that the order in a file affects neither the crew's queue nor the trace.
             for member in sorted(members, key=lambda member: member[0])
         )
         self._down = 0
         self._rank = kernel.claim_rank(path)
         self._arrivals = None if driven else kernel.controls.arrivals(f"every/{cause}", every)
         if not driven:
-            self._await(every.first_residual_ns)
-            # A replayed trace of lives cannot be drawn again.
+            self._schedule_next(every.first_residual_ns)
+            # A replayed trace cannot be redrawn.
             if not isinstance(every, Replay):
                 kernel.redraws.append(self._redraw)
 
     @property
     def targets(self) -> tuple[str, ...]:
         """The names of its members, ``a01`` or ``redis@a01``."""
-        return tuple(course.target for course in self._courses)
+        return tuple(lifecycle.target for lifecycle in self._lifecycles)
 
     @property
     def cause(self) -> str:
-        """The name of what goes wrong, ``host-crash``."""
-        return self._courses[0].cause
+        """The name of the cause, such as ``host-crash``."""
+        return self._lifecycles[0].cause
 
     @property
     def length(self) -> tuple[Distribution, Stream] | None:
-        """The law of how long a fault of its first member lasts, or its repair, and its stream.
+        """The distribution and stream of the first member's fault duration or repair time.
 
-        None for a fault that is over at once, such as a kill.
+        None for an instantaneous fault, such as a kill.
         """
-        return self._courses[0].length
+        return self._lifecycles[0].length
 
     @property
     def drawn_length(self) -> tuple[Distribution, Stream] | None:
-        """The same if it differs from fault to fault."""
+        """Like ``length``, but None if the duration is deterministic."""
         length = self.length
         return None if length is None or isinstance(length[0], Fixed | Replay) else length
 
     @property
-    def standing(self) -> bool:
-        """Whether a member is struck now; none is struck again before all have recovered."""
+    def is_active(self) -> bool:
+        """Whether any member is faulty. No new fault begins until all have recovered."""
         return self._down > 0
 
     def trigger(self) -> None:
-        """Strike all members now; does nothing while one of them is struck."""
-        if self.standing:
+        """Start a fault on all members now, unless one is in progress."""
+        if self.is_active:
             return
-        self._down = len(self._courses)
-        for course in self._courses:
-            course.begin(self._recovered)
+        self._down = len(self._lifecycles)
+        for lifecycle in self._lifecycles:
+            lifecycle.begin(self._on_recovered)
 
     def disable_random_arrivals(self) -> None:
-        """Draw no up times from now on; what stands goes on to its end."""
-        if not self.driven and not self.standing:
-            self._occurrence.cancel()
+        """Stop drawing up times. A fault in progress runs to its end."""
+        if not self.driven and not self.is_active:
+            self._next_fault.cancel()
         self.driven = True
 
-    def _await(self, life_ns: Callable[[Stream], int]) -> None:
+    def _schedule_next(self, life_ns: Callable[[Stream], int]) -> None:
         if self._arrivals is not None:
             self._arrivals.wait(self.kernel.now)
         self._life_ns, self._since_ns = life_ns, self.kernel.now
-        self._strike_after(life_ns(self.kernel.stream(self.path, "every")))
+        self._schedule_after(life_ns(self.kernel.stream(self.path, "every")))
 
-    def _strike_after(self, life_ns: int) -> None:
+    def _schedule_after(self, life_ns: int) -> None:
         at_ns = self._since_ns + life_ns
-        self._occurrence: ScheduledCall = self.kernel.call_at(at_ns, self._rank, self._strike)
+        self._next_fault: ScheduledCall = self.kernel.call_at(at_ns, self._rank, self._on_due)
 
     def _redraw(self) -> None:
-        """Draw anew when to strike, given that it has not happened so far."""
-        if self.standing:
+        """Redraw the time of the next fault, conditional on its not having occurred yet."""
+        if self.is_active:
             return
-        passed_ns = self.kernel.now - self._since_ns
+        elapsed_ns = self.kernel.now - self._since_ns
         stream = self.kernel.stream(self.path, "every")
-        lives_ns = (self._life_ns(stream) for _ in range(_REDRAWS))
-        life_ns = next((one for one in lives_ns if one > passed_ns), None)
+        lives_ns = (self._life_ns(stream) for _ in range(_MAX_REDRAWS))
+        life_ns = next((drawn_ns for drawn_ns in lives_ns if drawn_ns > elapsed_ns), None)
         if life_ns is not None:
-            self._occurrence.cancel()
-            self._strike_after(life_ns)
+            self._next_fault.cancel()
+            self._schedule_after(life_ns)
 
-    def _strike(self) -> None:
+    def _on_due(self) -> None:
         if self._arrivals is not None:
-            self._arrivals.strike(self.kernel.now)
+            self._arrivals.arrive(self.kernel.now)
         self.trigger()
 
-    def _recovered(self) -> None:
+    def _on_recovered(self) -> None:
         self._down -= 1
         if not self._down and not self.driven:
-            self._await(self.every.sample_ns)
+            self._schedule_next(self.every.sample_ns)
 
 
 class OccasionalSource:
-    """Strikes one target with probability ``p_trigger`` at each :meth:`occasion`.
+    """A fault that affects one target with probability ``p_trigger`` at each :meth:`occasion`.
 
-    An occasion during a fault adds none, but is counted: the draws are keyed by the number of the
-    occasion, so that the length of a fault changes nothing at later ones. Faults end as those of
-    :class:`FaultSource` do.
+    An occasion during a fault is counted but starts no second fault. Draws are indexed by occasion,
+    so the duration of one fault does not affect later ones. Faults end as in :class:`FaultSource`.
 
-    Raises ValueError unless exactly one of ``lasts`` and ``crew`` is there, and for a probability
-    outside 0 to 1.
+    Raises ValueError unless exactly one of ``lasts`` and ``crew`` is given, or if the probability
+    is outside 0 to 1.
     """
 
-    __slots__ = ("_course", "_occasions", "_rank", "_standing", "kernel", "p_trigger", "path")
+    __slots__ = ("_is_active", "_lifecycle", "_occasions", "_rank", "kernel", "p_trigger", "path")
 
     def __init__(
         self,
@@ -323,32 +319,32 @@ class OccasionalSource:
         crew: Crew | None = None,
     ) -> None:
         if (lasts is None) == (crew is None):
-            raise ValueError(f"{path}: either lasts a drawn time or is repaired by a crew")
+            raise ValueError(f"{path}: needs either a duration or a repair crew")
         if not 0 <= p_trigger <= 1:
             raise ValueError(f"{path}: a probability is between 0 and 1, not {p_trigger:g}")
         self.kernel = kernel
         self.path = path
         self.p_trigger = p_trigger
-        self._course = _Course(kernel, board, path, cause, kind, member, lasts, crew)
+        self._lifecycle = _Lifecycle(kernel, board, path, cause, kind, member, lasts, crew)
         self._rank = kernel.claim_rank(path)
         self._occasions = 0
-        self._standing = False
+        self._is_active = False
 
     def occasion(self) -> None:
-        """Draw whether the target is struck now.
+        """Draw whether the fault occurs now.
 
-        It is struck in an event of its own at this instant, because whoever tells of the occasion
-        (a host that is booting) may be in the middle of it.
+        The fault starts in a separate event at this instant, because the caller, such as a booting
+        host, may be in the middle of a state change.
         """
         self._occasions += 1
         draw = self.kernel.stream(self.path, "occasion").uniform_at(self._occasions)
         if draw < self.p_trigger:
-            self.kernel.call_at(self.kernel.now, self._rank, self._strike)
+            self.kernel.call_at(self.kernel.now, self._rank, self._on_due)
 
-    def _strike(self) -> None:
-        if not self._standing:
-            self._standing = True
-            self._course.begin(self._recovered)
+    def _on_due(self) -> None:
+        if not self._is_active:
+            self._is_active = True
+            self._lifecycle.begin(self._on_recovered)
 
-    def _recovered(self) -> None:
-        self._standing = False
+    def _on_recovered(self) -> None:
+        self._is_active = False

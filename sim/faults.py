@@ -1,15 +1,15 @@
-"""The list of faults in progress: which, by which cause, since when.
+"""The registry of faults in progress.
 
-Every fault begins and ends here, whether a distribution drew it
-(:class:`sengu.sim.fault_sources.FaultSource`) or a script ordered it (:class:`ScriptedFault`). So
-the trace, the record of incidents and the models see one kind of fault.
+Every fault begins and ends here, whether it is random
+(:class:`sengu.sim.fault_sources.FaultSource`) or scripted (:class:`ScriptedFault`). The trace, the
+incident records and the models therefore treat both alike.
 
-What a fault does to a process or a path is an :class:`Effect`, which the models supply
-(``models/assembly/faults/kinds.py``). In the trace a cause stands before its consequences: the
-beginning is traced before the effect is done, the end before it is undone.
+The models supply each fault's :class:`Effect` (``models/assembly/faults/kinds.py``). A fault's
+start and end are traced before the effect is applied or undone, so causes precede their
+consequences in the trace.
 
-A fault may be *dormant*: nothing shows until its target is used, such as a replica that does not
-work. It is traced when it begins. For listeners and for repair it begins when it is noticed.
+A *dormant* fault, such as a broken replica, stays hidden until its target is used. It is traced
+when it begins, but listeners and repair crews learn of it only when it is noticed.
 """
 
 from __future__ import annotations
@@ -23,14 +23,14 @@ from sengu.sim.state import Entity, hidden, state
 from sengu.sim.trace import Trace
 
 SCRIPT: Final = "script"
-"""The cause of a fault that was ordered, not drawn."""
+"""The cause of a scripted fault."""
 
 
 class Fault(NamedTuple):
-    """One thing going wrong.
+    """An occurrence of a fault.
 
-    ``number`` counts from 1 in the order of beginning; ``cause`` is its name in the profile, or
-    ``script``; ``target`` is the text that names what is struck (``a01``, ``redis@a01``).
+    ``number`` counts from 1 in order of occurrence. ``cause`` is its name in the profile, or
+    ``script``. ``target`` names the affected component, such as ``a01`` or ``redis@a01``.
     """
 
     number: int
@@ -42,13 +42,15 @@ class Fault(NamedTuple):
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Effect:
-    """The effect of a fault: ``begin`` applies it, ``end`` undoes it.
+    """The effect of a fault: ``begin`` applies it and ``end`` undoes it.
 
-    An effect may strike again after its end, but not twice at once: it belongs to one source.
-    ``on_duration`` is for the few effects that depend on how long the fault will last (a stalled
-    disk); it is called just before ``begin`` with that time in ns, or None if nobody knows yet (a
-    crew will end it, or nobody). With ``await_notice`` the fault is dormant: this is called just
-    after ``begin`` with what is to be called, once, when somebody notices (now, if already so).
+    An effect belongs to one source. It can be applied repeatedly, but not twice at the same time.
+
+    ``on_duration`` is for effects that depend on the fault's duration, such as a stalled disk. It
+    is called just before ``begin`` with the duration in ns, or None if that is unknown.
+
+    ``await_notice`` makes the fault dormant. It is called just after ``begin`` with a callback,
+    which it must call once when the fault is noticed, possibly immediately.
     """
 
     begin: Callable[[], object]
@@ -56,7 +58,7 @@ class Effect:
     on_duration: Callable[[int | None], object] | None = None
     await_notice: Callable[[Callable[[], object]], object] | None = None
 
-    def felt(self, lasts_ns: int | None, threshold_ns: int) -> Effect:
+    def if_longer_than(self, lasts_ns: int | None, threshold_ns: int) -> Effect:
         """Return this effect, or a no-op if the fault is shorter than ``threshold_ns``."""
         return (
             self if lasts_ns is None or lasts_ns >= threshold_ns else Effect(do_nothing, do_nothing)
@@ -64,16 +66,16 @@ class Effect:
 
 
 Listener = Callable[[Fault, bool], object]
-"""Called with a fault and whether it has begun (True) or ended (False).
+"""Callback that receives a fault and whether it began (True) or ended (False).
 
-A dormant fault begins for listeners when it is noticed; one that nobody noticed never did.
+A dormant fault is reported when it is noticed, and not at all if it never is.
 """
 
 
 class ScriptedFault(NamedTuple):
-    """One ordered fault: begins at ``at_ns`` and lasts ``lasts_ns``.
+    """A scripted fault that begins at ``at_ns`` and lasts ``lasts_ns``.
 
-    ``lasts_ns`` 0 ends at once after beginning (a kill); None never ends.
+    A duration of 0 is instantaneous, like a kill. None means that it never ends.
     """
 
     kind: str
@@ -83,12 +85,12 @@ class ScriptedFault(NamedTuple):
 
 
 class FaultBoard(Entity):
-    """All faults of a run; ``active`` is how many there are now, not counting dormant ones."""
+    """The faults of a run; ``active`` counts those in progress, excluding dormant ones."""
 
     trace: Final[Trace]
     active: int = state(0)
     numbered: int = hidden(0)
-    standing: tuple[tuple[Fault, Effect], ...] = hidden(())
+    in_progress: tuple[tuple[Fault, Effect], ...] = hidden(())
     dormant: frozenset[int] = hidden(frozenset())
     listeners: tuple[Listener, ...] = hidden(())
 
@@ -98,12 +100,13 @@ class FaultBoard(Entity):
 
     @property
     def faults(self) -> tuple[Fault, ...]:
-        """The faults that have begun and not ended, in the order of beginning."""
-        return tuple(fault for fault, _ in self.standing)
+        """The faults in progress, oldest first."""
+        return tuple(fault for fault, _ in self.in_progress)
 
     def listen(self, listener: Listener) -> None:
-        """Call ``listener(fault, began)`` at every beginning and end, before the effect; for a
-        dormant fault, when it is noticed.
+        """Call ``listener(fault, began)`` just before each effect is applied or undone.
+
+        The start of a dormant fault is reported when it is noticed.
         """
         self.listeners = (*self.listeners, listener)
 
@@ -114,38 +117,38 @@ class FaultBoard(Entity):
         target: str,
         effect: Effect,
         lasts_ns: int | None = None,
-        noticed: Callable[[Fault], object] | None = None,
+        on_noticed: Callable[[Fault], object] | None = None,
     ) -> Fault:
-        """Begin a fault now and return it; ``lasts_ns`` is how long it will last, if known.
+        """Start a fault now and return it; ``lasts_ns`` is its duration, if known.
 
-        ``noticed(fault)`` is called when somebody learns of it: now, unless it is dormant.
-        Raises ValueError if this very effect is at work already.
+        ``on_noticed(fault)`` is called immediately, or later if the fault is dormant. Raises
+        ValueError if this effect is already applied.
         """
-        if any(effect is other for _, other in self.standing):
-            raise ValueError(f"the effect of {kind} {target} ({cause}) is at work already")
+        if any(effect is other for _, other in self.in_progress):
+            raise ValueError(f"the effect of {kind} {target} ({cause}) is already applied")
         self.numbered += 1
         fault = Fault(self.numbered, cause, kind, target, self.kernel.now)
-        self.standing = (*self.standing, (fault, effect))
+        self.in_progress = (*self.in_progress, (fault, effect))
         self._record("fault-begin", fault)
         if effect.await_notice is None:
-            self._show(fault)
+            self._activate(fault)
         else:
             self.dormant |= {fault.number}
         if effect.on_duration is not None:
             effect.on_duration(lasts_ns)
         effect.begin()
         if effect.await_notice is not None:
-            effect.await_notice(lambda: self._notice(fault, noticed))
-        elif noticed is not None:
-            noticed(fault)
+            effect.await_notice(lambda: self._notice(fault, on_noticed))
+        elif on_noticed is not None:
+            on_noticed(fault)
         return fault
 
     def end(self, fault: Fault) -> None:
-        """End ``fault`` now; raises ValueError if it is not standing."""
-        effect = next((effect for other, effect in self.standing if other == fault), None)
+        """End ``fault`` now. Raises ValueError if it is not in progress."""
+        effect = next((effect for other, effect in self.in_progress if other == fault), None)
         if effect is None:
-            raise ValueError(f"{fault} is not standing: it has ended, or is another board's")
-        self.standing = tuple(pair for pair in self.standing if pair[0] != fault)
+            raise ValueError(f"{fault} is not in progress on this board")
+        self.in_progress = tuple(pair for pair in self.in_progress if pair[0] != fault)
         self._record("fault-end", fault)
         if fault.number in self.dormant:
             self.dormant -= {fault.number}
@@ -154,33 +157,37 @@ class FaultBoard(Entity):
             self._notify(fault, began=False)
         effect.end()
 
-    def script(self, order: ScriptedFault, effect: Effect) -> None:
-        """Schedule an ordered fault; raises ValueError if it would begin before now."""
-        if order.at_ns < self.kernel.now:
-            raise ValueError(f"{order.kind} {order.target} at {order.at_ns} ns is in the past")
-        name = f"{self.path}/{SCRIPT}/{order.kind}/{order.target}/{order.at_ns}"
+    def script(self, scripted: ScriptedFault, effect: Effect) -> None:
+        """Schedule a scripted fault. Raises ValueError if its start is in the past."""
+        if scripted.at_ns < self.kernel.now:
+            raise ValueError(
+                f"{scripted.kind} {scripted.target} at {scripted.at_ns} ns is in the past"
+            )
+        name = f"{self.path}/{SCRIPT}/{scripted.kind}/{scripted.target}/{scripted.at_ns}"
         rank = self.kernel.claim_rank(name)
 
-        def strike() -> None:
-            fault = self.begin(SCRIPT, order.kind, order.target, effect, order.lasts_ns)
-            if order.lasts_ns == 0:
+        def start() -> None:
+            fault = self.begin(SCRIPT, scripted.kind, scripted.target, effect, scripted.lasts_ns)
+            if scripted.lasts_ns == 0:
                 self.end(fault)
-            elif order.lasts_ns is not None:
-                self.kernel.call_at(order.at_ns + order.lasts_ns, rank, lambda: self.end(fault))
+            elif scripted.lasts_ns is not None:
+                self.kernel.call_at(
+                    scripted.at_ns + scripted.lasts_ns, rank, lambda: self.end(fault)
+                )
 
-        self.kernel.call_at(order.at_ns, rank, strike)
+        self.kernel.call_at(scripted.at_ns, rank, start)
 
-    def _notice(self, fault: Fault, noticed: Callable[[Fault], object] | None) -> None:
-        """A dormant fault has been noticed (no effect if it has ended meanwhile)."""
+    def _notice(self, fault: Fault, on_noticed: Callable[[Fault], object] | None) -> None:
+        """Activate a dormant fault that has been noticed, unless it has already ended."""
         if fault.number not in self.dormant:
             return
         self.dormant -= {fault.number}
         self._record("fault-noticed", fault)
-        self._show(fault)
-        if noticed is not None:
-            noticed(fault)
+        self._activate(fault)
+        if on_noticed is not None:
+            on_noticed(fault)
 
-    def _show(self, fault: Fault) -> None:
+    def _activate(self, fault: Fault) -> None:
         self.active += 1
         self._notify(fault, began=True)
 

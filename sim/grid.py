@@ -1,7 +1,7 @@
-"""Tick schedules of periodic loops; any tick can be computed directly from the time.
+"""Tick schedules of periodic loops, in which any tick can be computed directly from the time.
 
-A ticker may sleep through a million ticks. So a grid is never ``previous + period + noise``: it has
-a phase and a period, and jitter is drawn by the number of the tick, not carried from tick to tick.
+A ticker may sleep through a million ticks, so a grid cannot be defined as ``previous + period +
+noise``. It has a phase and a period, and its jitter is drawn by tick index.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from sengu.sim.streams import Stream
 
 
 class Grid(Protocol):
-    """The ticks of one ticker; times in ns."""
+    """The tick schedule of a ticker, in ns."""
 
     def after(self, at_ns: int) -> int:
         """Return the first tick strictly after ``at_ns``."""
@@ -44,58 +44,57 @@ class Regular:
 
     def after(self, at_ns: int) -> int:
         """Return the first tick strictly after ``at_ns``, in ns."""
-        # k >= 0, or a tick before the first phase would be invented.
-        turns = (at_ns - self.phase_ns) // self.period_ns + 1
-        return self.phase_ns + (turns if turns > 0 else 0) * self.period_ns
+        # Clamp k at 0: there are no ticks before the phase.
+        periods = (at_ns - self.phase_ns) // self.period_ns + 1
+        return self.phase_ns + (periods if periods > 0 else 0) * self.period_ns
 
     def until(self, at_ns: int) -> int | None:
         """Return the last tick at or before ``at_ns``, in ns; None before the first."""
-        turns = (at_ns - self.phase_ns) // self.period_ns
-        return None if turns < 0 else self.phase_ns + turns * self.period_ns
+        periods = (at_ns - self.phase_ns) // self.period_ns
+        return None if periods < 0 else self.phase_ns + periods * self.period_ns
 
 
 class Growing:
-    """Ticks whose gaps grow by a factor, from ``first_ns`` to ``longest_ns``, and then stay.
+    """Exponential backoff: gaps grow from ``first_ns`` to ``longest_ns`` and then stay constant.
 
-    For a program that backs off. ``growth`` exceeds 1. No gap is shorter than ``least_ns``.
+    ``growth`` must exceed 1. No gap is shorter than ``min_gap_ns``.
     """
 
     __slots__ = ("rest", "ticks")
 
     def __init__(
-        self, phase_ns: int, first_ns: int, growth: float, longest_ns: int, least_ns: int = 0
+        self, phase_ns: int, first_ns: int, growth: float, longest_ns: int, min_gap_ns: int = 0
     ) -> None:
         if first_ns <= 0 or growth <= 1.0:
-            raise ValueError(f"gaps grow from above 0 ns by more than 1, got {first_ns}, {growth}")
+            raise ValueError(f"need first_ns > 0 and growth > 1, got {first_ns}, {growth}")
         gaps_ns, gap_ns = [], float(first_ns)
         while gap_ns < longest_ns:
-            gaps_ns.append(max(int(gap_ns), least_ns))
+            gaps_ns.append(max(int(gap_ns), min_gap_ns))
             gap_ns *= growth
         self.ticks = list(accumulate(gaps_ns, initial=phase_ns))
-        self.rest = Regular(self.ticks[-1], max(longest_ns, least_ns))
+        self.rest = Regular(self.ticks[-1], max(longest_ns, min_gap_ns))
 
     def after(self, at_ns: int) -> int:
         """Return the first tick strictly after ``at_ns``, in ns."""
-        place = bisect_right(self.ticks, at_ns)
-        return self.ticks[place] if place < len(self.ticks) else self.rest.after(at_ns)
+        index = bisect_right(self.ticks, at_ns)
+        return self.ticks[index] if index < len(self.ticks) else self.rest.after(at_ns)
 
     def until(self, at_ns: int) -> int | None:
         """Return the last tick at or before ``at_ns``, in ns; None before the first."""
-        place = bisect_right(self.ticks, at_ns)
-        return self.ticks[place - 1] if 0 < place < len(self.ticks) else self.rest.until(at_ns)
+        index = bisect_right(self.ticks, at_ns)
+        return self.ticks[index - 1] if 0 < index < len(self.ticks) else self.rest.until(at_ns)
 
 
-# Several loops of one program ask about nearly the same time, in no particular order.
-_BLOCKS_KEPT = 64
+# The loops of one program query nearby times, in no particular order.
+_CACHED_BLOCKS = 64
 
 
 class Shuffled:
-    """Ticks whose gaps are the given ones, in blocks, each block in an order of its own.
+    """Ticks in blocks, each of which uses the given gaps in a random order.
 
-    Block b starts at ``phase_ns + b * sum(gaps_ns)`` and takes every gap once, in the order
-    that the stream has for b. The gaps have exactly the given frequencies and mean. Neighbours are
-    slightly anticorrelated, as no gap is repeated within its block. For a program that draws its
-    next period anew at every tick.
+    This models a program that draws a new period at every tick. Block b starts at ``phase_ns + b *
+    sum(gaps_ns)`` and uses every gap once, so the frequencies and the mean are exact. Neighbouring
+    gaps are slightly anticorrelated.
     """
 
     __slots__ = ("_recent", "gaps_ns", "longest_ns", "phase_ns", "span_ns", "stream")
@@ -112,10 +111,10 @@ class Shuffled:
         ticks = self._recent.get(block)
         if ticks is None:
             gaps = self.stream.shuffled_at(block, self.gaps_ns)
-            # The last gap leads to the next block.
+            # The last gap ends at the first tick of the next block.
             gaps.pop()
             ticks = list(accumulate(gaps, initial=self.phase_ns + block * self.span_ns))
-            if len(self._recent) >= _BLOCKS_KEPT:
+            if len(self._recent) >= _CACHED_BLOCKS:
                 self._recent.clear()
             self._recent[block] = ticks
         return ticks
@@ -126,8 +125,8 @@ class Shuffled:
         if block < 0:
             return self.phase_ns
         ticks = self._ticks_of(block)
-        place = bisect_right(ticks, at_ns)
-        return ticks[place] if place < len(ticks) else ticks[0] + self.span_ns
+        index = bisect_right(ticks, at_ns)
+        return ticks[index] if index < len(ticks) else ticks[0] + self.span_ns
 
     def until(self, at_ns: int) -> int | None:
         """Return the last tick at or before ``at_ns``, in ns; None before the first."""
@@ -139,14 +138,13 @@ class Shuffled:
 
 
 Ticks = Regular | Shuffled
-"""The ticks of a program's own timer: those of its loops fall on some of them."""
+"""The ticks of a program's base timer. Its periodic tasks run on a subset of them."""
 
 
 class Paired:
-    """Ticks at renewal gaps U(low, high), drawn in pairs that add up to low + high.
+    """Ticks with gaps from U(low, high), drawn in antithetic pairs that sum to low + high.
 
-    The marginal distribution of every gap is exactly uniform; the second gap of a pair is the first
-    one's mirror image, so that pairs have a fixed length and any tick can be computed directly.
+    Each gap is exactly uniform. Pairs have a fixed length, so any tick can be computed directly.
     """
 
     __slots__ = ("high_ns", "low_ns", "phase_ns", "stream")
@@ -185,10 +183,10 @@ class Paired:
 
 
 class RoundedUp:
-    """The ticks of ``coarse``, each put off to the next tick of ``fine`` (at it, or after it).
+    """The ticks of ``coarse``, each rounded up to a tick of ``fine``.
 
-    For work that falls due every so often in a program that looks only when its timer ticks. The
-    gaps of ``coarse`` must exceed those of ``fine``.
+    This models a periodic task in a program that checks for due tasks on its base timer. The gaps
+    of ``coarse`` must exceed those of ``fine``.
     """
 
     __slots__ = ("coarse", "fine")
@@ -203,7 +201,7 @@ class RoundedUp:
     def after(self, at_ns: int) -> int:
         """Return the first tick strictly after ``at_ns``, in ns."""
         fine, due = self.fine, self.coarse.until(at_ns)
-        # If it was due long ago, its tick is in the past.
+        # The previous coarse tick may round up to a time that is still in the future.
         if due is not None and (at_ns - due < fine.longest_ns or at_ns < fine.phase_ns):
             tick = fine.after(due - 1)
             if tick > at_ns:
@@ -223,18 +221,18 @@ class RoundedUp:
 
 
 class Stepped:
-    """Several ticks a period: ``phase_ns + k * period_ns + offset`` for each of the offsets.
+    """Several ticks per period, at ``phase_ns + k * period_ns + offset`` for each offset.
 
-    For a loop of several steps that always take the same time. The offsets begin with 0, rise, and
-    stay below the period; ``step_at`` tells which of them a tick is.
+    This models a loop whose steps take constant times. The offsets start at 0, increase and stay
+    below the period. ``step_at`` returns the index of a tick's offset.
     """
 
     __slots__ = ("offsets_ns", "period_ns", "phase_ns")
 
     def __init__(self, phase_ns: int, offsets_ns: tuple[int, ...], period_ns: int) -> None:
-        rising = all(one < other for one, other in pairwise((*offsets_ns, period_ns)))
-        if not offsets_ns or offsets_ns[0] != 0 or not rising:
-            raise ValueError(f"offsets rise from 0 to below {period_ns} ns, got {offsets_ns}")
+        increasing = all(earlier < later for earlier, later in pairwise((*offsets_ns, period_ns)))
+        if not offsets_ns or offsets_ns[0] != 0 or not increasing:
+            raise ValueError(f"offsets must rise from 0 to below {period_ns} ns, got {offsets_ns}")
         self.phase_ns = phase_ns
         self.offsets_ns = offsets_ns
         self.period_ns = period_ns
@@ -243,24 +241,24 @@ class Stepped:
         """Return the first tick strictly after ``at_ns``, in ns."""
         if at_ns < self.phase_ns:
             return self.phase_ns
-        turns, into_ns = divmod(at_ns - self.phase_ns, self.period_ns)
-        start_ns = self.phase_ns + turns * self.period_ns
-        place = bisect_right(self.offsets_ns, into_ns)
-        if place == len(self.offsets_ns):
+        periods, offset_ns = divmod(at_ns - self.phase_ns, self.period_ns)
+        start_ns = self.phase_ns + periods * self.period_ns
+        index = bisect_right(self.offsets_ns, offset_ns)
+        if index == len(self.offsets_ns):
             return start_ns + self.period_ns
-        return start_ns + self.offsets_ns[place]
+        return start_ns + self.offsets_ns[index]
 
     def until(self, at_ns: int) -> int | None:
         """Return the last tick at or before ``at_ns``, in ns; None before the first."""
         if at_ns < self.phase_ns:
             return None
-        into_ns = (at_ns - self.phase_ns) % self.period_ns
-        return at_ns - into_ns + self.offsets_ns[self.step_at(at_ns)]
+        offset_ns = (at_ns - self.phase_ns) % self.period_ns
+        return at_ns - offset_ns + self.offsets_ns[self.step_at(at_ns)]
 
     def step_at(self, at_ns: int) -> int:
-        """Return the number (0 for offset 0) of the last tick at or before ``at_ns``.
+        """Return the step index of the last tick at or before ``at_ns``.
 
-        Before the first tick it is the last step of the period, as if the loop had run before.
+        Before the first tick, the schedule is extended backwards periodically.
         """
-        into_ns = (at_ns - self.phase_ns) % self.period_ns
-        return bisect_right(self.offsets_ns, into_ns) - 1
+        offset_ns = (at_ns - self.phase_ns) % self.period_ns
+        return bisect_right(self.offsets_ns, offset_ns) - 1

@@ -1,6 +1,6 @@
-"""Meters: how long a condition held, and the time integral of a quantity, between changes.
+"""Meters of the time spent in each state, and of time integrals.
 
-Nothing is sampled: a meter is a watch, and adds up when its reading changes, to the nanosecond.
+Meters do not sample. Each is a watch that accumulates when its value changes, so it is exact.
 """
 
 from __future__ import annotations
@@ -15,13 +15,13 @@ Label = TypeVar("Label")
 
 
 class StateMeter(Generic[Label]):
-    """Meter of the time that ``read()`` spends at each of its values, ns.
+    """The time, in ns, that ``read()`` spends at each of its values.
 
-    ``listen`` hears every finished interval as (value, start ns, end ns); call :meth:`close` at
-    the end of a run to finish the last one.
+    Listeners receive each completed interval. Call :meth:`close` at the end of a run to complete
+    the last one.
     """
 
-    __slots__ = ("_heard", "_watch", "kernel", "since_ns", "totals_ns", "value")
+    __slots__ = ("_listeners", "_watch", "kernel", "since_ns", "totals_ns", "value")
 
     def __init__(
         self, kernel: Kernel, path: str, read: Callable[[], Label], initial: Label
@@ -30,35 +30,35 @@ class StateMeter(Generic[Label]):
         self.value = initial
         self.since_ns = kernel.now
         self.totals_ns: dict[Label, int] = {}
-        self._heard: list[Callable[[Label, int, int], object]] = []
-        self._watch = Watch(kernel, path, read, self._changed, initial)
+        self._listeners: list[Callable[[Label, int, int], object]] = []
+        self._watch = Watch(kernel, path, read, self._on_change, initial)
 
-    def listen(self, heard: Callable[[Label, int, int], object]) -> None:
-        """Have ``heard(value, start_ns, end_ns)`` called for each interval."""
-        self._heard.append(heard)
+    def listen(self, listener: Callable[[Label, int, int], object]) -> None:
+        """Call ``listener(value, start_ns, end_ns)`` for each completed interval."""
+        self._listeners.append(listener)
 
     def keep(self) -> list[tuple[Label, int, int]]:
-        """Return a list that gets each interval as (value, start ns, end ns)."""
-        kept: list[tuple[Label, int, int]] = []
-        self.listen(lambda value, start_ns, end_ns: kept.append((value, start_ns, end_ns)))
-        return kept
+        """Return a list to which each interval is appended as (value, start_ns, end_ns)."""
+        intervals: list[tuple[Label, int, int]] = []
+        self.listen(lambda value, start_ns, end_ns: intervals.append((value, start_ns, end_ns)))
+        return intervals
 
     def close(self) -> None:
-        """Finish the interval that is open now; the next one begins here."""
-        self._changed(self.value)
+        """End the current interval and start a new one."""
+        self._on_change(self.value)
 
-    def _changed(self, value: Label) -> None:
+    def _on_change(self, value: Label) -> None:
         now = self.kernel.now
         if now > self.since_ns:
-            passed_ns = now - self.since_ns
-            self.totals_ns[self.value] = self.totals_ns.get(self.value, 0) + passed_ns
-            for heard in self._heard:
-                heard(self.value, self.since_ns, now)
+            elapsed_ns = now - self.since_ns
+            self.totals_ns[self.value] = self.totals_ns.get(self.value, 0) + elapsed_ns
+            for listener in self._listeners:
+                listener(self.value, self.since_ns, now)
         self.value, self.since_ns = value, now
 
 
 class Integral:
-    """The integral over time of ``read()``, in its unit times seconds."""
+    """The time integral of ``read()``, in its unit times seconds."""
 
     __slots__ = ("_total", "meter")
 

@@ -1,8 +1,8 @@
-"""Network reachability and latency: directional links between hosts, and partitions.
+"""Network reachability and latency: directional paths between hosts, and partitions.
 
-A path is open, drops packets (silence) or refuses them (ICMP unreachable, interface down). Programs
-notice a refusal at once, and silence only by their own time-outs. A path that loses some of the
-packets is open; ``sim/packet_loss.py`` has what that does to a connection.
+A path is open, drops packets silently, or rejects them (ICMP unreachable, interface down). Programs
+notice a rejection at once, but dropped packets only through their own timeouts. A path with partial
+packet loss counts as open; see ``sim/packet_loss.py``.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from sengu.sim.watch import Watch
 
 
 class Path(Entity):
-    """The way from one host to another. Obstacles are counted, so that faults may overlap."""
+    """The one-way path between two hosts. Faults are counted, so they can overlap."""
 
     dropping: int = state(0)
     refusing: int = state(0)
@@ -44,17 +44,16 @@ class Path(Entity):
 
 
 class Route(Entity):
-    """Both directions between two hosts, and whether TCP connections work again after a cut.
+    """Both directions between two hosts, and the state of TCP connections over them.
 
-    They do not at once: a sender waits for its next try. ``tcp`` turns true again after a delay
-    from ``reconnect_delay``, never later than the cut was long, because TCP's back-off grows
-    with the silence. For programs whose own tries are modelled, ``syns_ns`` has the SYNs of one
-    connection attempt (``sim/tcp.py``).
+    After a partition heals, TCP resumes only at the next retransmission. ``tcp`` turns true after a
+    delay drawn from ``reconnect_delay``. The delay never exceeds the length of the partition,
+    because TCP's backoff grows with it.
 
-    ``opened_ns``: when packets began to pass again.
-
-    ``connection`` stands for the connection of each program that has no :class:`LossyConnection` of
-    its own.
+    Attributes:
+        syns_ns: the SYN times of one connection attempt, for models that retry explicitly.
+        opened_ns: when the last partition healed.
+        connection: shared by all programs without their own :class:`LossyConnection`.
     """
 
     forward: Final[Path]
@@ -63,10 +62,10 @@ class Route(Entity):
     syns_ns: Final[tuple[int, ...]]
     loss: Final[PacketLoss]
     connection: Final[LossyConnection]
-    found: bool = state(True)
+    tcp_resumed: bool = state(True)
     cut_at_ns: int = hidden(0)
     opened_ns: int = hidden(0)
-    returning: Final[Timer]
+    reconnect_timer: Final[Timer]
 
     def __init__(
         self,
@@ -84,8 +83,8 @@ class Route(Entity):
         self.syns_ns = syns_ns
         self.loss = PacketLoss(kernel, f"{path}/loss")
         self.connection = LossyConnection(kernel, f"{path}/talk", self.loss)
-        self.returning = Timer(kernel, f"{path}/return")
-        Watch(kernel, f"{path}/open", lambda: self.open, self._opened, initial=True)
+        self.reconnect_timer = Timer(kernel, f"{path}/return")
+        Watch(kernel, f"{path}/open", lambda: self.open, self._on_open_changed, initial=True)
 
     @computed
     def open(self) -> bool:
@@ -94,42 +93,42 @@ class Route(Entity):
 
     @computed
     def tcp(self) -> bool:
-        """Whether TCP connections work: the path is open, and a try has succeeded since the cut."""
-        return self.open and self.found
+        """Whether TCP works: the route is open, and has recovered from the last partition."""
+        return self.open and self.tcp_resumed
 
     @computed
     def answers(self) -> bool:
-        """Whether a request is answered at once, also not delayed by a lost packet."""
+        """Whether a request is answered promptly, without a stall caused by packet loss."""
         return self.tcp and not self.connection.stalled
 
     def p_late(self, longer_than_s: float) -> float:
-        """Return the probability that lost packets make an answer late by more than that."""
+        """Return the probability that packet loss delays a reply by more than ``longer_than_s``."""
         p_loss = self.loss.p
         return p_silence(p_loss, adapted_rto_s(p_loss), longer_than_s) if p_loss else 0.0
 
-    def _opened(self, is_open: bool) -> None:
-        self.returning.clear()
+    def _on_open_changed(self, is_open: bool) -> None:
+        self.reconnect_timer.clear()
         if not is_open:
             self.cut_at_ns = self.kernel.now
-            self.found = False
+            self.tcp_resumed = False
             return
         self.opened_ns = self.kernel.now
         drawn_ns = self.reconnect_delay.sample_ns(self.kernel.stream(self.path, "tcp-return"))
         wait_ns = min(drawn_ns, self.kernel.now - self.cut_at_ns)
-        self.returning.set(self.kernel.now + wait_ns, self._returned)
+        self.reconnect_timer.set(self.kernel.now + wait_ns, self._on_reconnected)
 
-    def _returned(self) -> None:
-        self.found = True
+    def _on_reconnected(self) -> None:
+        self.tcp_resumed = True
 
 
 class Network:
-    """The paths and routes between the hosts of a world, by host name, made when first asked for.
+    """The paths and routes between the hosts of a world, created on first use.
 
-    ``site_of`` maps a host to its site; ``delay_ns(site, site)`` gives the one-way delay and
-    ``return_law(site, site)`` the distribution of :class:`Route`. A host reaches itself over a
-    loopback that no fault touches.
+    ``site_of`` maps each host to its site. ``delay_ns(site, site)`` returns the one-way delay, and
+    ``reconnect_delay(site, site)`` the distribution for :class:`Route`. A host reaches itself over
+    loopback, which no fault affects.
 
-    ``paths`` and ``routes`` are those that there are so far.
+    ``paths`` and ``routes`` hold those created so far.
     """
 
     def __init__(
@@ -147,25 +146,27 @@ class Network:
         self.syns_ns = syns_ns
         self.paths: dict[tuple[str, str], Path] = {}
         self.routes: dict[tuple[str, str], Route] = {}
-        everybody = tuple(self.site_of)
-        self._acquainted = dict.fromkeys(everybody, everybody)
+        hosts = tuple(self.site_of)
+        self._peers = dict.fromkeys(hosts, hosts)
 
     def path(self, source: str, target: str) -> Path:
-        """Return the way from ``source`` to ``target`` (host names)."""
-        found = self.paths.get((source, target))
-        if found is None:
-            here, there = self.site_of[source], self.site_of[target]
-            delay = LOOPBACK_DELAY_NS if source == target else self.delay_ns(here, there)
-            found = Path(self.kernel, f"path/{source}>{target}", delay)
-            self.paths[source, target] = found
-        return found
+        """Return the path from the host ``source`` to the host ``target``."""
+        path = self.paths.get((source, target))
+        if path is None:
+            source_site, target_site = self.site_of[source], self.site_of[target]
+            delay = (
+                LOOPBACK_DELAY_NS if source == target else self.delay_ns(source_site, target_site)
+            )
+            path = Path(self.kernel, f"path/{source}>{target}", delay)
+            self.paths[source, target] = path
+        return path
 
-    def route(self, one: str, other: str) -> Route:
+    def route(self, first: str, second: str) -> Route:
         """Return both directions between two hosts."""
-        found = self.routes.get((one, other))
-        if found is None:
-            source, target = min(one, other), max(one, other)
-            found = Route(
+        route = self.routes.get((first, second))
+        if route is None:
+            source, target = min(first, second), max(first, second)
+            route = Route(
                 self.kernel,
                 f"route/{source}={target}",
                 self.path(source, target),
@@ -173,47 +174,46 @@ class Network:
                 self.reconnect_delay(self.site_of[source], self.site_of[target]),
                 self.syns_ns,
             )
-            self.routes[source, target] = self.routes[target, source] = found
-        return found
+            self.routes[source, target] = self.routes[target, source] = route
+        return route
 
     def prune_unused_paths(self, shared_hosts: Collection[str] = ()) -> None:
-        """Forget about the paths between hosts that have nothing to do with each other.
+        """Exclude paths between unrelated hosts from faults.
 
-        Called once all programs are connected. Hosts are acquainted if a route between them has
-        been asked for, or if both are acquainted with a third. Whoever is ``shared_hosts`` makes
-        no others acquainted. Any two acquainted hosts may come to talk, so faults touch the paths
-        between them. They do not touch those between strangers.
+        Call this once all programs are connected. Two hosts are peers if a chain of routes links
+        them. ``shared_hosts`` are peers of every connected host, but do not link others. Any two
+        peers may communicate later, so faults affect the paths between them.
         """
-        asked: dict[str, set[str]] = {host: set() for host in self.site_of}
-        for one, other in self.routes:
-            asked[one].add(other)
-        for group in _groups(asked, shared_hosts):
-            talking = any(asked[host] for host in group)
-            circle = tuple(sorted({*group, *shared_hosts})) if talking else ()
-            self._acquainted.update(dict.fromkeys(group, circle))
+        neighbours: dict[str, set[str]] = {host: set() for host in self.site_of}
+        for source, target in self.routes:
+            neighbours[source].add(target)
+        for group in _connected_components(neighbours, shared_hosts):
+            is_connected = any(neighbours[host] for host in group)
+            peers = tuple(sorted({*group, *shared_hosts})) if is_connected else ()
+            self._peers.update(dict.fromkeys(group, peers))
 
     def peers_of(self, host: str) -> tuple[str, ...]:
-        """Return whom a host may come to talk to, by name; all, before the strangers are parted."""
-        return self._acquainted[host]
+        """Return the hosts that ``host`` may communicate with; all hosts before pruning."""
+        return self._peers[host]
 
     def refuses(self, source: str, target: str) -> bool:
-        """Whether a connection from ``source`` is refused at once.
+        """Return whether a connection from ``source`` is rejected immediately.
 
-        If only the way back refuses, the target is told, and the source hears nothing.
+        If only the return path rejects packets, the target gets the error and the source times out.
         """
-        there = self.path(source, target)
-        return bool(there.refusing) and not there.dropping
+        path = self.path(source, target)
+        return bool(path.refusing) and not path.dropping
 
     def fault_path(self, source: str, target: str) -> Path:
-        """Return the way from ``source`` to ``target`` for a fault to strike.
+        """Return the path from ``source`` to ``target`` for a fault to act on.
 
-        Their route is there from then on, as it remembers when it was cut.
+        This also creates their route, which must record when the partition began.
         """
         self.route(source, target)
         return self.path(source, target)
 
     def around(self, host: str, *, inward: bool = True, outward: bool = True) -> Iterable[Path]:
-        """Yield the paths to (``inward``) and from a host for a fault to strike, not loopback."""
+        """Yield the paths to and from a host for a fault to act on, excluding loopback."""
         for other in self.peers_of(host):
             if other != host:
                 if inward:
@@ -222,27 +222,29 @@ class Network:
                     yield self.fault_path(host, other)
 
     def send(self, source: str, target: str, rank: int, deliver: Callable[[], object]) -> None:
-        """Deliver a message after the one-way delay, unless the path is not open now.
+        """Call ``deliver`` after the one-way delay, if the path is open now.
 
-        Whether the receiver is alive is for ``deliver`` to find out on arrival.
+        ``deliver`` must check for itself whether the receiver is alive.
         """
         path = self.path(source, target)
         if path.open:
             self.kernel.call_at(self.kernel.now + path.delay_ns, rank, deliver)
 
 
-def _groups(asked: Mapping[str, set[str]], apart: Collection[str]) -> Iterator[list[str]]:
-    """Yield the hosts that are connected directly or through others, not through ``apart``."""
-    grouped = set(apart)
-    for first in asked:
+def _connected_components(
+    neighbours: Mapping[str, set[str]], excluded: Collection[str]
+) -> Iterator[list[str]]:
+    """Yield the connected components of the hosts, ignoring the ``excluded`` ones."""
+    grouped = set(excluded)
+    for first in neighbours:
         if first in grouped:
             continue
         group: list[str] = []
-        found = {first}
-        while found:
-            grouped |= found
-            group += found
-            found = {other for host in found for other in asked[host]} - grouped
+        frontier = {first}
+        while frontier:
+            grouped |= frontier
+            group += frontier
+            frontier = {other for host in frontier for other in neighbours[host]} - grouped
         yield group
 
 

@@ -1,10 +1,9 @@
-"""Thread safety: one lock that lets one thread at a time work in sengu.
+"""Thread safety: a process-wide lock that serialises calls into sengu.
 
-The kernel keeps its current reader in a module global (`state`), and all streams share one
-generator (`streams`); that is what makes them fast. Warning filters and matplotlib's style are
-global too. So every public function, and every public method of a design, result or picture, holds
-`PROCESS_LOCK`: calls from several threads take turns, and the kernel itself checks nothing.
-Parallelism comes from worker processes.
+For speed, the kernel stores its current reader in a module global (`state`) and all streams share
+one generator (`streams`). Warning filters and matplotlib's style are global too. Every public
+function, and every public method of a design, result or picture, therefore holds `PROCESS_LOCK`;
+the kernel itself does no locking. Parallelism comes from worker processes.
 """
 
 from __future__ import annotations
@@ -51,7 +50,7 @@ def _step_locked(steps: Any) -> Iterator[object]:
 
 @contextmanager
 def lock_released() -> Iterator[None]:
-    """Let other threads work while this one only waits, however often it holds the lock."""
+    """Release the lock completely, at any recursion depth, while this thread waits."""
     depth = 0
     with suppress(RuntimeError):
         while True:
@@ -76,7 +75,7 @@ class Exclusive:
 
 
 class _ExclusiveCachedProperty(cached_property[T]):
-    """Takes our lock before the one that `cached_property` has in Python 3.11: no deadlock."""
+    """A `cached_property` that takes our lock before Python 3.11's own, to avoid deadlock."""
 
     def __get__(self, instance: Any, owner: Any = None) -> Any:
         with PROCESS_LOCK:
@@ -84,7 +83,7 @@ class _ExclusiveCachedProperty(cached_property[T]):
 
 
 def _lock_member(member: object) -> object:
-    """Return the locking form of a class member; None for plain data."""
+    """Wrap a class member so that it holds the lock; return None for plain data."""
     if isfunction(member):
         return exclusive(member)
     if isinstance(member, (classmethod, staticmethod)):

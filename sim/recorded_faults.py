@@ -1,11 +1,11 @@
-"""Faults from the record of an earlier run: all of them or some, at the same times as then.
+"""Replay all or some of the faults of an earlier run, at their original times.
 
-They take the place of random faults (:mod:`sengu.sim.fault_sources`). Leaving one out changes
-nothing about the others: each has the same target, begins at the same moment and lasts as long.
-This answers which faults of an incident were needed for it.
+Recorded faults replace the random ones (:mod:`sengu.sim.fault_sources`). Omitting one leaves the
+targets, start times and durations of the others unchanged, which shows which faults an incident
+needed.
 
-Repairs are part of the record, so no crew is paged. A fault that came with a boot still needs that
-boot, at that moment; a dormant one still waits to be noticed.
+Repairs are part of the record, so no crew is paged. A fault caused by a boot still needs a boot at
+that instant, and a dormant fault still has to be noticed.
 """
 
 from __future__ import annotations
@@ -20,9 +20,9 @@ from sengu.sim.repair import Crew
 
 
 class RecordedFault(NamedTuple):
-    """A fault of an earlier run; ``end_ns`` is None if it stood to the end of the record.
+    """A fault of an earlier run; ``end_ns`` is None if it outlasted the record.
 
-    ``number`` orders faults that began at one moment; the rest is as in
+    ``number`` orders simultaneous faults. The other fields are those of
     :class:`sengu.sim.faults.Fault`.
     """
 
@@ -35,19 +35,18 @@ class RecordedFault(NamedTuple):
 
     @property
     def lasts_ns(self) -> int | None:
-        """How long it lasted, ns; None if it stood to the end of the record."""
+        """The duration in ns, or None if the fault outlasted the record."""
         return None if self.end_ns is None else self.end_ns - self.start_ns
 
 
 class RecordedSource:
-    """Strikes when, what and for as long as ``recorded`` says, in the place of a drawn source.
+    """A replacement for a random fault source that replays the ``recorded`` faults.
 
-    ``path`` and ``crew`` are those of that source, so that what happens at one moment happens in
-    the same order. Call :meth:`schedule_all`, or :meth:`occasion` at each occasion.
+    ``path`` and ``crew`` must be those of the original source, so that simultaneous events keep
+    their order. Call :meth:`schedule_all` once, or :meth:`occasion` at each occasion. A fault
+    shorter than ``threshold_ns`` has no effect.
 
-    As there, one that was over before ``threshold_ns`` does nothing.
-
-    Raises ValueError for a fault of a target that is none of the ``members``.
+    Raises ValueError if a fault's target is not among the ``members``.
     """
 
     __slots__ = ("_crew", "_due", "_effects", "_felt_ns", "_rank", "board", "kernel", "path")
@@ -69,43 +68,43 @@ class RecordedSource:
         self._crew = crew
         self._effects = dict(members)
         self._due: dict[int, list[RecordedFault]] = {}
-        for one in sorted(recorded):
-            if one.target not in self._effects:
-                raise ValueError(f"{path}: a recorded fault strikes {one.target}")
-            self._due.setdefault(one.start_ns, []).append(one)
+        for record in sorted(recorded):
+            if record.target not in self._effects:
+                raise ValueError(f"{path}: a recorded fault has the unknown target {record.target}")
+            self._due.setdefault(record.start_ns, []).append(record)
         self._rank = kernel.claim_rank(path)
 
     def schedule_all(self) -> None:
-        """Have every fault begin when it began."""
+        """Schedule every fault at its recorded start time."""
         for start_ns in self._due:
-            self.kernel.call_at(start_ns, self._rank, self._strike)
+            self.kernel.call_at(start_ns, self._rank, self._begin_due)
 
     def occasion(self) -> None:
-        """Strike if a fault was brought by an occasion at this very moment."""
+        """Start the faults that were recorded at this instant, if any."""
         if self.kernel.now in self._due:
-            self.kernel.call_at(self.kernel.now, self._rank, self._strike)
+            self.kernel.call_at(self.kernel.now, self._rank, self._begin_due)
 
-    def _strike(self) -> None:
-        # Taken out, so that a second occasion at this moment does not begin them again.
-        for one in self._due.pop(self.kernel.now, ()):
-            self._begin(one)
+    def _begin_due(self) -> None:
+        # Pop them, so that a second occasion at this instant does not start them again.
+        for record in self._due.pop(self.kernel.now, ()):
+            self._begin(record)
 
-    def _begin(self, one: RecordedFault) -> None:
-        # The length of a fault that a crew repairs is not known when it begins.
-        lasts_ns = one.lasts_ns if self._crew is None else None
-        effect = self._effects[one.target].felt(one.lasts_ns, self._felt_ns)
-        fault = self.board.begin(one.cause, one.kind, one.target, effect, lasts_ns)
-        if one.end_ns is None:
+    def _begin(self, record: RecordedFault) -> None:
+        # The duration of a fault that a crew repairs is unknown when it begins.
+        lasts_ns = record.lasts_ns if self._crew is None else None
+        effect = self._effects[record.target].if_longer_than(record.lasts_ns, self._felt_ns)
+        fault = self.board.begin(record.cause, record.kind, record.target, effect, lasts_ns)
+        if record.end_ns is None:
             return
-        if one.end_ns == one.start_ns:
+        if record.end_ns == record.start_ns:
             self.board.end(fault)
         else:
-            self.kernel.call_at(one.end_ns, self._end_rank(one), partial(self._end, fault))
+            self.kernel.call_at(record.end_ns, self._end_rank(record), partial(self._end, fault))
 
     def _end(self, fault: Fault) -> None:
         self.board.end(fault)
 
-    def _end_rank(self, one: RecordedFault) -> int:
+    def _end_rank(self, record: RecordedFault) -> int:
         if self._crew is None:
-            return self.kernel.claim_rank(f"{self.path}/{one.target}/end")
-        return self.kernel.claim_rank(f"{self._crew.path}/{one.cause}/{one.target}")
+            return self.kernel.claim_rank(f"{self.path}/{record.target}/end")
+        return self.kernel.claim_rank(f"{self._crew.path}/{record.cause}/{record.target}")

@@ -1,4 +1,4 @@
-"""Repair by people: a crew that is paged, each of whom does one job at a time."""
+"""A repair crew: operators who are paged and work on one job at a time."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from sengu.sim.streams import Stream
 from sengu.sim.trace import Trace
 
 
-def kind_of(job_name: str) -> str:
+def job_kind(job_name: str) -> str:
     """Return the kind of a job: its name up to the first ``/``."""
     return job_name.partition("/")[0]
 
@@ -26,17 +26,15 @@ class _Job(NamedTuple):
 
 
 class Crew(Entity):
-    """A repair crew of ``people`` operators, who take jobs first come, first served.
+    """A crew of ``people`` operators who take jobs first come, first served.
 
-    An operator who is free takes the time ``acknowledge`` (gets up, logs in), then ``fix``, and
-    goes on with the job that has waited longest, without ``acknowledge``. ``fix_of`` may have
-    another distribution for a kind of job, which is its name up to a ``/``. Both times are drawn
-    from streams keyed by the crew and the job's name, so that the place in the queue changes
-    nobody's draws. A job whose cause has gone by itself is left at once.
+    An idle operator needs the time ``acknowledge`` to respond and ``fix`` to repair, then takes the
+    oldest waiting job without further delay. ``fix_of`` overrides ``fix`` for a kind of job (see
+    `job_kind`). Draws are keyed by crew and job name, so they do not depend on the queue. A job
+    whose cause has disappeared is dropped at once.
 
-    ``busy`` and ``waiting`` count people and jobs; ``pages`` counts calls, ``fixes`` the jobs done.
-
-    Traces ``page``, ``acknowledged`` and ``fixed`` (or ``found-well``), each with ``job``.
+    ``busy`` counts operators, ``waiting`` queued jobs, ``pages`` calls and ``fixes`` completed
+    jobs. The trace events are ``page``, ``acknowledged``, and ``fixed`` or ``found-well``.
     """
 
     people: Final[int]
@@ -50,7 +48,7 @@ class Crew(Entity):
     fixes: int = hidden(0)
     queue: tuple[_Job, ...] = hidden(())
     open_jobs: frozenset[str] = hidden(frozenset())
-    at_work: Mapping[str, tuple[_Job, ScheduledCall]] = hidden(MappingProxyType({}))
+    in_progress: Mapping[str, tuple[_Job, ScheduledCall]] = hidden(MappingProxyType({}))
 
     def __init__(
         self,
@@ -62,7 +60,7 @@ class Crew(Entity):
         trace: Trace,
         fix_of: Mapping[str, Distribution] = MappingProxyType({}),
     ) -> None:
-        """Assemble the crew; raises ValueError for a crew of nobody."""
+        """Create the crew. Raises ValueError if ``people`` is less than 1."""
         super().__init__(kernel, path)
         if people < 1:
             raise ValueError(f"{path}: a crew needs at least one operator, not {people}")
@@ -80,82 +78,86 @@ class Crew(Entity):
         wanted: Callable[[], object] = lambda: True,
         again: bool = False,
     ) -> None:
-        """Page the crew; ``done`` is called when the job is fixed.
+        """Page the crew, and call ``done`` when the job is fixed.
 
-        A job that is not ``wanted`` any more when somebody acknowledges it is dropped. ``again``:
-        somebody who has tried before looks once more, and nobody is paged.
-        Raises ValueError if a job of this name is open: its draws would be shared.
+        The job is dropped if ``wanted()`` is false when it is acknowledged. ``again`` marks a retry
+        by an operator who is already involved, which needs no page. Raises ValueError if a job of
+        this name is open, because the two would share their draws.
         """
         if job_name in self.open_jobs:
-            raise ValueError(f"{self.path}: job {job_name} is open already")
+            raise ValueError(f"{self.path}: job {job_name} is already open")
         self.open_jobs |= {job_name}
         job = _Job(job_name, done, wanted, again)
         self.pages += not again
         self._record("page", job)
         if self.busy < self.people:
             self.busy += 1
-            self._take(job)
+            self._assign(job)
         else:
             self.queue = (*self.queue, job)
             self.waiting += 1
 
-    def _take(self, job: _Job) -> None:
-        """Somebody who was free gets up for it, or is up already."""
-        law = Fixed(0.0) if job.again else self.acknowledge
-        self._after(law, "acknowledge", job, lambda: self._acknowledged(job))
+    def _assign(self, job: _Job) -> None:
+        """Assign a job to an idle operator."""
+        distribution = Fixed(0.0) if job.again else self.acknowledge
+        self._call_after(distribution, "acknowledge", job, lambda: self._on_acknowledged(job))
 
-    def _acknowledged(self, job: _Job) -> None:
+    def _on_acknowledged(self, job: _Job) -> None:
         self._record("acknowledged", job)
         if not job.wanted():
             self._record("found-well", job)
-            self._leave(job)
+            self._release(job)
             return
-        takes, _ = self.length_of(job.name)
-        end = self._after(takes, "fix", job, lambda: self._fixed(job))
-        self.at_work = MappingProxyType({**self.at_work, job.name: (job, end)})
+        fix_time, _ = self.fix_time_of(job.name)
+        end = self._call_after(fix_time, "fix", job, lambda: self._on_fixed(job))
+        self.in_progress = MappingProxyType({**self.in_progress, job.name: (job, end)})
 
-    def length_of(self, job_name: str) -> tuple[Distribution, Stream]:
-        """The distribution of how long such a job takes to fix, and the stream of its next draw."""
-        law = self.fix_of.get(kind_of(job_name), self.fix)
-        return law, self.kernel.stream(f"{self.path}/{job_name}", "fix")
+    def fix_time_of(self, job_name: str) -> tuple[Distribution, Stream]:
+        """Return the distribution and the stream of a job's repair time."""
+        distribution = self.fix_of.get(job_kind(job_name), self.fix)
+        return distribution, self.kernel.stream(f"{self.path}/{job_name}", "fix")
 
     def withdraw(self, job_name: str) -> None:
-        """The cause of a job is gone: whoever is fixing it stops.
+        """Stop work on a job whose cause has disappeared.
 
-        No effect if nobody is: whoever is on the way finds out by ``wanted``.
+        This has no effect before the job is acknowledged; ``wanted`` covers that case.
         """
-        if job_name in self.at_work:
-            job, end = self.at_work[job_name]
+        if job_name in self.in_progress:
+            job, end = self.in_progress[job_name]
             end.cancel()
             self._record("found-well", job)
-            self._leave(job)
+            self._release(job)
 
-    def _fixed(self, job: _Job) -> None:
+    def _on_fixed(self, job: _Job) -> None:
         self._record("fixed", job)
         self.fixes += not job.again
-        self._leave(job)
+        self._release(job)
         job.done()
 
-    def _leave(self, job: _Job) -> None:
+    def _release(self, job: _Job) -> None:
         self.open_jobs -= {job.name}
-        others = {name: work for name, work in self.at_work.items() if name != job.name}
-        self.at_work = MappingProxyType(others)
-        # The next job is taken before `done` may page again: nobody jumps the queue.
+        others = {name: work for name, work in self.in_progress.items() if name != job.name}
+        self.in_progress = MappingProxyType(others)
+        # Take the next job before `done` can page again, so that no job jumps the queue.
         if self.queue:
-            following, *rest = self.queue
+            next_job, *rest = self.queue
             self.queue = tuple(rest)
             self.waiting -= 1
-            # This person is at work already.
-            self._after(Fixed(0.0), "acknowledge", following, lambda: self._acknowledged(following))
+            # This operator is already working, so there is no response time.
+            self._call_after(
+                Fixed(0.0), "acknowledge", next_job, lambda: self._on_acknowledged(next_job)
+            )
         else:
             self.busy -= 1
 
-    def _after(
-        self, law: Distribution, purpose: str, job: _Job, call: Callable[[], object]
+    def _call_after(
+        self, distribution: Distribution, purpose: str, job: _Job, call: Callable[[], object]
     ) -> ScheduledCall:
         name = f"{self.path}/{job.name}"
-        wait_ns = law.sample_ns(self.kernel.stream(name, purpose))
-        self.kernel.controls.drawn(f"{self.path}/{kind_of(job.name)}/{purpose}", law, wait_ns)
+        wait_ns = distribution.sample_ns(self.kernel.stream(name, purpose))
+        self.kernel.controls.add_duration(
+            f"{self.path}/{job_kind(job.name)}/{purpose}", distribution, wait_ns
+        )
         return self.kernel.call_at(self.kernel.now + wait_ns, self.kernel.claim_rank(name), call)
 
     def _record(self, event: str, job: _Job) -> None:

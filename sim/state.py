@@ -1,22 +1,21 @@
-"""Observable state: what a guard reads is recorded, and the guard is checked again when it changes.
+"""Observable state: attribute reads are tracked, and readers are re-evaluated after a change.
 
-A sleeping ticker must wake when its next tick matters. A call "wake up" in the models would be
-forgotten somewhere, so there is none. An :class:`Entity` declares its attributes. While a *reader*
-(a guard, a watch, a computed cell) is evaluated, every declared attribute that it reads notes the
-reader down. When such an attribute gets another value, the kernel checks the reader again, once, at
-the end of the event. Each note serves once: the check reads again, and so notes the reader down
-again.
+A sleeping ticker must wake when its next tick matters. Explicit wake-up calls would be easy to
+forget, so the kernel tracks dependencies instead. While a *reader* (a guard, watch or computed
+cell) is evaluated, it subscribes to every observable attribute that it reads. When one of them
+changes, the kernel re-evaluates the reader once, at the end of the event. Subscriptions are
+one-shot, and each evaluation renews them.
 
-Four kinds of attribute, and no others (slots make any other name an ``AttributeError``):
+An :class:`Entity` has four kinds of attribute. Any other name raises ``AttributeError``.
 
-===========================  =====================================================================
+===========================  ==============================================================
 ``role: str = state("x")``   observable; any immutable value
-``n: int = hidden(0)``       mutable, and no guard may read it
-``host: Final[Host]``        constant, set once in ``__init__`` (mypy holds this)
-``@computed`` method         cached aggregate over state, with cut-off; pure, no arguments
-===========================  =====================================================================
+``n: int = hidden(0)``       mutable; guards may not read it
+``host: Final[Host]``        constant, set in ``__init__`` (checked by mypy)
+``@computed`` method         cached pure function of state, without arguments
+===========================  ==============================================================
 
-:func:`enforce_rules` turns what breaks them into an error, in audits and in the tests.
+:func:`enforce_rules` turns violations into errors. Audits and tests enable it.
 """
 
 from __future__ import annotations
@@ -33,36 +32,33 @@ E = TypeVar("E", bound="Entity")
 
 
 class StateError(RuntimeError):
-    """A model broke a rule of observable state; the message says which and where."""
+    """A model violated a rule of observable state."""
 
 
 class Reader(Protocol):
-    """An evaluation whose reads are recorded: it is notified once when any of them changes."""
+    """A computation that is notified once when any state that it read changes."""
 
     def invalidate(self) -> None:
-        """Note that something read has changed; must not evaluate anything now."""
+        """Record that a dependency has changed, without evaluating anything."""
 
 
 class Rechecked(Reader, Protocol):
-    """A reader that is evaluated again at the end of an event."""
+    """A reader that is re-evaluated at the end of an event."""
 
     def recheck(self) -> bool:
-        """Evaluate again; return whether it has to respond to the outcome."""
+        """Re-evaluate, and return whether the result needs a response."""
 
 
 R = TypeVar("R", bound=Rechecked)
 
 
-# One kernel runs at a time (`process_lock`; workers are processes), so one global is enough. It
-# makes a read cost a comparison and nothing more when nobody is looking.
+# Only one kernel runs at a time in a process (`process_lock`), so a global is enough. An untracked
+# read then costs a single comparison.
 _reader: Reader | None = None
 
 
 def recheck(readers: Iterable[R]) -> list[R]:
-    """Recheck each reader, noting it down at every observable attribute that it reads.
-
-    Returns those that have to respond.
-    """
+    """Re-evaluate the readers with dependency tracking, and return those that must respond."""
     global _reader
     responding = []
     try:
@@ -76,7 +72,7 @@ def recheck(readers: Iterable[R]) -> list[R]:
 
 
 class _Declared(NamedTuple):
-    """An attribute as the class body declares it, before the metaclass turns it into a property."""
+    """An attribute declaration in a class body, which the metaclass turns into a property."""
 
     default: object
     observable: bool
@@ -102,10 +98,10 @@ def _observable_property(name: str) -> property:
         if self.its_value == new:
             return
         self.its_value = new
-        noted = self.its_readers
-        if noted:
+        subscribers = self.its_readers
+        if subscribers:
             self.its_readers = {}
-            for reader in noted:
+            for reader in subscribers:
                 reader.invalidate()
 
     return property(_specialise_accessor(read, name), _specialise_accessor(write, name))
@@ -115,149 +111,150 @@ _rules_are_enforced = False
 
 
 def enforce_rules() -> None:
-    """From now on, in this process, raise StateError where a model breaks a rule of its state.
+    """Raise StateError for any misuse of state in this process from now on.
 
-    A guard reads a hidden attribute (nothing would wake it when that changes), or assigns one that
-    is observable; an observable attribute gets a value that can change unseen. Audits and the
-    tests look out for these; a study does without: that takes 6 % off a year's instructions.
+    It is a misuse for a guard to read a hidden attribute, whose changes would not wake it, or to
+    assign an observable one. It is also a misuse to store a mutable value in observable state.
+    Audits and tests enable these checks. Studies do not, which saves 6 % of their instructions.
     """
     global _rules_are_enforced
     if not _rules_are_enforced:
         _rules_are_enforced = True
-        kinds: list[type[Entity]] = [Entity]
-        while kinds:
-            kind = kinds.pop()
-            kind.enforce_rules()
-            kinds += kind.__subclasses__()
+        classes: list[type[Entity]] = [Entity]
+        while classes:
+            entity_class = classes.pop()
+            entity_class.enforce_rules()
+            classes += entity_class.__subclasses__()
 
 
-def _strictly_observable(plain: property, held: Any, name: str) -> property:
-    value_of = held.__get__
+def _strictly_observable(plain: property, slot: Any, name: str) -> property:
+    value_of = slot.__get__
     assign = cast("Callable[[Any, object], None]", plain.fset)
 
     def write(self: Any, new: object) -> None:
         if _reader is not None and value_of(self) != new:
             raise StateError(f"{self.path}.{name} was assigned while {_reader} was evaluated")
         if isinstance(new, list | dict | set) and value_of(self) != new:
-            raise StateError(f"{self.path}.{name}: a {type(new).__name__} can change unseen")
+            raise StateError(f"{self.path}.{name}: a {type(new).__name__} is mutable")
         assign(self, new)
 
     return property(plain.fget, write)
 
 
-def _strictly_hidden(held: Any, name: str) -> property:
-    value_of = held.__get__
+def _strictly_hidden(slot: Any, name: str) -> property:
+    value_of = slot.__get__
 
     def read(self: Any) -> object:
         if _reader is not None:
             raise StateError(f"{_reader} reads {self.path}.{name}, which is not observable state")
         return value_of(self)
 
-    return property(read, held.__set__)
+    return property(read, slot.__set__)
 
 
 def _specialise_accessor(accessor: Callable[..., object], name: str) -> Callable[..., Any]:
-    """Return ``accessor`` with the slots of attribute ``name`` for ``its_value`` and the like.
+    """Copy ``accessor``, renaming ``its_value`` and the like to the slots of attribute ``name``.
 
-    Reads of state are what a run does most, and a slot that the code names is read faster than one
-    that ``attrgetter`` or ``getattr`` looks up (a recorded read takes 68 ns instead of 109).
+    State reads dominate a run, and direct slot access is faster than ``attrgetter`` or ``getattr``:
+    a tracked read takes 68 ns instead of 109 ns.
     """
     code = accessor.__code__
-    own = {f"its_{part}": f"{name}_{part}" for part in ("value", "readers", "cell")}
+    renames = {f"its_{part}": f"{name}_{part}" for part in ("value", "readers", "cell")}
     return FunctionType(
-        code.replace(co_names=tuple(own.get(word, word) for word in code.co_names)),
+        code.replace(co_names=tuple(renames.get(symbol, symbol) for symbol in code.co_names)),
         accessor.__globals__,
         accessor.__name__,
         closure=accessor.__closure__,
     )
 
 
-# What a cell has read: is as it was; includes a cell that may differ by now; has changed.
+# The status of a cell: up to date; depends on a cell that may have changed; has a changed input.
 _FRESH: Final = 0
-_DOUBTFUL: Final = 1
+_MAYBE_STALE: Final = 1
 _STALE: Final = 2
 
 
 class _Cell(Generic[T]):
-    """The cached value of one computed attribute of one entity; itself a reader and read.
+    """The cached value of a computed attribute. It both reads state and is read.
 
-    ``sources`` are the cells that it read, in that order. A cell above one that went stale is only
-    doubtful: it is computed again if a source turns out to differ, and not otherwise (cut-off).
+    ``sources`` are the cells that it read, in order. When a source goes stale, this cell is only
+    marked as maybe stale, and is recomputed only if the source's value really changes (early
+    cutoff).
     """
 
-    __slots__ = ("compute", "entity", "readers", "sources", "standing", "unfresh", "value")
+    __slots__ = ("compute", "entity", "readers", "sources", "stale_cells", "status", "value")
 
-    unfresh: Final[list[_Cell[Any]]]
+    stale_cells: Final[list[_Cell[Any]]]
 
     def __init__(self, entity: Entity, compute: Callable[[Any], T]) -> None:
         self.entity = entity
         self.compute = compute
         self.readers: dict[Reader, None] = {}
         self.sources: list[_Cell[Any]] = []
-        self.standing = _STALE
-        self.unfresh = entity.kernel.stale_cells
+        self.status = _STALE
+        self.stale_cells = entity.kernel.stale_cells
         self.value: T | None = None
         if entity.kernel.engine == "audit":
             entity.kernel.cells.append(self)
 
     def invalidate(self) -> None:
-        """Note that something read has changed; every cell above is doubtful at once."""
-        if self.standing == _FRESH:
-            self.doubt()
-        self.standing = _STALE
+        """Mark this cell as stale, and all cells that depend on it as maybe stale."""
+        if self.status == _FRESH:
+            self.mark_maybe_stale()
+        self.status = _STALE
 
-    def doubt(self) -> None:
-        """Note that a cell below this fresh one, and so its value and those above, may differ."""
-        self.standing = _DOUBTFUL
+    def mark_maybe_stale(self) -> None:
+        """Mark this fresh cell, and all cells that depend on it, as maybe stale."""
+        self.status = _MAYBE_STALE
         watched = False
         for reader in self.readers:
             if type(reader) is _Cell:
-                if not reader.standing:
-                    reader.doubt()
+                if not reader.status:
+                    reader.mark_maybe_stale()
             else:
                 watched = True
-        # A cell that only cells read is made right when one of them asks.
+        # A cell that only other cells read is refreshed lazily.
         if watched:
-            self.unfresh.append(self)
+            self.stale_cells.append(self)
 
     def refresh(self) -> None:
-        """Make the value right again, computing only what must be."""
-        if self.standing == _DOUBTFUL:
+        """Bring the value up to date, recomputing as little as possible."""
+        if self.status == _MAYBE_STALE:
             for source in self.sources:
-                if source.standing:
+                if source.status:
                     source.refresh()
-                    # A source that differs has said so by ``invalidate``.
-                    if self.standing == _STALE:
+                    # A source whose value changed has called ``invalidate``.
+                    if self.status == _STALE:
                         break
             else:
-                self.standing = _FRESH
+                self.status = _FRESH
                 return
-        self._pull()
+        self._recompute()
 
-    def _pull(self) -> None:
-        """Compute the value again; readers are notified only if it differs."""
+    def _recompute(self) -> None:
+        """Recompute the value, and notify readers if it changed."""
         global _reader
-        # Stale until it is there: a source that comes out different meanwhile is read anyway.
-        self.standing = _STALE
+        # Stay stale while computing: a source that changes meanwhile is being read anyway.
+        self.status = _STALE
         self.sources = []
         outer, _reader = _reader, self
         try:
             new = self.compute(self.entity)
         finally:
             _reader = outer
-        self.standing = _FRESH
+        self.status = _FRESH
         if new == self.value:
             return
         self.value = new
-        noted, self.readers = self.readers, {}
-        for reader in noted:
+        subscribers, self.readers = self.readers, {}
+        for reader in subscribers:
             reader.invalidate()
 
     def retire(self) -> None:
-        """Hold nothing more, as the entity is gone; whoever has read the value reads again."""
-        noted, self.readers, self.sources = self.readers, {}, []
-        self.standing = _STALE
-        for reader in noted:
+        """Release all references of a retired entity, and invalidate the readers."""
+        subscribers, self.readers, self.sources = self.readers, {}, []
+        self.status = _STALE
+        for reader in subscribers:
             reader.invalidate()
         del self.entity
 
@@ -266,13 +263,13 @@ class _Cell(Generic[T]):
 
 
 class computed(Generic[E, T]):  # noqa: N801  (used as a decorator, like ``property``)
-    """A pure aggregate over observable state, cached until something that it read changes.
+    """Decorator for a pure function of observable state, cached until a dependency changes.
 
-    Use it where many guards read a whole collection. One that changes as often as its inputs saves
-    nothing: make that a property.
+    Use it where many guards read a whole collection. If the value changes as often as its inputs, a
+    plain property is just as fast.
 
-    The naive engine calls the function at every read instead, so that it stays an oracle for the
-    caching too. The metaclass replaces it by a property.
+    The naive engine calls the function at every read, so it also checks the caching. The metaclass
+    replaces the decorator with a property.
     """
 
     def __init__(self, compute: Callable[[E], T]) -> None:
@@ -285,7 +282,7 @@ class computed(Generic[E, T]):  # noqa: N801  (used as a decorator, like ``prope
     def __get__(self, entity: E, owner: type) -> T: ...
 
     def __get__(self, entity: E | None, owner: type) -> T | computed[E, T]:
-        raise StateError(f"{owner.__name__}: a computed attribute belongs to an Entity")
+        raise StateError(f"{owner.__name__}: only an Entity can have computed attributes")
 
 
 def _computed_property(name: str, compute: Callable[[Any], object]) -> property:
@@ -295,7 +292,7 @@ def _computed_property(name: str, compute: Callable[[Any], object]) -> property:
             if not self.kernel.skips_ticks:
                 return compute(self)
             cell = self.its_cell = _Cell(self, compute)
-        if cell.standing:
+        if cell.status:
             cell.refresh()
         if _reader is not None:
             cell.readers[_reader] = None
@@ -306,29 +303,32 @@ def _computed_property(name: str, compute: Callable[[Any], object]) -> property:
     return property(_specialise_accessor(read, name), doc=compute.__doc__)
 
 
-# Among the first values of an entity's slots: a dict of its own, in which readers are noted.
+# Sentinel default: the slot gets a new, empty dict of readers.
 _NO_READERS: Final = object()
 
 
-def _filler(first: dict[str, object]) -> Callable[[Entity], None]:
-    """Return a function that gives the slots of a new entity their ``first`` values.
+def _make_initializer(defaults: dict[str, object]) -> Callable[[Entity], None]:
+    """Generate a function that assigns the ``defaults`` to the slots of a new entity.
 
-    Written out slot by slot, as ``dataclasses`` writes an ``__init__``: a run makes thousands of
-    entities, and ``setattr`` in a loop takes twice as long.
+    The code is generated, as in ``dataclasses``, because a run creates thousands of entities and
+    ``setattr`` in a loop is twice as slow.
     """
-    lines = [f"self.{slot} = {'{}' if first[slot] is _NO_READERS else slot}" for slot in first]
-    namespace: dict[str, Any] = dict(first)
+    lines = [
+        f"self.{slot} = {'{}' if defaults[slot] is _NO_READERS else slot}" for slot in defaults
+    ]
+    namespace: dict[str, Any] = dict(defaults)
     exec("def fill(self):\n    " + "\n    ".join(lines or ["pass"]), namespace)
     return cast("Callable[[Entity], None]", namespace["fill"])
 
 
 class EntityType(type):
-    """Turns the declarations of an :class:`Entity` class into slots and properties."""
+    """Metaclass that turns the declarations of an :class:`Entity` into slots and properties."""
 
     declared: dict[str, _Declared]
-    """What the class itself declares with ``state`` and ``hidden``."""
-    _first: dict[str, object]
-    _fill: Callable[[Entity], None]
+    """The ``state`` and ``hidden`` attributes that this class declares, excluding inherited ones.
+    """
+    _defaults: dict[str, object]
+    _initialize: Callable[[Entity], None]
     _cells: tuple[str, ...]
 
     def __new__(cls, name: str, bases: tuple[type, ...], body: dict[str, Any]) -> EntityType:
@@ -342,43 +342,45 @@ class EntityType(type):
                 raise StateError(f"{name}.{key} is neither state, hidden nor Final")
             if not str(annotation).startswith("ClassVar"):
                 constants.append(key)
-        own: dict[str, object] = {}
+        defaults: dict[str, object] = {}
         for key, item in declared.items():
             if item.observable:
-                own |= {f"{key}_value": item.default, f"{key}_readers": _NO_READERS}
+                defaults |= {f"{key}_value": item.default, f"{key}_readers": _NO_READERS}
                 body[key] = _observable_property(key)
             else:
-                own[key] = item.default
+                defaults[key] = item.default
                 del body[key]
         for key, cell in cells.items():
-            own[f"{key}_cell"] = None
+            defaults[f"{key}_cell"] = None
             body[key] = _computed_property(key, cell.compute)
-        body["__slots__"] = (*constants, *own)
-        made = super().__new__(cls, name, bases, body)
-        made.declared = declared
-        made._first = (getattr(bases[0], "_first", {}) if bases else {}) | own
-        made._fill = _filler(made._first)
-        made._cells = tuple(slot for slot in made._first if slot.endswith("_cell"))
+        body["__slots__"] = (*constants, *defaults)
+        entity_class = super().__new__(cls, name, bases, body)
+        entity_class.declared = declared
+        entity_class._defaults = (getattr(bases[0], "_defaults", {}) if bases else {}) | defaults
+        entity_class._initialize = _make_initializer(entity_class._defaults)
+        entity_class._cells = tuple(
+            slot for slot in entity_class._defaults if slot.endswith("_cell")
+        )
         if _rules_are_enforced:
-            made.enforce_rules()
-        return made
+            entity_class.enforce_rules()
+        return entity_class
 
     def enforce_rules(cls) -> None:
-        """Have the attributes that this class declares look at what is done to them."""
-        own = dict(vars(cls))
+        """Replace the attributes that this class declares with versions that check each access."""
+        members = dict(vars(cls))
         for name, item in cls.declared.items():
             if item.observable:
-                strict = _strictly_observable(own[name], own[f"{name}_value"], name)
+                strict = _strictly_observable(members[name], members[f"{name}_value"], name)
             else:
-                strict = _strictly_hidden(own[name], name)
+                strict = _strictly_hidden(members[name], name)
             setattr(cls, name, strict)
 
 
 class Entity(metaclass=EntityType):
-    """A named thing of the world with declared attributes.
+    """A named simulation object with declared attributes.
 
-    ``path`` is its unique name (``redis/a01``): it keys its random streams and its rank among
-    simultaneous events, so it must not depend on the order in which things are built.
+    ``path`` is its unique name, such as ``redis/a01``. It keys the entity's random streams and its
+    rank among simultaneous events, so it must not depend on the build order.
     """
 
     kernel: Final[Kernel]
@@ -387,10 +389,10 @@ class Entity(metaclass=EntityType):
     def __init__(self, kernel: Kernel, path: str) -> None:
         self.kernel = kernel
         self.path = path
-        type(self)._fill(self)
+        type(self)._initialize(self)
 
     def retire(self) -> None:
-        """It is gone for good: what it has read must not keep it in memory."""
+        """Release the computed cells, so that their inputs do not keep this entity alive."""
         for slot in type(self)._cells:
             if getattr(self, slot) is not None:
                 getattr(self, slot).retire()

@@ -1,17 +1,17 @@
-"""Random numbers: draws belong to named things.
+"""Named random number streams.
 
-A stream is named by what it is for: ("host", "a01", "crash"). Its key is a hash of the study's
-seed, the replication and that name, and of nothing else. So the order of the entries in a file,
-an unrelated host, the engine and the number of workers change nobody else's draws, and two
-designs that share a host see the same failures of that host.
+A stream is named by its purpose, such as ("host", "a01", "crash"). Its key is a hash of the seed,
+the replication and that name. Its draws therefore do not depend on the order of a file, on
+unrelated hosts, on the engine or on the number of workers, and two designs that share a host see
+the same faults on it.
 
-This is the only module that touches numpy.random. Philox is a counter-based generator: a key and a
-counter are all its state. So one generator serves all streams, set to the stream's own key and
-place whenever it fetches a block: 2 us, where a generator of its own costs 13 us and more, and most
-streams of a run serve a few draws only. A draw out of a block costs 0.04 us.
+This is the only module that uses numpy.random. Philox is counter-based, so its whole state is a key
+and a counter, and one generator can serve all streams. Setting its state takes 2 us, whereas
+creating a generator takes at least 13 us, and most streams need only a few draws. A draw from a
+fetched block takes 0.04 us.
 
-To load numpy takes as long as the first draws of 30,000 streams in plain Python. So it is loaded
-when one has served 256 numbers: who only checks a design need not wait for it.
+Importing numpy takes as long as the first draws of 30,000 streams in pure Python. It is imported
+only once a stream has served 256 numbers, so that checking a design stays fast.
 """
 
 import random
@@ -30,80 +30,80 @@ T = TypeVar("T")
 
 KEY_BYTES: Final = 16
 FIRST_BLOCK: Final = 16
-"""Most streams of a one-year run serve a handful of draws: the first block is small."""
+"""Size of a stream's first block. Most streams need only a few draws in a one-year run."""
 BLOCK: Final = 256
-MOST_SHUFFLED: Final = 20
+MAX_SHUFFLED: Final = 20
 
-# Generator.random gives multiples of 2**-53 from 0 up; 0 itself becomes half a step.
+# Generator.random returns multiples of 2**-53, including 0. We replace 0 with half a step.
 _HALF_STEP: Final = 2.0**-54
 _INDEX_BYTES: Final = 8
 
-# Philox-4x64: two words of key, and four numbers at each value of the counter.
+# Philox-4x64 has a two-word key and produces four words for each counter value.
 _WORD_BITS: Final = 64
 _WORD: Final = (1 << _WORD_BITS) - 1
-_AT_A_COUNT: Final = 4
+_WORDS_PER_BLOCK: Final = 4
 
-# Of Philox-4x64 with 10 rounds: J. Salmon et al., "Parallel random numbers: as easy as 1, 2, 3"
-# (SC 2011), as in ``philox.h`` of numpy.
+# Constants of Philox-4x64-10: J. Salmon et al., "Parallel random numbers: as easy as 1, 2, 3" (SC
+# 2011), as in numpy's ``philox.h``.
 _ROUNDS: Final = 10
 _FACTORS: Final = (0xD2E7470EE14C6C93, 0xCA5A826395121157)
 _KEY_STEPS: Final = (0x9E3779B97F4A7C15, 0xBB67AE8584CAA73B)
 
 
-def _four_numbers(key: int, drawn: int) -> list[float]:
-    """Return the next four numbers of a key's sequence after ``drawn`` ones, without numpy."""
+def _philox_python(key: int, drawn: int) -> list[float]:
+    """Return the four numbers that follow the first ``drawn`` ones, without using numpy."""
     low, high = key & _WORD, key >> _WORD_BITS
-    # The counter is raised before it is used.
-    a, b, c, d = drawn // _AT_A_COUNT + 1, 0, 0, 0
+    # The counter is incremented before use.
+    a, b, c, d = drawn // _WORDS_PER_BLOCK + 1, 0, 0, 0
     for _ in range(_ROUNDS):
-        one, other = _FACTORS[0] * a, _FACTORS[1] * c
-        a, b = other >> _WORD_BITS ^ b ^ low, other & _WORD
-        c, d = one >> _WORD_BITS ^ d ^ high, one & _WORD
+        product_a, product_c = _FACTORS[0] * a, _FACTORS[1] * c
+        a, b = product_c >> _WORD_BITS ^ b ^ low, product_c & _WORD
+        c, d = product_a >> _WORD_BITS ^ d ^ high, product_a & _WORD
         low, high = (low + _KEY_STEPS[0]) & _WORD, (high + _KEY_STEPS[1]) & _WORD
-    # The upper 53 bits of each word, as ``Generator.random`` takes them.
+    # Use the upper 53 bits of each word, as ``Generator.random`` does.
     return [(word >> 11) * 2.0**-53 for word in (a, b, c, d)]
 
 
 @cache
 def _generator() -> "tuple[Philox, Generator]":
-    """Return the generator of this process. One kernel runs at a time, so one is enough."""
+    """Return the shared generator. Only one kernel runs at a time in a process."""
     from numpy.random import Generator, Philox
 
     philox = Philox(key=0)
     return philox, Generator(philox)
 
 
-def _numbers(key: int, drawn: int, size: int) -> list[float]:
-    """Return the next numbers of a key's sequence after ``drawn`` ones (a multiple of 4)."""
-    place: Any = {
+def _philox_numpy(key: int, drawn: int, size: int) -> list[float]:
+    """Return the ``size`` numbers that follow the first ``drawn`` ones, a multiple of 4."""
+    state: Any = {
         "bit_generator": "Philox",
         "state": {
-            "counter": (drawn // _AT_A_COUNT, 0, 0, 0),
+            "counter": (drawn // _WORDS_PER_BLOCK, 0, 0, 0),
             "key": (key & _WORD, key >> _WORD_BITS),
         },
-        "buffer": (0,) * _AT_A_COUNT,
-        "buffer_pos": _AT_A_COUNT,
+        "buffer": (0,) * _WORDS_PER_BLOCK,
+        "buffer_pos": _WORDS_PER_BLOCK,
         "has_uint32": 0,
         "uinteger": 0,
     }
     philox, generator = _generator()
-    philox.state = place
+    philox.state = state
     numbers: list[float] = generator.random(size).tolist()
     return numbers
 
 
 class Stream:
-    """The draws of one named thing: a sequence, and apart from it draws by index.
+    """A random stream with sequential and indexed draws.
 
-    Sequence draws (`uniform`, `between`, `choice`, `shuffled`, `ordinal`) advance the stream.
-    Indexed draws (`digest_at`, `uniform_at`, `shuffled_at`) depend on the key and the index
-    only: a tick that is slept through shifts nothing.
+    Sequential draws (`uniform`, `between`, `choice`, `shuffled`, `ordinal`) advance the stream.
+    Indexed draws (`digest_at`, `uniform_at`, `shuffled_at`) depend only on the key and the index,
+    so skipping a tick does not shift them.
     """
 
     __slots__ = ("_block", "_drawn", "_key", "_ordinal", "_sequence")
 
     def __init__(self, key: bytes) -> None:
-        """Make the stream of a 16-byte key; raises ValueError for another length."""
+        """Create a stream. Raises ValueError unless the key has 16 bytes."""
         if len(key) != KEY_BYTES:
             raise ValueError(f"a stream's key is {KEY_BYTES} bytes, not {len(key)}")
         self._key = key
@@ -124,24 +124,23 @@ class Stream:
         return self._block.pop() or _HALF_STEP
 
     def put(self, uniform: float) -> None:
-        """Serve ``uniform`` next, and then go on with the sequence."""
+        """Insert ``uniform`` as the next number, ahead of the regular sequence."""
         self._block.append(uniform)
 
     def discard(self, uniform: float) -> None:
-        """Forget a number that was put, if it has not been served."""
+        """Remove a number inserted by `put`, unless it has already been drawn."""
         if self._block and self._block[-1] == uniform:
             self._block.pop()
 
     def _refill(self) -> None:
         key = int.from_bytes(self._sequence, "little")
         if self._drawn < BLOCK and not _generator.cache_info().currsize:
-            self._block = _four_numbers(key, self._drawn)
+            self._block = _philox_python(key, self._drawn)
         else:
             size = BLOCK if self._drawn else FIRST_BLOCK
-            self._block = _numbers(key, self._drawn, size)
+            self._block = _philox_numpy(key, self._drawn, size)
         self._drawn += len(self._block)
-        # Reversed, so that pop() from the end serves the numbers in the generator's order and
-        # the sizes of the blocks stay invisible.
+        # Reverse the block so that pop() yields the generator's order, whatever the block size.
         self._block.reverse()
 
     def between(self, low: int, high: int) -> int:
@@ -152,17 +151,17 @@ class Stream:
         """
         if high <= low:
             raise ValueError(f"no integer from {low} to below {high}")
-        # For a wide range the product may round up to its length.
+        # In a wide range, the product may round up to the range's length.
         return min(low + int(self.uniform() * (high - low)), high - 1)
 
     def choice(self, items: Sequence[T]) -> T:
-        """Return one of `items`, each as likely; raises ValueError if there are none."""
+        """Return a uniformly chosen item. Raises ValueError if there are none."""
         if not items:
-            raise ValueError("cannot choose from nothing")
+            raise ValueError("cannot choose from an empty sequence")
         return items[self.between(0, len(items))]
 
     def shuffled(self, items: Sequence[T]) -> tuple[T, ...]:
-        """Return `items` in a uniformly drawn order (Fisher-Yates, one number an item but one)."""
+        """Return `items` in random order (Fisher-Yates, which consumes n - 1 numbers)."""
         order = list(items)
         for last in range(len(order) - 1, 0, -1):
             other = self.between(0, last + 1)
@@ -170,9 +169,9 @@ class Stream:
         return tuple(order)
 
     def branch(self, number: int) -> None:
-        """Serve the numbers of another sequence from now on; what is drawn by index stays.
+        """Switch to another sequence. Indexed draws are unaffected.
 
-        Branches of branches differ, too. `number` is 0 to 2**64 - 1.
+        `number` is from 0 to 2**64 - 1. Branching twice gives yet another sequence.
         """
         name = number.to_bytes(_INDEX_BYTES, "little")
         self._sequence = blake2b(name, key=self._sequence, digest_size=KEY_BYTES).digest()
@@ -180,13 +179,13 @@ class Stream:
         self._block = []
 
     def ordinal(self) -> int:
-        """Return 0, 1, 2, ... at successive calls: which draw this is, for a replayed trace."""
+        """Return 0, 1, 2, ... on successive calls: the position in a replayed trace."""
         ordinal = self._ordinal
         self._ordinal += 1
         return ordinal
 
     def digest_at(self, index: int) -> bytes:
-        """Return the 64 random bytes of `index` (0 to 2**64 - 1), else raise ValueError."""
+        """Return 64 random bytes for `index`. Raises ValueError unless 0 <= index < 2**64."""
         try:
             name = index.to_bytes(_INDEX_BYTES, "little")
         except OverflowError:
@@ -196,18 +195,18 @@ class Stream:
     def uniform_at(self, index: int) -> float:
         """Return the uniform number of `index`, strictly between 0 and 1 (52 bits)."""
         bits = int.from_bytes(self.digest_at(index)[-8:], "little") >> 12
-        # The middle of each of 2**52 cells: never 0 and, unlike with 53 bits, never rounded to 1.
+        # The midpoint of one of 2**52 cells is never 0 and, unlike with 53 bits, never rounds to 1.
         return (bits + 0.5) * 2.0**-52
 
     def shuffled_at(self, index: int, items: Sequence[T]) -> list[T]:
-        """Return `items` in the order that belongs to `index`.
+        """Return `items` in the random order for `index`.
 
-        Fisher-Yates whose choices are the mixed-radix digits of the 512-bit digest: each
-        order's probability is within 2**-512 of 1 / n!. Raises ValueError for more than 20 items.
+        The Fisher-Yates choices are the mixed-radix digits of the 512-bit digest, so each order's
+        probability is within 2**-512 of 1 / n!. Raises ValueError for more than 20 items.
         """
-        if len(items) > MOST_SHUFFLED:
-            raise ValueError(f"at most {MOST_SHUFFLED} items can be shuffled, not {len(items)}")
-        # Digits beyond those of n! choose nothing, and long numbers are slow to divide.
+        if len(items) > MAX_SHUFFLED:
+            raise ValueError(f"at most {MAX_SHUFFLED} items can be shuffled, not {len(items)}")
+        # Reduce modulo n! first: higher digits are unused, and big integers are slow to divide.
         number = int.from_bytes(self.digest_at(index), "little") % factorial(len(items))
         order = list(items)
         for last in range(len(order) - 1, 0, -1):
@@ -218,11 +217,11 @@ class Stream:
 
 
 _BITS: Final = 32
-"""So many of a uniform number are random, and more."""
+"""The number of random bits taken from each uniform number."""
 
 
 class StreamRandom(Random):
-    """Python's ``random`` with numbers from ``draw``, for code that people write."""
+    """A ``random.Random`` that takes its numbers from ``draw``, for user scripts."""
 
     def __init__(self, draw: Callable[[], float]) -> None:
         super().__init__(0)
@@ -232,11 +231,11 @@ class StreamRandom(Random):
         """Return the next uniform number."""
         return self._draw()
 
-    # As Python does it for who only has `random`, also beside `getrandbits`.
+    # Derive integers from `random`, as Python does for subclasses without `getrandbits`.
     _randbelow = Random._randbelow_without_getrandbits  # type: ignore[attr-defined]
 
     def getrandbits(self, k: int) -> int:
-        """Return a whole number of so many random bits."""
+        """Return an integer with ``k`` random bits."""
         number = 0
         for _ in range(0, k, _BITS):
             number = number << _BITS | int(self.random() * (1 << _BITS))
@@ -244,61 +243,61 @@ class StreamRandom(Random):
 
 
 def random_module(stream: StreamRandom) -> ModuleType:
-    """Return Python's module with the numbers of a stream, also for generators without a seed."""
+    """Return a copy of the ``random`` module that uses ``stream``, also to seed new generators."""
 
     class SeededRandom(Random):
         def __init__(self, seed: Any = None) -> None:
             super().__init__(stream.getrandbits(64) if seed is None else seed)
 
     module = ModuleType("random")
-    drawn = {name: getattr(stream, name) for name in random.__all__ if hasattr(stream, name)}
-    vars(module).update(vars(random), **drawn, Random=SeededRandom)
+    functions = {name: getattr(stream, name) for name in random.__all__ if hasattr(stream, name)}
+    vars(module).update(vars(random), **functions, Random=SeededRandom)
     return module
 
 
 class Streams:
-    """All streams of one replication, made on demand and kept by name."""
+    """The streams of one replication, created on first use."""
 
     __slots__ = ("_branches", "_key", "_streams", "replication", "seed")
 
     def __init__(self, seed: int, replication: int) -> None:
-        """Open the streams of replication number `replication` of the study seeded `seed`."""
+        """Create the streams for one replication of a study."""
         self.seed = seed
         self.replication = replication
-        # The operator field sets these hashes apart from any other use, and numbers the encoding.
+        # The personalisation string separates these hashes from others and versions the encoding.
         self._key = blake2b(digest_size=KEY_BYTES, person=b"sengu-stream-1")
-        _add(self._key, (str(seed), str(replication)))
+        _hash_parts(self._key, (str(seed), str(replication)))
         self._streams: dict[tuple[str, ...], Stream] = {}
         self._branches: tuple[int, ...] = ()
 
     def stream(self, *path: str) -> Stream:
-        """Return the stream named by `path`; the same path gives the same object.
+        """Return the stream named by `path`. The same path always gives the same object.
 
-        Parts are taken apart from each other: ("a", "b") is not ("a/b",) nor ("ab",). Raises
-        ValueError if there is no part, as a nameless stream would be shared by accident.
+        ("a", "b"), ("a/b",) and ("ab",) are different names. Raises ValueError for an empty path,
+        because an unnamed stream could be shared by accident.
         """
-        known = self._streams.get(path)
-        if known is None:
+        stream = self._streams.get(path)
+        if stream is None:
             if not path:
-                raise ValueError("a stream needs a name: what the draws are for")
+                raise ValueError("a stream needs a name that identifies its purpose")
             key = self._key.copy()
-            _add(key, path)
-            known = Stream(key.digest())
+            _hash_parts(key, path)
+            stream = Stream(key.digest())
             for number in self._branches:
-                known.branch(number)
-            self._streams[path] = known
-        return known
+                stream.branch(number)
+            self._streams[path] = stream
+        return stream
 
     def branch(self, number: int) -> None:
-        """Have every stream, also those to come, serve another sequence from now on."""
+        """Switch every stream, including those created later, to another sequence."""
         self._branches = (*self._branches, number)
-        for known in self._streams.values():
-            known.branch(number)
+        for stream in self._streams.values():
+            stream.branch(number)
 
 
-def _add(key: blake2b, parts: tuple[str, ...]) -> None:
+def _hash_parts(key: blake2b, parts: tuple[str, ...]) -> None:
     """Add the parts of a name to a hash."""
     for part in parts:
         data = part.encode()
-        # Preceded by its length, so no two lists of parts give the same bytes.
+        # A length prefix makes the encoding unambiguous.
         key.update(len(data).to_bytes(_INDEX_BYTES, "little") + data)

@@ -1,12 +1,11 @@
 """TCP retransmission backoff: when a connection resumes after a partition has healed.
 
-Nothing passes until somebody sends: a segment that waits for its retransmission, or a SYN of a
-connection attempt. Both back off, so a connection comes back later than the path, by up to as much
-as the silence lasted.
+Traffic resumes only with the next retransmitted segment or SYN. Both back off exponentially, so the
+extra delay can be as long as the partition itself.
 
-ARP is not modelled. On one network segment a failed ARP entry makes connections fail at once, and
-brings them back within 1 s. In 18 of 90 measured cuts of 30 s it had failed; after cuts of more
-than about 55 s that is expected to be the rule.
+ARP is not modelled. On a single network segment, a failed ARP entry makes connections fail at once
+and recover within 1 s. That happened in 18 of 90 measured partitions of 30 s, and is expected to be
+usual in partitions longer than about 55 s.
 """
 
 from __future__ import annotations
@@ -17,8 +16,8 @@ from typing import Final
 
 from sengu.sim.clock import from_seconds
 
-# Linux retransmits a segment after 200 ms at the least, and waits twice as long each time, up to
-# 120 s (``TCP_RTO_MIN`` and ``TCP_RTO_MAX`` in ``include/net/tcp.h``).
+# Linux's retransmission timeout starts at 200 ms or more and doubles up to 120 s (``TCP_RTO_MIN``
+# and ``TCP_RTO_MAX`` in ``include/net/tcp.h``).
 FIRST_WAIT_NS: Final = from_seconds(0.2)
 _LONGEST_WAIT_NS: Final = from_seconds(120.0)
 
@@ -27,16 +26,18 @@ _LONGEST_WAIT_NS: Final = from_seconds(120.0)
 def retransmissions_ns(
     first_wait_ns: int = FIRST_WAIT_NS, retries2: int = 15
 ) -> tuple[tuple[int, ...], int]:
-    """Return when an unanswered segment is sent again, and when TCP gives up, ns after the first.
+    """Return the retransmission times and the time at which TCP gives up, in ns after sending.
 
-    It gives up when it would next try after the time that ``tcp_retries2`` stands for
-    (``retransmits_timed_out`` in ``net/ipv4/tcp_timer.c``). With 15 that is 924.6 s, and a little
-    more with a longer first wait: 929 to 933 s on 19 connections
+    TCP gives up at the first retry after the timeout that ``tcp_retries2`` implies
+    (``retransmits_timed_out`` in ``net/ipv4/tcp_timer.c``). For 15 retries that is 924.6 s, or
+    slightly more with a longer initial timeout: 19 connections took 929 to 933 s
     (``tests/fidelity/data/redis-2.8-real``, first-run).
     """
-    least_ns = sum(min(FIRST_WAIT_NS << turn, _LONGEST_WAIT_NS) for turn in range(retries2 + 1))
+    timeout_ns = sum(
+        min(FIRST_WAIT_NS << attempt, _LONGEST_WAIT_NS) for attempt in range(retries2 + 1)
+    )
     tries, at_ns, wait_ns = [], 0, first_wait_ns
-    while at_ns < least_ns:
+    while at_ns < timeout_ns:
         at_ns += min(wait_ns, _LONGEST_WAIT_NS)
         wait_ns *= 2
         tries.append(at_ns)
@@ -45,10 +46,10 @@ def retransmissions_ns(
 
 TCP_TIMEOUT_NS: Final = retransmissions_ns()[1]
 
-# SYNs of one attempt, ns after the first, with tcp_syn_retries = 6. The delay doubles from the
-# first one on (RFC 6298). Linux >= 6.5 sends tcp_syn_linear_timeouts = 4 more before that, a second
-# apart (``tcp_write_timeout`` in ``net/ipv4/tcp_timer.c``; measured on kernel 6.18: 1.016, 2.04,
-# 3.06, 4.09, 5.11, 7.13, 11.28 s).
+# SYN times of one attempt with tcp_syn_retries = 6, in ns after the first. The delay doubles each
+# time (RFC 6298). Linux 6.5 and later first sends tcp_syn_linear_timeouts = 4 extra SYNs, one
+# second apart (``tcp_write_timeout`` in ``net/ipv4/tcp_timer.c``; measured on kernel 6.18: 1.016,
+# 2.04, 3.06, 4.09, 5.11, 7.13, 11.28 s).
 SYNS_DOUBLING_NS: Final = tuple(from_seconds(2.0**n - 1.0) for n in range(7))
 SYNS_LINEAR_NS: Final = tuple(
     from_seconds(after_s)
@@ -56,20 +57,20 @@ SYNS_LINEAR_NS: Final = tuple(
 )
 
 
-def syn_tries_ns(retries: int, like_ns: tuple[int, ...]) -> tuple[int, ...]:
-    """Return when each SYN of one connect is sent, ns after the first.
+def syn_tries_ns(retries: int, schedule_ns: tuple[int, ...]) -> tuple[int, ...]:
+    """Return the SYN times of one connection attempt, in ns after the first.
 
-    ``retries``: tcp_syn_retries, where it is not 6. ``like_ns``: one of the two schedules above.
+    ``retries`` is tcp_syn_retries. ``schedule_ns`` is SYNS_DOUBLING_NS or SYNS_LINEAR_NS.
     """
-    linear = len(like_ns) - len(SYNS_DOUBLING_NS)
-    early = tuple(from_seconds(float(turn)) for turn in range(linear))
-    late = (from_seconds(linear + 2.0**turn - 1.0) for turn in range(retries + 1))
+    linear = len(schedule_ns) - len(SYNS_DOUBLING_NS)
+    early = tuple(from_seconds(float(attempt)) for attempt in range(linear))
+    late = (from_seconds(linear + 2.0**attempt - 1.0) for attempt in range(retries + 1))
     return (*early, *late)
 
 
-def syn_timeout_ns(retries: int, like_ns: tuple[int, ...]) -> int:
-    """Return when a connect to a silent host fails, ns: 127 s for 6 retries, 131 s since 6.5."""
-    linear = len(like_ns) - len(SYNS_DOUBLING_NS)
+def syn_timeout_ns(retries: int, schedule_ns: tuple[int, ...]) -> int:
+    """Return the connect timeout in ns. For 6 retries it is 127 s, or 131 s since Linux 6.5."""
+    linear = len(schedule_ns) - len(SYNS_DOUBLING_NS)
     return from_seconds(linear + 2.0 ** (retries + 1) - 1.0)
 
 
@@ -79,28 +80,28 @@ def resumes_at(
     reopened_ns: int | None,
     first_wait_ns: int = FIRST_WAIT_NS,
 ) -> int:
-    """Return when an established connection goes on after a silence, ns.
+    """Return the time, in ns, at which an established connection resumes after a partition.
 
-    ``waiting_since_ns``: when the oldest unacknowledged data was sent (None: nothing waits, it
-    goes on at once). Where TCP has given up, nothing is sent again, and the other end finds out at
-    once. ``reopened_ns``: when the program gives up and opens another (None: never).
-    ``first_wait_ns``: how long the sender waits for the first retransmission; it grows with the
-    round trip that the connection has seen.
+    ``waiting_since_ns`` is the send time of the oldest unacknowledged data. If it is None, the
+    connection resumes at once. If TCP has given up, the peer also finds out at once.
+
+    ``reopened_ns`` is when the program replaces the connection, or None if it never does.
+    ``first_wait_ns`` is the initial retransmission timeout, which grows with the round-trip time.
     """
     if waiting_since_ns is None:
         return healed_ns
     tries = (waiting_since_ns + after_ns for after_ns in retransmissions_ns(first_wait_ns)[0])
-    again_ns = next((at_ns for at_ns in tries if at_ns >= healed_ns), healed_ns)
-    return again_ns if reopened_ns is None else min(again_ns, max(reopened_ns, healed_ns))
+    retry_ns = next((at_ns for at_ns in tries if at_ns >= healed_ns), healed_ns)
+    return retry_ns if reopened_ns is None else min(retry_ns, max(reopened_ns, healed_ns))
 
 
 def connects_at(
     healed_ns: int, opened_ns: int, reopen: Callable[[int], int], syns_ns: tuple[int, ...]
 ) -> tuple[int, int]:
-    """Return (when a connection attempt succeeds after the path has healed, when it was opened).
+    """Return when a connection attempt succeeds after a partition, and when that attempt began.
 
-    ``opened_ns`` is the start of the first attempt, ``reopen(opened)`` that of the next one, by
-    which the program replaces an attempt that has not succeeded.
+    The first attempt begins at ``opened_ns``. The program replaces a pending attempt with a new one
+    at ``reopen(opened_ns)``.
     """
     while True:
         next_ns = reopen(opened_ns)

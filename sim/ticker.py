@@ -1,4 +1,4 @@
-"""A periodic loop of a real program; the kernel skips the ticks that cannot change anything."""
+"""Periodic loops whose idle ticks the kernel skips."""
 
 from __future__ import annotations
 
@@ -10,25 +10,25 @@ from sengu.sim.grid import Grid
 
 
 def _always() -> bool:
-    """The guard that wakes a ticker for every tick under the naive engine."""
+    """Guard of the naive engine, which wakes a ticker at every tick."""
     return True
 
 
 class Ticker:
-    """Calls ``act`` at the ticks of ``grid`` at which it would change anything.
+    """A loop that calls ``act`` at each tick of ``grid`` at which ``guard`` is true.
 
-    ``guard`` answers "would this tick change any state?" from observable state alone, never from
-    the time (a condition on time is an :class:`~sengu.sim.alarm.Alarm`) nor from a copy of state
-    that was made earlier. It is asked once more when the tick has come, under every engine.
+    ``guard`` returns whether a tick would change any state. It may read only current observable
+    state: no cached copies, and not the clock (use an :class:`~sengu.sim.alarm.Alarm`). Every
+    engine evaluates it again at the tick.
 
-    ``acts_always``: ``act`` sees for itself what is to be done, and the guard only sums that up.
-    Then the naive engine calls it at every tick, and finds a guard that is too narrow.
+    Set ``acts_always`` if ``act`` checks its own conditions and the guard only summarises them. The
+    naive engine then calls ``act`` at every tick, which exposes a guard that is too narrow.
     """
 
     __slots__ = (
-        "_asked",
-        "_occurrence",
+        "_next_tick",
         "_retired",
+        "_should_act",
         "act",
         "grid",
         "guard",
@@ -56,69 +56,69 @@ class Ticker:
         self.rank = kernel.claim_rank(path)
         self.grid = grid
         self.guard = guard if kernel.skips_ticks else _always
-        self._asked = _always if acts_always else guard
+        self._should_act = _always if acts_always else guard
         self.act = act
-        self._occurrence: ScheduledCall | None = None
+        self._next_tick: ScheduledCall | None = None
         self._retired = False
         kernel.sleepers[self] = None
-        self._look()
+        self._request_check()
 
     def regrid(self, grid: Grid) -> None:
-        """Tick on another grid from now on (a program restarted, or its period changed)."""
+        """Switch to another grid, for example after a restart or a change of period."""
         self.grid = grid
-        # A sleeping ticker goes on sleeping: its guard does not depend on when the ticks are.
-        if self._occurrence is not None:
-            self._occurrence.cancel()
-            self._occurrence = None
-            self._look()
+        # A sleeping ticker stays asleep, because its guard does not depend on the grid.
+        if self._next_tick is not None:
+            self._next_tick.cancel()
+            self._next_tick = None
+            self._request_check()
 
     def invalidate(self) -> None:
-        """Something that the guard read has changed: look again at the end of this event."""
-        if self._occurrence is None:
+        """Request a re-evaluation of the guard at the end of this event."""
+        if self._next_tick is None:
             self.kernel.unsettled[self] = None
 
     def recheck(self) -> bool:
-        """Go on sleeping, or wake at the next tick in phase; neither asks for a response."""
+        """Schedule the next tick if the guard is true. A ticker never needs to respond."""
         guard = self.guard
-        if self._occurrence is None and not self._retired and guard():
+        if self._next_tick is None and not self._retired and guard():
             self._schedule()
         return False
 
     def respond(self) -> None:
-        """Nothing: waking is all."""
+        """Do nothing: ``recheck`` has already scheduled the tick."""
 
     def retire(self) -> None:
-        """Tick no more: what it belonged to is gone for good."""
+        """Stop ticking permanently."""
         self._retired = True
-        # What the guard has read may refer to this ticker for years.
-        self.guard = self._asked = self.act = do_nothing
+        # State that the guard has read may reference this ticker for years, so drop the callbacks.
+        self.guard = self._should_act = self.act = do_nothing
         self.kernel.sleepers.pop(self, None)
-        if self._occurrence is not None:
-            self._occurrence.cancel()
-            self._occurrence = None
+        if self._next_tick is not None:
+            self._next_tick.cancel()
+            self._next_tick = None
 
     def audit(self) -> str | None:
-        """Return a complaint if this ticker sleeps although its guard is true."""
-        if self._occurrence is None and self.guard():
+        """Return an error message if this ticker sleeps although its guard is true."""
+        if self._next_tick is None and self.guard():
             return f"ticker {self.path} sleeps though its guard is true"
         return None
 
-    def _look(self) -> None:
-        # The guard is asked when the event is over, never in the middle of a change.
+    def _request_check(self) -> None:
+        # Guards are evaluated after the event, never in the middle of a state change.
         self.kernel.unsettled[self] = None
 
     def _schedule(self) -> None:
         kernel = self.kernel
         now = kernel.now
-        turn_to_come = kernel.instant != now or self.rank > kernel.rank_served
-        at_ns = self.grid.after(now - 1 if turn_to_come else now)
-        self._occurrence = kernel.call_at(at_ns, self.rank, self._tick)
+        can_tick_now = kernel.instant != now or self.rank > kernel.rank_served
+        at_ns = self.grid.after(now - 1 if can_tick_now else now)
+        self._next_tick = kernel.call_at(at_ns, self.rank, self._tick)
 
     def _tick(self) -> None:
-        self._occurrence = None
-        if self._asked():
+        self._next_tick = None
+        if self._should_act():
             self.act()
-        self._look()
+        self._request_check()
 
     def __repr__(self) -> str:
         return f"the guard of ticker {self.path}"

@@ -1,4 +1,4 @@
-"""One call at a time that a model has planned: a time-out, the end of a start, a next try."""
+"""A cancellable one-shot timer, for timeouts, start-up delays and retries."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from sengu.sim.engine import Kernel, ScheduledCall
 
 
 class Timer:
-    """Calls once, at the time for which it was last set; ``path`` ranks it as a source of events.
+    """A timer with at most one pending call; ``path`` ranks it among simultaneous events.
 
-    To ask in a guard whether a moment has come, take an :class:`~sengu.sim.alarm.Alarm`.
+    To test a deadline in a guard, use an :class:`~sengu.sim.alarm.Alarm`.
     """
 
     __slots__ = ("_kernel", "_next", "_rank")
@@ -26,16 +26,16 @@ class Timer:
 
     @property
     def pending(self) -> bool:
-        """Whether a call is to come."""
+        """Whether a call is pending."""
         return self._next is not None and self._next.call is not None
 
     def set(self, at_ns: int, call: Callable[[], object]) -> None:
-        """Call at an absolute time, ns, instead of what was to come."""
+        """Schedule ``call`` at the absolute time ``at_ns``, replacing any pending call."""
         self.clear()
         self._next = self._kernel.call_at(at_ns, self._rank, call)
 
     def clear(self) -> None:
-        """Drop the call that is to come, if there is one."""
+        """Cancel the pending call, if any."""
         if self._next is not None:
             self._next.cancel()
             self._next = None

@@ -1,4 +1,4 @@
-"""The trace: one line an event. Every result can be recomputed from it."""
+"""The event trace of a run, from which every result can be recomputed."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from sengu.sim.clock import to_seconds
 
 
 class Record(NamedTuple):
-    """One traced event: when (ns), who, what, and the event's own words (name, value)."""
+    """A traced event: its time in ns, entity, name and (name, value) fields."""
 
     time_ns: int
     entity: str
@@ -16,15 +16,17 @@ class Record(NamedTuple):
     fields: tuple[tuple[str, object], ...]
 
     def __str__(self) -> str:
-        words = " ".join(f"{name}={value}" for name, value in self.fields)
-        return f"{to_seconds(self.time_ns):14.6f}  {self.entity:<24} {self.event} {words}".rstrip()
+        details = " ".join(f"{name}={value}" for name, value in self.fields)
+        return (
+            f"{to_seconds(self.time_ns):14.6f}  {self.entity:<24} {self.event} {details}".rstrip()
+        )
 
 
 class Trace:
-    """The records of a run in the order in which they happened.
+    """The records of a run, in chronological order.
 
-    A year of incidents is about a thousand records, so they are kept in memory; ``enabled`` turns
-    keeping off for studies, which read meters instead.
+    A year produces about a thousand records, so they are stored in memory. Studies read meters
+    instead, and turn tracing off with ``enabled``.
     """
 
     __slots__ = ("enabled", "records")
@@ -34,6 +36,6 @@ class Trace:
         self.records: list[Record] = []
 
     def add(self, time_ns: int, entity: str, event: str, **fields: object) -> None:
-        """Add one record; ``fields`` keep the order in which they are given."""
+        """Append a record, preserving the order of ``fields``."""
         if self.enabled:
             self.records.append(Record(time_ns, entity, event, tuple(fields.items())))

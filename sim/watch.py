@@ -1,4 +1,4 @@
-"""A condition that is evaluated again whenever state that it has read changes."""
+"""Callbacks that run when a function of observable state changes its value."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ T = TypeVar("T")
 
 
 class Watch(Generic[T]):
-    """Calls ``react(new)`` at the end of an event after which ``read()`` differs from before.
+    """A watch that calls ``react(new)`` after each event that changes the value of ``read()``.
 
-    For what happens *because* state changed (a meter, an interrupt, a connection that breaks),
-    never for what a program does on its own clock. Other reactions to the same event may come
-    before this one: use the value that ``react`` gets, not the state at that moment. The first
-    reading is taken when the kernel next settles, and is reacted to only if it differs from
-    ``initial``. ``last`` may be set while a world is built (as if it had been read), and never
-    between a reading and its reaction.
+    Use it for direct consequences of a state change, such as a meter or a broken connection, and
+    never for work that a program does on its own timer. Other reactions may run first, so ``react``
+    should use its argument rather than the current state.
+
+    The first value is read when the kernel next settles, and is compared with ``initial``. ``last``
+    may be assigned while a world is built, but never between a read and its reaction.
     """
 
     __slots__ = ("_retired", "kernel", "last", "path", "rank", "react", "read")
@@ -46,11 +46,11 @@ class Watch(Generic[T]):
         kernel.unsettled[self] = None
 
     def invalidate(self) -> None:
-        """Something read has changed: look again at the end of this event."""
+        """Request a re-evaluation at the end of this event."""
         self.kernel.unsettled[self] = None
 
     def recheck(self) -> bool:
-        """Read again; return whether the reading differs."""
+        """Read the value again, and return whether it changed."""
         if self._retired:
             return False
         read = self.read
@@ -61,19 +61,19 @@ class Watch(Generic[T]):
         return True
 
     def respond(self) -> None:
-        """React to the new reading."""
+        """React to the new value."""
         react = self.react
         react(self.last)
 
     def retire(self) -> None:
-        """Watch no more: what it belonged to is gone for good."""
+        """Stop watching permanently."""
         self._retired = True
-        # What has been read may refer to this watch for years.
+        # State that was read may reference this watch for years, so drop the callbacks.
         self.read = self.react = do_nothing
         self.kernel.sleepers.pop(self, None)
 
     def audit(self) -> str | None:
-        """Return a complaint if a fresh reading differs from the last one."""
+        """Return an error message if the current value differs from the last one read."""
         fresh = self.read()
         return None if fresh == self.last else f"watch {self.path} missed {fresh!r}"
 

@@ -164,7 +164,7 @@ def _sentence(differences: Sequence[Difference]) -> ContrastSummary:
     """Join faults with the same effect into one sentence."""
     first, *others = differences
     targets = [difference.clause.target for difference in differences]
-    short = in_short(targets, least=MAX_SENTENCES + 1)
+    short = in_short(targets, min_length=MAX_SENTENCES + 1)
     subject = f"{'one of ' * (len(short) < len(targets))}{join_words(short, 'or')}"
     if first.aliases and not others:
         subject += f" ({', '.join(first.aliases)})"

@@ -1,17 +1,18 @@
-"""The base class of every error that sengu reports to its user in one line.
+"""The base class of the errors that sengu reports to the user in one line.
 
 SenguError
-    ArgumentError       an argument or option that cannot be used (also a ValueError)
-    SpecError           a design, profile or configuration file that is missing or invalid
-    CodeError           a user's script that cannot be read or compiled
+    ArgumentError       an invalid argument or option (also a ValueError)
+    SpecError           a missing or invalid design, profile or configuration file
+    CodeError           a user script that cannot be read or compiled
     IncidentError       an unknown study, incident or name
-    NotReproduced       a stored incident that does not happen when it is replayed
-    NotDrawable         results that lack what a figure needs (also a ValueError)
+    NotReproduced       a stored incident that does not recur when it is replayed
+    NotDrawable         results that lack the data for a figure (also a ValueError)
     ResultsError        a damaged table (also a ValueError)
     StudyError          a study that could not be finished
         StudyRefused    a directory or stored study that cannot be used
 
-Any other exception is a bug in sengu. This module imports nothing, so ``sengu --help`` stays quick.
+Any other exception is a bug in sengu. This module has no heavy imports, so ``sengu --help`` stays
+fast.
 """
 
 from __future__ import annotations
@@ -23,8 +24,8 @@ class SenguError(Exception):
     """Base class of the errors that sengu raises on purpose.
 
     Attributes:
-        exit_code: of the command: 2 if the user can correct the input, 1 if the work failed.
-        has_location: the message begins with ``file:line``, so the command adds no prefix.
+        exit_code: 2 if the user can correct the input, 1 if the work failed.
+        has_location: whether the message begins with ``file:line`` and needs no prefix.
     """
 
     exit_code: int = 2

@@ -7,18 +7,18 @@ from typing import NamedTuple
 
 
 class Level(StrEnum):
-    """The strongest evidence that covers the behaviour which decides a model's results."""
+    """The strongest evidence for the behaviour that determines a model's results."""
 
     PREDICTED = "predicted"
-    """It predicted measurements that it was not fitted to."""
+    """The model predicted measurements that it was not fitted to."""
     FITTED = "fitted"
-    """It agrees with measurements that were available while it was built."""
+    """The model agrees with measurements that were available while it was built."""
     SOURCE_ONLY = "source only"
-    """It was read from source code or manuals, and never compared with the running program."""
+    """The model follows source code or manuals, and was never compared with the real program."""
 
 
 class Evidence(NamedTuple):
-    """The evidence for the model of a program; ``basis`` says what was compared, and what not."""
+    """The evidence for a program's model; ``basis`` describes what was and was not compared."""
 
     program: str
     level: Level

@@ -98,7 +98,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             if server.accepts_writes:
                 self.stopped = server
                 refuses, back = (f'{_cli(server)} -e "SET GLOBAL read_only = {n}"' for n in (1, 0))
-                self.does(partial(server.set_read_only, True), refuses, back=back)
+                self.does(partial(server.set_read_only, True), refuses, undo=back)
 
     def resume_writes(self) -> None:
         """Take that back."""

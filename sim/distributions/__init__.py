@@ -1,20 +1,19 @@
-"""Laws: how long things last, as data.
+"""Probability distributions of durations.
 
-A distribution is a frozen value: times to failure, repair times, delays, all in seconds. Every draw
-takes exactly one uniform number (the inverse transform), so that replacing one distribution by
-another shifts no other draw, and a comparison of two distributions is paired: the same bad luck
-under both.
+A distribution is an immutable value that describes a time to failure, a repair time or a delay, in
+seconds. Each draw consumes exactly one uniform number (inverse transform sampling). Replacing a
+distribution therefore shifts no other draw, and comparisons use common random numbers.
 
-A component in service when the simulation starts is not new. `first_residual_ns` draws what is
-left of its current life, as a stationary renewal process has it.
+Components are already in service when a run starts. `first_residual_ns` draws the residual life of
+a stationary renewal process.
 
-    base.py        what a distribution can do, and the checks of parameters
+    base.py        the `Distribution` protocol and parameter checks
     parametric.py  Exponential, Weibull, Lognormal, Gamma
-    counted.py     Counted, Ranged: exponential, with what is known of the mean
+    counted.py     Counted, Ranged: exponential with an uncertain mean
     bounded.py     Uniform, Fixed
-    composed.py    Mixture, Empirical, Replay: made of other distributions or of measurements
-    mapping.py     the form that profiles are written in, `{law: weibull, shape: 0.7, mean: 1000h}`
-    text.py        a distribution as short text
+    composed.py    Mixture, Empirical, Replay: built from other distributions or from data
+    mapping.py     parsing of `{distribution: weibull, shape: 0.7, mean: 1000h}`
+    text.py        formatting for display
 """
 
 from sengu.sim.distributions.base import Distribution

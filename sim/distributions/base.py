@@ -1,4 +1,4 @@
-"""Base class of the probability distributions, and checks of their parameters."""
+"""The `Distribution` protocol, its sampling mixin and parameter checks."""
 
 import math
 from abc import abstractmethod
@@ -8,15 +8,15 @@ from typing import TYPE_CHECKING, Final, Protocol
 from sengu.sim.clock import from_seconds
 
 if TYPE_CHECKING:
-    # A law needs a stream only when it draws: laws can be read without loading numpy.
+    # Only sampling needs a stream, so distributions can be parsed without importing numpy.
     from sengu.sim.streams import Stream
 
-LONGEST_S: Final = 1e18
-"""Longer than the universe is old (4e17 s): the limit of parameters and of draws, in seconds."""
+MAX_DURATION_S: Final = 1e18
+"""Upper limit of parameters and draws, in seconds. The age of the universe is 4e17 s."""
 
 
 class Distribution(Protocol):
-    """The distribution of a duration in seconds, never negative."""
+    """The distribution of a non-negative duration, in seconds."""
 
     @property
     def mean_s(self) -> float:
@@ -24,47 +24,46 @@ class Distribution(Protocol):
 
     @property
     def median_s(self) -> float:
-        """The median in seconds: the least value that half of the draws do not exceed."""
+        """The median in seconds: the smallest value whose CDF is at least 0.5."""
 
     def cdf(self, x_s: float) -> float:
         """Return the probability that a draw is at most `x_s` seconds."""
 
     def quantile(self, u: float) -> float:
-        """Return the least value in seconds whose cdf reaches `u`, for 0 < u < 1."""
+        """Return the smallest value, in seconds, whose CDF is at least `u`, for 0 < u < 1."""
 
     def value_at(self, u: float) -> float:
-        """Return in seconds the draw that the uniform number `u` stands for, 0 < u < 1.
+        """Transform the uniform number `u`, 0 < u < 1, into a draw in seconds.
 
-        The quantile, except for a Mixture.
+        This equals the quantile, except for a Mixture.
         """
 
     def residual_at(self, u: float, v: float) -> float:
-        """Return in seconds the first residual life that two uniform numbers stand for."""
+        """Transform two uniform numbers into a residual life in seconds."""
 
     def mean_residual_s(self, age_s: float) -> float:
-        """Return in seconds the mean of what is left of a draw that exceeds `age_s`.
+        """Return the mean residual life in seconds, E[X - age | X > age].
 
-        `age_s` is from 0 to below the largest draw; at 0 that is the mean of draws above 0.
+        `age_s` must be at least 0 and below the largest possible draw.
         """
 
     def sample_ns(self, stream: "Stream") -> int:
-        """Return a draw in nanoseconds; takes one uniform number of `stream`."""
+        """Return a draw in nanoseconds, consuming one uniform number from `stream`."""
 
     def first_residual_ns(self, stream: "Stream") -> int:
-        """Return in nanoseconds what is left, at time 0, of a life that began before.
+        """Draw the residual life, in nanoseconds, of a component that is in service at time 0.
 
-        The start of a stationary renewal process: U * G, U uniform and G a life drawn with
-        probability in proportion to its length. Its mean is mean * (1 + C^2) / 2, where C^2 is the
-        variance over the squared mean. Takes two uniform numbers of `stream`, whatever the
-        distribution.
+        In a stationary renewal process this is U * G, where U is uniform and G is a length-biased
+        draw. Its mean is mean * (1 + C^2) / 2, where C is the coefficient of variation. Every
+        distribution consumes two uniform numbers from `stream`.
         """
 
 
 class SamplingMixin:
-    """The drawing half of a distribution, from its `quantile` and its `residual_at`.
+    """Sampling methods, implemented in terms of `quantile` and `residual_at`.
 
-    It leaves the mean and the median alone: in some distributions they are fields, and a dataclass
-    would take an inherited property for the field's default.
+    The mean and the median are not declared here. Some distributions store them as fields, and a
+    dataclass would treat an inherited property as the field's default.
     """
 
     __slots__ = ()
@@ -91,54 +90,55 @@ class SamplingMixin:
 
     def sample_ns(self, stream: "Stream") -> int:
         """See `Distribution.sample_ns`."""
-        return from_seconds(min(self.value_at(stream.uniform()), LONGEST_S))
+        return from_seconds(min(self.value_at(stream.uniform()), MAX_DURATION_S))
 
     def first_residual_ns(self, stream: "Stream") -> int:
         """See `Distribution.first_residual_ns`."""
         u, v = stream.uniform(), stream.uniform()
-        return from_seconds(min(self.residual_at(u, v), LONGEST_S))
+        return from_seconds(min(self.residual_at(u, v), MAX_DURATION_S))
 
 
-def check_positive(law: str, **durations_s: float) -> None:
+def check_positive(family: str, **durations_s: float) -> None:
     """Raise ValueError unless every duration is above 0 and at most 1e18 s."""
     for name, value in durations_s.items():
-        if not 0 < value <= LONGEST_S:
-            raise ValueError(f"{law}: {name} must be above 0 and at most 1e18 s, not {value}")
+        if not 0 < value <= MAX_DURATION_S:
+            raise ValueError(f"{family}: {name} must be above 0 and at most 1e18 s, not {value}")
 
 
-def check_not_negative(law: str, **durations_s: float) -> None:
+def check_not_negative(family: str, **durations_s: float) -> None:
     """Raise ValueError unless every duration is from 0 to 1e18 s."""
     for name, value in durations_s.items():
-        if not 0 <= value <= LONGEST_S:
-            raise ValueError(f"{law}: {name} must be from 0 to 1e18 s, not {value}")
+        if not 0 <= value <= MAX_DURATION_S:
+            raise ValueError(f"{family}: {name} must be from 0 to 1e18 s, not {value}")
 
 
-def check_range(law: str, low: float, high: float, **values: float) -> None:
+def check_range(family: str, low: float, high: float, **values: float) -> None:
     """Raise ValueError unless every value is from `low` to `high`."""
     for name, value in values.items():
         if not low <= value <= high:
-            raise ValueError(f"{law}: {name} must be from {low:g} to {high:g}, not {value}")
+            raise ValueError(f"{family}: {name} must be from {low:g} to {high:g}, not {value}")
 
 
-def check_ordered(law: str, **values: float) -> None:
+def check_ordered(family: str, **values: float) -> None:
     """Raise ValueError unless the values, in the order given, are positive and increase."""
-    check_positive(law, **values)
+    check_positive(family, **values)
     names = list(values)
     for lower, upper in pairwise(names):
         if not values[lower] < values[upper]:
             raise ValueError(
-                f"{law}: {upper} ({values[upper]:g} s) must be above {lower} ({values[lower]:g} s)"
+                f"{family}: {upper} ({values[upper]:g} s) "
+                f"must be above {lower} ({values[lower]:g} s)"
             )
 
 
-def check_durations(law: str, values_s: tuple[float, ...]) -> None:
-    """Raise ValueError unless there are values and each is from 0 to 1e18 s."""
+def check_durations(family: str, values_s: tuple[float, ...]) -> None:
+    """Raise ValueError if there are no values, or if any is outside 0 to 1e18 s."""
     if not values_s:
-        raise ValueError(f"{law}: needs at least one value")
+        raise ValueError(f"{family}: needs at least one value")
     for number, value in enumerate(values_s, start=1):
-        check_not_negative(law, **{f"value {number}": value})
+        check_not_negative(family, **{f"value {number}": value})
 
 
 def mean(values_s: tuple[float, ...]) -> float:
-    """Return the mean of the values, which are not empty."""
+    """Return the mean of a non-empty tuple."""
     return math.fsum(values_s) / len(values_s)

@@ -1,4 +1,4 @@
-"""Distributions within limits: uniform, and one fixed value."""
+"""Bounded distributions: uniform and fixed."""
 
 import math
 from dataclasses import dataclass
@@ -8,7 +8,7 @@ from sengu.sim.distributions.base import SamplingMixin, check_not_negative
 
 @dataclass(frozen=True, slots=True)
 class Uniform(SamplingMixin):
-    """Any value from low_s to high_s is as likely. Raises ValueError unless 0 <= low_s < high_s."""
+    """Uniform distribution on [low_s, high_s]. Raises ValueError unless 0 <= low_s < high_s."""
 
     low_s: float
     high_s: float
@@ -45,7 +45,7 @@ class Uniform(SamplingMixin):
 
 @dataclass(frozen=True, slots=True)
 class Fixed(SamplingMixin):
-    """Always value_s, which may be 0. A draw still takes its uniform number."""
+    """A constant duration, which may be 0. A draw still consumes one uniform number."""
 
     value_s: float
 

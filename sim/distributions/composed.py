@@ -1,4 +1,4 @@
-"""Laws made of other laws or of measured values: mixture, empirical, replayed trace."""
+"""Distributions built from other distributions or from data: mixture, empirical and replay."""
 
 import math
 from bisect import bisect_right
@@ -20,36 +20,36 @@ _LARGEST_U: Final = 1.0 - 2.0**-53
 
 @dataclass(frozen=True, slots=True)
 class Mixture(SamplingMixin):
-    """One of several distributions, chosen anew at each draw: most repairs are quick, some are not.
+    """A weighted mixture of distributions, such as mostly quick repairs with a few slow ones.
 
-    Weights are relative and are stored so that they add up to 1. Raises ValueError for no
-    distribution, a weight that is not positive, counts that differ, or a Replay among the
-    distributions, whose order a mixture would lose.
+    `laws` holds the components. Weights are normalised to sum to 1. Raises ValueError if there is
+    no component, a weight is not positive, the lengths differ, or a component is a Replay, whose
+    order a mixture cannot preserve.
     """
 
     weights: tuple[float, ...]
     laws: tuple[Distribution, ...]
 
     def __post_init__(self) -> None:
-        laws, weights = tuple(self.laws), tuple(self.weights)
-        if not laws:
+        components, weights = tuple(self.laws), tuple(self.weights)
+        if not components:
             raise ValueError("mixture: needs at least one distribution")
-        if len(weights) != len(laws):
-            raise ValueError(f"mixture: {len(weights)} weights for {len(laws)} laws")
+        if len(weights) != len(components):
+            raise ValueError(f"mixture: {len(weights)} weights for {len(components)} distributions")
         for number, weight in enumerate(weights, start=1):
             if not 0 < weight < math.inf:
                 raise ValueError(f"mixture: weight {number} must be above 0, not {weight}")
-        if any(isinstance(law, Replay) for law in laws):
-            raise ValueError("mixture: a trace would lose its order in it; use empirical")
+        if any(isinstance(component, Replay) for component in components):
+            raise ValueError("mixture: cannot preserve the order of a trace; use empirical")
         total = math.fsum(weights)
         object.__setattr__(self, "weights", tuple(weight / total for weight in weights))
-        object.__setattr__(self, "laws", laws)
+        object.__setattr__(self, "laws", components)
 
     @property
     def mean_s(self) -> float:
         """The mean in seconds."""
         parts = zip(self.weights, self.laws, strict=True)
-        return math.fsum(weight * law.mean_s for weight, law in parts)
+        return math.fsum(weight * component.mean_s for weight, component in parts)
 
     @property
     def median_s(self) -> float:
@@ -58,11 +58,11 @@ class Mixture(SamplingMixin):
 
     def cdf(self, x_s: float) -> float:
         parts = zip(self.weights, self.laws, strict=True)
-        return min(math.fsum(weight * law.cdf(x_s) for weight, law in parts), 1.0)
+        return min(math.fsum(weight * component.cdf(x_s) for weight, component in parts), 1.0)
 
     def quantile(self, u: float) -> float:
-        """Return the quantile, by halving to the last bit between those of the distributions."""
-        quantiles = [law.quantile(u) for law in self.laws]
+        """Return the quantile, by bisection between the quantiles of the components."""
+        quantiles = [component.quantile(u) for component in self.laws]
         low, high = min(quantiles), max(quantiles)
         if self.cdf(low) >= u:
             return low
@@ -76,22 +76,29 @@ class Mixture(SamplingMixin):
         return high
 
     def value_at(self, u: float) -> float:
-        """Return the draw of `u`: it chooses the law, and what is left of it makes that draw.
+        """Use `u` to choose a component, then rescale it to draw from that component.
 
-        The same distribution as the quantile, at a fraction of the cost, but not monotone.
+        This has the same distribution as `quantile` and is much faster, but is not monotone.
         """
         chosen, rest = _choose(u, self.weights)
         return self.laws[chosen].value_at(rest)
 
     def mean_residual_s(self, age_s: float) -> float:
         parts = zip(self.weights, self.laws, strict=True)
-        above = [(weight * (1.0 - law.cdf(age_s)), law) for weight, law in parts]
-        left_s = math.fsum(share * law.mean_residual_s(age_s) for share, law in above if share > 0)
-        return left_s / math.fsum(share for share, _ in above)
+        survivors = [
+            (weight * (1.0 - component.cdf(age_s)), component) for weight, component in parts
+        ]
+        residual_s = math.fsum(
+            share * component.mean_residual_s(age_s) for share, component in survivors if share > 0
+        )
+        return residual_s / math.fsum(share for share, _ in survivors)
 
     def residual_at(self, u: float, v: float) -> float:
-        # At a random instant a distribution is under way in proportion to its weight and its mean.
-        times = [w * law.mean_s for w, law in zip(self.weights, self.laws, strict=True)]
+        # A random instant falls into a component in proportion to its weight times its mean.
+        times = [
+            weight * component.mean_s
+            for weight, component in zip(self.weights, self.laws, strict=True)
+        ]
         if not any(times):
             return 0.0
         chosen, rest = _choose(v, times)
@@ -99,18 +106,18 @@ class Mixture(SamplingMixin):
 
 
 @lru_cache(maxsize=1024)
-def _median_s(law: Mixture) -> float:
-    """Return the median; each world that is built asks for that of the same few distributions."""
-    return law.quantile(0.5)
+def _median_s(mixture: Mixture) -> float:
+    """Return the median. It is cached because every world uses the same few mixtures."""
+    return mixture.quantile(0.5)
 
 
 @dataclass(frozen=True, slots=True)
 class Empirical(SamplingMixin):
-    """One of the measured values, each as likely, and never a value in between.
+    """The empirical distribution of measured values, each equally likely.
 
-    The quantile is the step function of the order statistics: interpolation would invent values,
-    and move the mean away from the measured one. Values are kept sorted, so that their order in
-    a file changes nothing. Raises ValueError for no value or one that is negative or not finite.
+    The quantile is a step function: interpolation would invent values and shift the mean. Values
+    are stored sorted, so their order in a file does not matter. Raises ValueError if there are no
+    values, or if one is negative or not finite.
     """
 
     values_s: tuple[float, ...]
@@ -134,7 +141,7 @@ class Empirical(SamplingMixin):
         return bisect_right(self.values_s, x_s) / len(self.values_s)
 
     def quantile(self, u: float) -> float:
-        # 0.07 * 100 is a hair above 7, and still means the 7th value.
+        # 0.07 * 100 is slightly above 7 in floating point, but must select the 7th value.
         size = len(self.values_s)
         return self.values_s[min(max(math.ceil(u * size - 1e-9), 1), size) - 1]
 
@@ -144,7 +151,7 @@ class Empirical(SamplingMixin):
     def residual_at(self, u: float, v: float) -> float:
         if not self.values_s[-1]:
             return 0.0
-        # In proportion to its length: where v falls when the values are laid end to end.
+        # Length-biased choice: lay the values end to end and see where v falls.
         ends = list(accumulate(self.values_s))
         chosen = min(bisect_right(ends, v * ends[-1]), len(ends) - 1)
         return u * self.values_s[chosen]
@@ -152,12 +159,11 @@ class Empirical(SamplingMixin):
 
 @dataclass(frozen=True, slots=True)
 class Replay(SamplingMixin):
-    """The listed values one after another, from the first again after the last: a trace.
+    """A trace of values that are replayed in order, cyclically.
 
-    Which value is next is counted by the stream (`Stream.ordinal`), so one stream replays one
-    trace. A trace starts where its recording starts: its first residual is its first value.
-    `cdf` and `quantile` are those of the values without their order. Raises ValueError for no
-    value or one that is negative or not finite.
+    The stream counts the position (`Stream.ordinal`), so each stream replays the trace
+    independently. The first residual life is the first value. `cdf` and `quantile` ignore the
+    order. Raises ValueError if there are no values, or if one is negative or not finite.
     """
 
     values_s: tuple[float, ...]
@@ -190,22 +196,22 @@ class Replay(SamplingMixin):
         return self.values_s[0]
 
     def sample_ns(self, stream: "Stream") -> int:
-        """Return the next value in nanoseconds; takes a uniform number, as any draw does."""
+        """Return the next value in nanoseconds, consuming one uniform number."""
         stream.uniform()
         return from_seconds(self.values_s[stream.ordinal() % len(self.values_s)])
 
     def first_residual_ns(self, stream: "Stream") -> int:
-        """Return the first value in nanoseconds; takes two uniform numbers, as any law does."""
+        """Return the first value in nanoseconds, consuming two uniform numbers."""
         stream.uniform()
         return self.sample_ns(stream)
 
 
 def _choose(u: float, weights: Sequence[float]) -> tuple[int, float]:
-    """Return which weight `u` falls on, and the uniform number that is left of `u` there."""
+    """Return the index of the weight that `u` selects, and `u` rescaled within that weight."""
     position = u * math.fsum(weights)
     chosen = rest = -1.0
     for index, weight in enumerate(weights):
-        # The last positive weight also takes what rounding leaves over.
+        # The last positive weight absorbs any rounding error.
         if weight > 0:
             chosen, rest = index, position / weight
             if position < weight:

@@ -1,7 +1,7 @@
-"""Failure rates with their uncertainty: so many events observed in so many years.
+"""Exponential distributions whose mean is uncertain.
 
-Draws are those of an exponential distribution with the mean. What is not known of the mean is told
-beside the results (``experiments/results/statistics/unknown_rates.py``); it never moves a draw.
+Draws use the point estimate of the mean. The uncertainty only widens the reported intervals; see
+``experiments/results/statistics/unknown_rates.py``.
 """
 
 from dataclasses import dataclass
@@ -12,12 +12,12 @@ from sengu.sim.distributions.base import check_ordered, check_positive, check_ra
 from sengu.sim.distributions.parametric import Exponential
 
 ZERO_EVENTS_COUNT: Final = 0.5
-"""What none in some years is taken for: the mean rate that Jeffreys' prior then leads to."""
+"""The count used when no event was observed: the posterior mean under Jeffreys' prior."""
 
 
 @dataclass(frozen=True, slots=True)
 class Counted(Exponential):
-    """`events` were counted in `years` of one target. Raises ValueError for less than no events."""
+    """A rate estimated from `events` in `years` of exposure. Raises ValueError if events < 0."""
 
     events: float
     years: float
@@ -29,14 +29,14 @@ class Counted(Exponential):
 
     @classmethod
     def in_years(cls, events: float, years: float) -> Self:
-        """Return the distribution whose mean follows from the count."""
+        """Return the distribution whose mean is estimated from the count."""
         check_range("exponential", 0, 1e9, events=events)
         return cls(years * YEAR_S / (events or ZERO_EVENTS_COUNT), events, years)
 
 
 @dataclass(frozen=True, slots=True)
 class Ranged(Exponential):
-    """The mean is between `low_s` and `high_s` with 95 %; ValueError if it is not inside."""
+    """A mean with the 95 % interval `low_s` to `high_s`. Raises ValueError if it is outside."""
 
     low_s: float
     high_s: float

@@ -1,6 +1,6 @@
-"""Distributions as profiles write them: `{distribution: weibull, shape: 0.7, mean: 1000h}`.
+"""Parse distributions from mappings such as `{distribution: weibull, shape: 0.7, mean: 1000h}`.
 
-`law` is another name for the key `distribution`. A plain duration such as `30s` is a fixed time.
+The keys `law` and `distribution` are synonyms. A plain duration such as `30s` is a fixed value.
 """
 
 import difflib
@@ -20,8 +20,8 @@ from sengu.sim.encoding import decode_text
 
 T = TypeVar("T")
 
-# A law's accepted parameter sets, each with what makes the law of them. The names are the data's
-# own; how a name is read is the same wherever it stands (_NUMBERS, or else a duration).
+# A form is an accepted set of parameters with its constructor. Parameters in _NUMBERS are plain
+# numbers; all others are durations.
 _Form = tuple[tuple[str, ...], Callable[..., Distribution]]
 _NUMBERS: Final = frozenset({"shape", "log-sd", "events", "years"})
 _FORMS: Final[dict[str, tuple[_Form, ...]]] = {
@@ -48,24 +48,21 @@ _FORMS: Final[dict[str, tuple[_Form, ...]]] = {
     "fixed": ((("value",), Fixed),),
 }
 _SECONDS: Final = re.compile(r"[0-9]*\.?[0-9]+(?:[eE][-+]?[0-9]{1,2})?|[0-9]+\.")
-_LISTED: Final = {"mixture": "of", "empirical": "values", "trace": "file"}
-_LARGEST_TRACE_BYTES: Final = 16_000_000
-"""Chosen: a million durations."""
+_SINGLE_KEY: Final = {"mixture": "of", "empirical": "values", "trace": "file"}
+_MAX_TRACE_BYTES: Final = 16_000_000
+"""An arbitrary limit, enough for a million durations."""
 
-_LAWS: Final = (*_FORMS, *_LISTED)
+_FAMILIES: Final = (*_FORMS, *_SINGLE_KEY)
 
-_TWICE: Final = ("mean", "events", "years")
-"""The one form that says the mean twice: as it is taken, and as it was counted."""
+_REDUNDANT_FORM: Final = ("mean", "events", "years")
+"""The only form that gives the mean twice: directly, and as a count of events."""
 
-_FAR_APART: Final = 3.0
-"""Chosen: standard deviations of a count, beyond which a mean is not that of the count."""
+_MAX_DEVIATIONS: Final = 3.0
+"""An arbitrary limit, in standard deviations, on the difference between a count and its mean."""
 
 
 class ConflictingKeysError(ValueError):
-    """Raised where keys of one mapping say the same thing, and not the same.
-
-    `keys` are all that take part.
-    """
+    """Raised when keys of one mapping conflict; `keys` lists all that are involved."""
 
     def __init__(self, keys: Iterable[str], message: str) -> None:
         super().__init__(message)
@@ -80,60 +77,64 @@ def with_law_key(data: Mapping[str, T]) -> Mapping[str, T]:
 
 
 def compatible_keys(
-    key: str, given: Collection[str], chosen: Collection[str], law: object
+    key: str, present: Collection[str], preferred: Collection[str], family: object
 ) -> set[str]:
-    """Return which keys of a distribution still hold once one of them has a new value.
+    """Return the keys of a distribution that remain valid after `key` is overridden.
 
-    The others say the same thing in another way: a new mean ends a count, and a new median ends a
-    mean. `chosen` are those that somebody has set before, and wants to keep if they can stand
-    together. All of `given`, if no distribution takes the new one.
+    Keys that parameterise the distribution in another way are dropped: a new mean replaces a count,
+    and a new median replaces a mean. `preferred` are keys that were overridden earlier and are
+    retained where possible. If no form accepts `key`, all of `present` are returned.
     """
-    forms = [{*keys} for keys, _ in _FORMS.get(str(law), ()) if keys != _TWICE]
-    possible = [keys for keys in forms if key in keys and keys <= {*given}]
-    # The first of equals: they are listed from the usual to the unusual.
-    best = max(possible, key=lambda keys: (len(keys & {*chosen}), -len(keys)), default={*given})
-    return {*best, *({"law"} & {*given})}
+    forms = [{*keys} for keys, _ in _FORMS.get(str(family), ()) if keys != _REDUNDANT_FORM]
+    candidates = [keys for keys in forms if key in keys and keys <= {*present}]
+    # max() returns the first of equal candidates, and the usual forms are listed first.
+    best = max(
+        candidates, key=lambda keys: (len(keys & {*preferred}), -len(keys)), default={*present}
+    )
+    return {*best, *({"law"} & {*present})}
 
 
 def distribution_from_mapping(
     data: Mapping[str, object] | str, base: Path | None = None
 ) -> Distribution:
-    """Return the distribution that `data` describes; a plain duration text is a fixed one.
+    """Parse a distribution from a mapping, or a fixed one from a duration such as `30s`.
 
-    `base` is the folder that the file of a trace is relative to (the current one if None).
-    Raises ValueError naming the wrong key, what was probably meant, and what is accepted.
+    Trace files are resolved relative to `base`, which defaults to the working directory. Raises
+    ValueError with the invalid key, a suggestion and the accepted keys.
     """
     if not isinstance(data, Mapping):
-        return Fixed(_duration_s(data, "law"))
-    data = _with_one_name(data)
-    name = _law_name(data)
-    given = [str(key) for key in data if key != "law"]
+        return Fixed(_parse_duration_s(data, "law"))
+    data = _normalize_law_key(data)
+    name = _family_name(data)
+    keys = [str(key) for key in data if key != "law"]
     if name in _FORMS:
-        return _parametric(name, data, given)
-    key = _LISTED[name]
-    _refuse_unknown(name, given, (key,))
+        return _parse_parametric(name, data, keys)
+    key = _SINGLE_KEY[name]
+    _reject_unknown_keys(name, keys, (key,))
     if key not in data:
-        raise ValueError(f"{name} takes {_accepted(name)}; it is missing")
+        raise ValueError(f"{name} needs the key {_describe_forms(name)}")
     if name == "trace":
-        return Replay(_trace(data[key], base or Path()))
+        return Replay(_read_trace(data[key], base or Path()))
     items = data[key]
     if isinstance(items, str) or not isinstance(items, Sequence):
         raise ValueError(f"{name} {key}: must be a list, not {items!r}")
     if name == "empirical":
-        named = enumerate(items, start=1)
-        return Empirical(tuple(_duration_s(item, f"{name} value {n}") for n, item in named))
-    return _mixture(items, base)
+        numbered = enumerate(items, start=1)
+        return Empirical(
+            tuple(_parse_duration_s(item, f"{name} value {n}") for n, item in numbered)
+        )
+    return _parse_mixture(items, base)
 
 
-def _with_one_name(data: Mapping[str, object]) -> Mapping[str, object]:
+def _normalize_law_key(data: Mapping[str, object]) -> Mapping[str, object]:
     if {"law", "distribution"} <= {*data}:
         raise ConflictingKeysError(
-            ("law", "distribution"), "law and distribution are one key; keep one"
+            ("law", "distribution"), "law and distribution are synonyms; use only one"
         )
     return with_law_key(data)
 
 
-def _law_name(data: Mapping[str, object]) -> str:
+def _family_name(data: Mapping[str, object]) -> str:
     if "law" not in data and {"events", "years"} <= set(data):
         return "exponential"
     if "law" not in data:
@@ -141,75 +142,79 @@ def _law_name(data: Mapping[str, object]) -> str:
         hint = f' (is "{close[0]}" meant?)' if close else ""
         raise ValueError(f'no key "law"{hint}; write for example {{law: exponential, mean: 4h}}')
     name = data["law"]
-    if isinstance(name, str) and name in _LAWS:
+    if isinstance(name, str) and name in _FAMILIES:
         return name
-    hint = _did_you_mean(str(name), _LAWS)
+    hint = _did_you_mean(str(name), _FAMILIES)
     raise ValueError(
-        f"law: unknown distribution {_shown(name)}{hint}; the distributions are {', '.join(_LAWS)}"
+        f"law: unknown distribution {_quote(name)}{hint}; "
+        f"the distributions are {', '.join(_FAMILIES)}"
     )
 
 
-def _parametric(name: str, data: Mapping[str, object], given: list[str]) -> Distribution:
+def _parse_parametric(name: str, data: Mapping[str, object], present: list[str]) -> Distribution:
     forms = _FORMS[name]
     known = sorted({key for keys, _ in forms for key in keys})
-    _refuse_unknown(name, given, known)
+    _reject_unknown_keys(name, present, known)
     for keys, make in forms:
-        if set(keys) == set(given):
-            law = make(*(_parameter(name, key, data[key]) for key in keys))
-            if keys == _TWICE:
-                _require_one_mean(law, data)
-            return law
-    got = " + ".join(given) or "nothing"
-    raise ConflictingKeysError(given, f"{name} takes {_accepted(name)}; got {got}")
+        if set(keys) == set(present):
+            distribution = make(*(_parse_parameter(name, key, data[key]) for key in keys))
+            if keys == _REDUNDANT_FORM:
+                _check_mean_matches_count(distribution, data)
+            return distribution
+    got = " + ".join(present) or "nothing"
+    raise ConflictingKeysError(present, f"{name} takes {_describe_forms(name)}; got {got}")
 
 
-def _require_one_mean(law: Distribution, data: Mapping[str, object]) -> None:
-    """Raise Contradiction for a mean under which nobody would count so many events."""
-    assert isinstance(law, Counted)
-    counted, expected = law.events, law.years * to_seconds(YEAR_NS) / law.mean_s
-    # The root of a count has a standard deviation of 1/2, whatever its mean is (Bartlett, 1936).
-    if 2 * abs(math.sqrt(counted + 0.5) - math.sqrt(expected)) > _FAR_APART:
+def _check_mean_matches_count(distribution: Distribution, data: Mapping[str, object]) -> None:
+    """Raise ConflictingKeysError if the event count is implausible under the given mean."""
+    assert isinstance(distribution, Counted)
+    counted, expected = (
+        distribution.events,
+        distribution.years * to_seconds(YEAR_NS) / distribution.mean_s,
+    )
+    # The square root of a Poisson count has a standard deviation of about 1/2 (Bartlett, 1936).
+    if 2 * abs(math.sqrt(counted + 0.5) - math.sqrt(expected)) > _MAX_DEVIATIONS:
         raise ConflictingKeysError(
-            _TWICE,
-            f"a mean of {data['mean']} is not that of {counted:g} events in {law.years:g} years; "
-            "leave one of them out",
+            _REDUNDANT_FORM,
+            f"a mean of {data['mean']} is inconsistent with {counted:g} events in "
+            f"{distribution.years:g} years; remove one of them",
         )
 
 
-def _parameter(name: str, key: str, value: object) -> float:
+def _parse_parameter(name: str, key: str, value: object) -> float:
     if key in _NUMBERS:
-        return _number(value, f"{name} {key}")
-    return _duration_s(value, f"{name} {key}")
+        return _parse_number(value, f"{name} {key}")
+    return _parse_duration_s(value, f"{name} {key}")
 
 
-def _mixture(items: Sequence[object], base: Path | None) -> Distribution:
+def _parse_mixture(items: Sequence[object], base: Path | None) -> Distribution:
     weights: list[float] = []
-    laws: list[Distribution] = []
+    components: list[Distribution] = []
     for number, item in enumerate(items, start=1):
-        where = f"mixture entry {number}"
+        context = f"mixture entry {number}"
         if not isinstance(item, Mapping):
-            raise ValueError(f"{where}: must be {{weight: ..., law: ...}}, not {item!r}")
-        entry = _with_one_name(item)
-        _refuse_unknown(where, [str(key) for key in entry], ("weight", "law"))
+            raise ValueError(f"{context}: must be {{weight: ..., law: ...}}, not {item!r}")
+        entry = _normalize_law_key(item)
+        _reject_unknown_keys(context, [str(key) for key in entry], ("weight", "law"))
         for key in ("weight", "law"):
             if key not in entry:
-                raise ValueError(f'{where}: no key "{key}"; it takes weight + law')
-        weights.append(_number(entry["weight"], f"{where} weight"))
+                raise ValueError(f'{context}: no key "{key}"; it takes weight + law')
+        weights.append(_parse_number(entry["weight"], f"{context} weight"))
         try:
-            laws.append(distribution_from_mapping(cast("Mapping[str, object]", entry["law"]), base))
+            components.append(
+                distribution_from_mapping(cast("Mapping[str, object]", entry["law"]), base)
+            )
         except ValueError as error:
-            raise ValueError(f"{where}: {error}") from error
-    return Mixture(tuple(weights), tuple(laws))
+            raise ValueError(f"{context}: {error}") from error
+    return Mixture(tuple(weights), tuple(components))
 
 
 _MISSING: Final = re.compile(r"nan?|n/a|null|none|[-?]|#(n/a|[a-z]+[!?]|div/0!)", re.IGNORECASE)
-"""What programs write for a value that they do not have; it is neither heading nor comment."""
+"""Placeholders for missing values, which must not be mistaken for a heading or a comment."""
 
 
-def _cell(line: str) -> str:
-    """What a line of a trace holds: empty for a comment, and for the line by which Excel is told
-    the separator.
-    """
+def _extract_cell(line: str) -> str:
+    """Return the value on a line of a trace; empty for a comment or Excel's ``sep=`` line."""
     plain = line.strip().rstrip(",;").strip(" \t\"'")
     if _MISSING.fullmatch(plain):
         return plain
@@ -217,25 +222,25 @@ def _cell(line: str) -> str:
     return "" if text.lower() == "sep=" else text
 
 
-def _is_words(text: str) -> bool:
+def _is_heading(text: str) -> bool:
     return not (any(map(str.isdigit, text)) or _MISSING.fullmatch(text))
 
 
-def _cell_s(text: str) -> float:
+def _parse_cell_s(text: str) -> float:
     if _SECONDS.fullmatch(text):
         return float(text)
     if _MISSING.fullmatch(text):
-        raise ValueError(f'"{text}" is no duration; write one, or leave the line out')
+        raise ValueError(f'"{text}" is not a duration; correct or remove the line')
     if re.search(r"[;\t]|,(?![0-9])", text):
-        raise ValueError(f'"{text}" has several columns; keep only that of the durations')
+        raise ValueError(f'"{text}" has several columns; keep only the durations')
     return to_seconds(parse_duration(text))
 
 
-def _trace(file: object, base: Path) -> tuple[float, ...]:
-    """Read a file of one duration a line: seconds, or as anywhere else (`45s`, `00:02:10`).
+def _read_trace(file: object, base: Path) -> tuple[float, ...]:
+    """Read a file with one duration per line: seconds, or text such as `45s` or `00:02:10`.
 
-    Quotes, a comma at the end and a comment after ``#`` are passed over, as is a first line without
-    a digit, the heading.
+    Quotes, trailing commas and ``#`` comments are ignored. A first line without digits is a
+    heading.
     """
     if not isinstance(file, str):
         raise ValueError(f"trace file: must be a path, not {file!r}")
@@ -243,9 +248,9 @@ def _trace(file: object, base: Path) -> tuple[float, ...]:
     try:
         if path.exists() and not path.is_file():
             raise ValueError(f"trace file: {path} is not a regular file")
-        if path.stat().st_size > _LARGEST_TRACE_BYTES:
+        if path.stat().st_size > _MAX_TRACE_BYTES:
             raise ValueError(
-                f"trace file: {path} is larger than {_LARGEST_TRACE_BYTES // 1_000_000} MB"
+                f"trace file: {path} is larger than {_MAX_TRACE_BYTES // 1_000_000} MB"
             )
         lines = decode_text(path.read_bytes()).splitlines()
     except (OSError, UnicodeDecodeError) as error:
@@ -253,49 +258,49 @@ def _trace(file: object, base: Path) -> tuple[float, ...]:
     values: list[float] = []
     may_be_heading = True
     for number, line in enumerate(lines, start=1):
-        text = _cell(line)
+        text = _extract_cell(line)
         if not text:
             continue
-        is_heading = may_be_heading and _is_words(text)
+        is_heading = may_be_heading and _is_heading(text)
         may_be_heading = False
         if is_heading:
             continue
         try:
-            values.append(_cell_s(text))
+            values.append(_parse_cell_s(text))
         except ValueError as error:
             raise ValueError(f"trace file: {path}:{number}: {error}") from None
     if not values:
-        raise ValueError(f"trace file: {path} holds no duration")
+        raise ValueError(f"trace file: {path} contains no durations")
     return tuple(values)
 
 
-def _duration_s(value: object, where: str) -> float:
-    # A bare number in a file arrives as one, and its text lets parse_duration say what is missing.
+def _parse_duration_s(value: object, context: str) -> float:
+    # Convert bare numbers to text too, so that parse_duration reports the missing unit.
     if isinstance(value, bool) or not isinstance(value, str | int | float):
-        raise ValueError(f"{where}: must be a duration such as 30s, not {value!r}")
+        raise ValueError(f"{context}: must be a duration such as 30s, not {value!r}")
     try:
         return to_seconds(parse_duration(str(value)))
     except ValueError as error:
-        raise ValueError(f"{where}: {error}") from error
+        raise ValueError(f"{context}: {error}") from error
 
 
-def _number(value: object, where: str) -> float:
+def _parse_number(value: object, context: str) -> float:
     if isinstance(value, bool) or not isinstance(value, int | float):
-        raise ValueError(f"{where}: must be a number, not {_shown(value)}")
+        raise ValueError(f"{context}: must be a number, not {_quote(value)}")
     return float(value)
 
 
-def _refuse_unknown(where: str, given: Iterable[str], known: Sequence[str]) -> None:
-    for key in given:
+def _reject_unknown_keys(context: str, keys: Iterable[str], known: Sequence[str]) -> None:
+    for key in keys:
         if key not in known:
-            accepted = _accepted(where) if where in _LAWS else " + ".join(known)
+            accepted = _describe_forms(context) if context in _FAMILIES else " + ".join(known)
             hint = _did_you_mean(key, known)
-            raise ValueError(f'{where}: unknown key "{key}"{hint}; it takes {accepted}')
+            raise ValueError(f'{context}: unknown key "{key}"{hint}; it takes {accepted}')
 
 
-def _accepted(name: str) -> str:
-    if name in _LISTED:
-        return _LISTED[name]
+def _describe_forms(name: str) -> str:
+    if name in _SINGLE_KEY:
+        return _SINGLE_KEY[name]
     return ", or ".join(" + ".join(keys) for keys, _ in _FORMS[name])
 
 
@@ -304,5 +309,5 @@ def _did_you_mean(wrong: str, known: Iterable[str]) -> str:
     return f' (did you mean "{close[0]}"?)' if close else ""
 
 
-def _shown(value: object) -> str:
+def _quote(value: object) -> str:
     return f'"{value}"' if isinstance(value, str) else repr(value)

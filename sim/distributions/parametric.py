@@ -1,7 +1,7 @@
-"""Laws with a formula: each by its natural parameters or by mean, median and 95th percentile.
+"""Parametric distributions, built from their parameters or from mean, median and 95th percentile.
 
-The life that is in progress at a random moment has the density x f(x) / mean: the formulas for
-:meth:`first_residual_ns` follow from that.
+The life in progress at a random instant has the length-biased density x f(x) / mean. The formulas
+of `residual_at` follow from it.
 """
 
 import math
@@ -16,20 +16,20 @@ _Z95: Final = _NORMAL.inv_cdf(0.95)
 _LN2: Final = math.log(2.0)
 _LN20: Final = math.log(20.0)
 
-# Outside these limits a moment overflows a float, or the law says nothing that another would not:
-# Weibull(0.05) has a mean of 2.4e18 scales, lognormal(log-sd 10) one of 5e21 medians.
+# Outside these limits a moment overflows or the distribution degenerates. Weibull(0.05) has a mean
+# of 2.4e18 times its scale; lognormal(log-sd 10) has a mean of 5e21 times its median.
 _WEIBULL_SHAPES: Final = (0.05, 1e6)
 _GAMMA_SHAPES: Final = (0.01, 1e6)
 _LOG_SDS: Final = (1e-9, 10.0)
 
-# 95th percentile over mean of a gamma law is largest here and falls for larger shapes (found by
-# minimising -gammaincinv(k, 0.95) / k: 5.8270).
+# The ratio of 95th percentile to mean of a gamma distribution peaks at this shape, at 5.8270. Found
+# by maximising gammaincinv(k, 0.95) / k.
 _GAMMA_SHAPE_OF_LARGEST_P95: Final = 0.0876942
 
 
 @dataclass(frozen=True, slots=True)
 class Exponential(SamplingMixin):
-    """Memoryless: an old unit fails as often as a new one. Raises ValueError if mean_s <= 0."""
+    """Exponential distribution: a constant failure rate. Raises ValueError if mean_s <= 0."""
 
     mean_s: float
 
@@ -57,13 +57,13 @@ class Exponential(SamplingMixin):
         return self.mean_s
 
     def residual_at(self, u: float, v: float) -> float:
-        # Memoryless: what is left has the same distribution, and `v` is drawn but not needed.
+        # The residual life of a memoryless distribution has that same distribution; `v` is unused.
         return self.quantile(u)
 
 
 @dataclass(frozen=True, slots=True)
 class Weibull(SamplingMixin):
-    """Shape below 1: new units fail more often; above 1: old ones. Shape 0.05 to 1e6."""
+    """Weibull distribution, shape 0.05 to 1e6. The failure rate rises with age if shape > 1."""
 
     shape: float
     scale_s: float
@@ -113,8 +113,8 @@ class Weibull(SamplingMixin):
         from scipy.special import gammaincc
 
         hazard = self._hazard(age_s)
-        above = float(gammaincc(1 + 1 / self.shape, hazard))
-        return self.mean_s * above * math.exp(hazard) - age_s
+        tail = float(gammaincc(1 + 1 / self.shape, hazard))
+        return self.mean_s * tail * math.exp(hazard) - age_s
 
     def residual_at(self, u: float, v: float) -> float:
         from scipy.special import gammaincinv
@@ -125,7 +125,7 @@ class Weibull(SamplingMixin):
 
 @dataclass(frozen=True, slots=True)
 class Lognormal(SamplingMixin):
-    """The distribution of most repair times: many are short, a few very long. log_sd up to 10."""
+    """Lognormal distribution, log_sd up to 10. Typical of repair times, which have a long tail."""
 
     median_s: float
     log_sd: float
@@ -148,7 +148,7 @@ class Lognormal(SamplingMixin):
 
     @classmethod
     def from_median_p95(cls, median_s: float, p95_s: float) -> Self:
-        """Return the law with this median and 95th percentile: log-sd = ln(p95 / median) / z95."""
+        """Return the distribution with this median and p95: log-sd = ln(p95 / median) / z95."""
         check_ordered("lognormal", median=median_s, p95=p95_s)
         return cls(median_s, math.log(p95_s / median_s) / _Z95)
 
@@ -170,7 +170,7 @@ class Lognormal(SamplingMixin):
         if age_s <= 0:
             return self.mean_s
         z = (math.log(age_s) - math.log(self.median_s)) / self.log_sd
-        return self.mean_s * _above(z - self.log_sd) / _above(z) - age_s
+        return self.mean_s * _normal_survival(z - self.log_sd) / _normal_survival(z) - age_s
 
     def residual_at(self, u: float, v: float) -> float:
         return u * self.quantile(v) * math.exp(self.log_sd**2)
@@ -178,7 +178,7 @@ class Lognormal(SamplingMixin):
 
 @dataclass(frozen=True, slots=True)
 class Gamma(SamplingMixin):
-    """A sum of stages: shape 1 is exponential, a larger shape is more regular. 0.01 to 1e6."""
+    """Gamma distribution, shape 0.01 to 1e6. Shape 1 is exponential; larger shapes vary less."""
 
     shape: float
     mean_s: float
@@ -191,19 +191,19 @@ class Gamma(SamplingMixin):
     def from_mean_p95(cls, mean_s: float, p95_s: float) -> Self:
         """Return the distribution with this mean and 95th percentile.
 
-        Two shapes fit a ratio p95 / mean of 0.34 to 5.83; the larger, less skewed one is
-        returned. Raises ValueError for a ratio above 5.82 or at most 1.0017, which no gamma
-        distribution of an accepted shape has.
+        Two shapes fit any ratio p95 / mean from 0.34 to 5.83; this returns the larger, less skewed
+        one. Raises ValueError for a ratio above 5.82 or at most 1.0017, which no accepted shape
+        has.
         """
         check_ordered("gamma", mean=mean_s, p95=p95_s)
         ratio = p95_s / mean_s
         low, high = _GAMMA_SHAPE_OF_LARGEST_P95, _GAMMA_SHAPES[1]
         if not cls(high, 1.0).quantile(0.95) <= ratio <= cls(low, 1.0).quantile(0.95):
             raise ValueError(
-                f"gamma: no distribution has a p95 of {ratio:.4g} means "
+                f"gamma: no distribution has a p95 of {ratio:.4g} times its mean "
                 "(1.0017 to 5.827 is possible)"
             )
-        # On a log scale 80 halvings of 7 decades are below a float's step.
+        # 80 bisections of 7 decades, on a log scale, exceed the precision of a float.
         for _ in range(80):
             middle = math.sqrt(low * high)
             if cls(middle, 1.0).quantile(0.95) > ratio:
@@ -231,8 +231,8 @@ class Gamma(SamplingMixin):
         from scipy.special import gammaincc
 
         x = age_s * (self.shape / self.mean_s)
-        above = float(gammaincc(self.shape + 1, x) / gammaincc(self.shape, x))
-        return self.mean_s * above - age_s
+        ratio = float(gammaincc(self.shape + 1, x) / gammaincc(self.shape, x))
+        return self.mean_s * ratio - age_s
 
     def residual_at(self, u: float, v: float) -> float:
         from scipy.special import gammaincinv
@@ -240,6 +240,6 @@ class Gamma(SamplingMixin):
         return u * float(gammaincinv(self.shape + 1, v)) * (self.mean_s / self.shape)
 
 
-def _above(z: float) -> float:
-    """The probability that a standard normal draw exceeds z, to the last bits of small ones too."""
+def _normal_survival(z: float) -> float:
+    """Return P(Z > z) for a standard normal Z, accurate far into the tail."""
     return math.erfc(z / math.sqrt(2.0)) / 2

@@ -51,10 +51,10 @@ def bench() -> Bench:
 def test_a_fault_neither_begins_nor_ends_twice(bench: Bench) -> None:
     """A host would be brought back while another fault still holds it down."""
     fault = bench.board.begin("wear", "down", "a", bench.effect)
-    with pytest.raises(ValueError, match="at work already"):
+    with pytest.raises(ValueError, match="already applied"):
         bench.board.begin("wear", "down", "a", bench.effect)
     bench.board.end(fault)
-    with pytest.raises(ValueError, match="not standing"):
+    with pytest.raises(ValueError, match="not in progress"):
         bench.board.end(fault)
     assert (bench.log, bench.board.active) == ([("begin", 0), ("end", 0)], 0)
 

@@ -144,7 +144,7 @@ def test_a_job_that_is_open_cannot_be_called_again() -> None:
     """If this fails, two jobs of one name share their draws."""
     crew = Crew(Kernel(), "crew/all", 1, Fixed(1.0), Fixed(1.0), Trace())
     crew.call("a", lambda: None)
-    with pytest.raises(ValueError, match="job a is open already"):
+    with pytest.raises(ValueError, match="job a is already open"):
         crew.call("a", lambda: None)
     with pytest.raises(ValueError, match="at least one operator, not 0"):
         Crew(Kernel(), "crew/none", 0, Fixed(1.0), Fixed(1.0), Trace())
@@ -191,7 +191,7 @@ def test_a_source_that_makes_no_sense_is_refused() -> None:
     with pytest.raises(ValueError, match="must not be 0"):
         _source(kernel, board, "u", Fixed(0.0), Fixed(1.0), None)
     for members in ([], [("u", NOTHING), ("u", NOTHING)]):
-        with pytest.raises(ValueError, match="needs targets, each once"):
+        with pytest.raises(ValueError, match="distinct targets"):
             FaultSource(kernel, board, "p", "wear", "down", members, Fixed(1.0), Fixed(1.0))
 
 
@@ -207,12 +207,12 @@ def test_a_driven_source_strikes_when_told_and_not_while_it_stands() -> None:
         driven=True,
     )
     kernel.run_until(from_seconds(100 * MTTF_S))
-    assert followed.begun == 0 and not source.standing
+    assert followed.begun == 0 and not source.is_active
     source.trigger()
     source.trigger()
-    assert followed.begun == 2 and source.standing
+    assert followed.begun == 2 and source.is_active
     kernel.run_until(kernel.now + from_seconds(100 * MTTF_S))
-    assert followed.active == 0 and followed.begun == 2 and not source.standing
+    assert followed.active == 0 and followed.begun == 2 and not source.is_active
     source.trigger()
     assert followed.begun == 4
 

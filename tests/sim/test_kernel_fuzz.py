@@ -13,7 +13,7 @@ import pytest
 
 from sengu.sim import state
 from sengu.sim.engine import AuditError, Kernel
-from sengu.sim.state import _DOUBTFUL, _FRESH, _Cell, recheck
+from sengu.sim.state import _FRESH, _MAYBE_STALE, _Cell, recheck
 from sengu.sim.ticker import Ticker
 from sengu.sim.watch import Watch
 from tests.support.parameters import slow_unless
@@ -66,7 +66,7 @@ def test_everything_is_exercised() -> None:
 
 def _always_next_period(self: Ticker) -> None:
     now = self.kernel.now
-    self._occurrence = self.kernel.call_at(self.grid.after(now), self.rank, self._tick)
+    self._next_tick = self.kernel.call_at(self.grid.after(now), self.rank, self._tick)
 
 
 def _rank_of_current_event(self: Kernel) -> None:
@@ -79,14 +79,14 @@ def _rank_of_current_event(self: Kernel) -> None:
 
 
 def _this_cell_only(self: _Cell[Any]) -> None:
-    if not self.standing:
-        self.standing = _DOUBTFUL
+    if not self.status:
+        self.status = _MAYBE_STALE
         self.entity.kernel.stale_cells.append(self)
 
 
 def _no_doubt(self: _Cell[Any]) -> None:
-    if self.standing == _DOUBTFUL:
-        self.standing = _FRESH
+    if self.status == _MAYBE_STALE:
+        self.status = _FRESH
     else:
         _REFRESH(self)
 
@@ -98,7 +98,7 @@ def _stale_until_settled(self: _Cell[Any]) -> None:
 
 
 def _untracked_after_the_first_look(self: Ticker) -> None:
-    if self._occurrence is None and not self._retired:
+    if self._next_tick is None and not self._retired:
         first = self.path not in _SEEN.setdefault(self.kernel, set())
         _SEEN[self.kernel].add(self.path)
         if not first:

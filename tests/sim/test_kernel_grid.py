@@ -126,7 +126,7 @@ def test_a_period_must_be_positive() -> None:
 @pytest.mark.parametrize(("first", "growth"), [(0, 2.0), (5, 1.0)])
 def test_gaps_that_do_not_grow_are_refused(first: int, growth: float) -> None:
     """If this fails, a program that backs off never gets to its longest wait."""
-    with pytest.raises(ValueError, match="gaps grow"):
+    with pytest.raises(ValueError, match="growth > 1"):
         Growing(0, first, growth, 10)
 
 
@@ -147,7 +147,7 @@ def test_a_stepped_grid_knows_its_step(at: int, step: int) -> None:
 @pytest.mark.parametrize("offsets", [(), (1, 2), (0, 0), (0, 5, 4), (0, 10)])
 def test_a_stepped_grid_refuses_offsets_out_of_order(offsets: tuple[int, ...]) -> None:
     """If this fails, two steps of a loop can fall on one tick, and one of them is never served."""
-    with pytest.raises(ValueError, match="offsets rise"):
+    with pytest.raises(ValueError, match="offsets must rise"):
         Stepped(0, offsets, 10)
 
 

@@ -137,7 +137,7 @@ def test_a_guard_cannot_assign(kernel: Kernel, lamp: Lamp) -> None:
 @pytest.mark.parametrize("mutable", [[1], {1: 2}, {1}])
 def test_a_value_that_can_change_unseen_raises(lamp: Lamp, mutable: Any) -> None:
     """If this fails, appending to a list in a cell changes a guard without waking it."""
-    with pytest.raises(StateError, match="can change unseen"):
+    with pytest.raises(StateError, match="is mutable"):
         lamp.colour = mutable
 
 
@@ -251,7 +251,7 @@ def test_a_computed_attribute_belongs_to_an_entity() -> None:
     class Plain:
         total = computed(lambda self: 1)
 
-    with pytest.raises(StateError, match="belongs to an Entity"):
+    with pytest.raises(StateError, match="only an Entity"):
         _ = Plain().total
 
 

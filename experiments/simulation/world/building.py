@@ -67,7 +67,7 @@ def build_world(
     of entries in a file has no effect. Raises ValueError for an unknown target.
     """
     managed = _stores_started_by_manager(design)
-    ground = Infrastructure.prepared(kernel, design, traced=traced, started_by_manager=managed)
+    ground = Infrastructure.from_design(kernel, design, traced=traced, started_by_manager=managed)
     kinds = {name: kind for kind in STORES for name in design.stores_in(kind.block)}
     stores = {name: kind.build(ground, name) for name, kind in kinds.items()}
     applications = build_instances(ground)

@@ -214,4 +214,4 @@ def _sources(group: Group) -> list[str]:
 
 
 def _listed(hosts: Sequence[str]) -> str:
-    return ", ".join(in_short([*dict.fromkeys(hosts)], least=MANY))
+    return ", ".join(in_short([*dict.fromkeys(hosts)], min_length=MANY))

@@ -97,7 +97,7 @@ def _hold_down(fault: FaultContext, *, crash: bool) -> Effect:
         if holds[name] == 0:
             process.enabled = True
             # A booting host starts the process on its own schedule; Patroni starts PostgreSQL.
-            if not process.starting.pending and process.boot is not None:
+            if not process.start_timer.pending and process.boot is not None:
                 process.start()
 
     return Effect(begin, end)

@@ -1,1 +1,1 @@
-"""Hosts and what runs on them: processes, their threads, and the ground of a whole world."""
+"""Hosts, processes and threads, and the infrastructure that the models of a run share."""

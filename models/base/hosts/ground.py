@@ -1,4 +1,4 @@
-"""The ground that a world stands on: its hosts, network and processes."""
+"""The infrastructure of a world: its hosts, network and processes."""
 
 from __future__ import annotations
 
@@ -17,36 +17,38 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 PUBLIC: Final = "public"
-"""The users' end of the network: a host name that no fault strikes."""
+"""The name of the pseudo-host from which users connect. No fault affects it."""
 
-# Replication and applications try to connect about once a second (replicationCron; an
-# application's retry interval), so they find a healed path within a second.
+# Replicas and applications retry about once a second (replicationCron; an application's retry
+# interval), so they reconnect within a second after a partition heals.
 _RETRIED_EVERY_SECOND: Final = Uniform(0.0, 1.0)
 
 
 def build_hosts(kernel: Kernel, trace: Trace, design: DesignSpec) -> dict[str, Host]:
-    """Return the hosts by name, sorted."""
+    """Create the hosts of a design, sorted by name."""
     return {
         name: Host(kernel, name, trace, design.hosts[name].fsync) for name in sorted(design.hosts)
     }
 
 
 def build_network(kernel: Kernel, design: DesignSpec) -> Network:
-    """Return the network; the public end is one site away from everybody."""
+    """Create the network of a design. The public pseudo-host is in a site of its own."""
     site_of = {name: host.site for name, host in design.hosts.items()}
     site_of[PUBLIC] = PUBLIC
     within, between = design.network.within_site, design.network.between_sites
 
-    def delay_ns(one: str, other: str) -> int:
-        return within if one == other or between is None else between
+    def delay_ns(site: str, other_site: str) -> int:
+        return within if site == other_site or between is None else between
 
     linear = design.network.tcp_syn_linear_timeouts > 0
     syns_ns = SYNS_LINEAR_NS if linear else SYNS_DOUBLING_NS
-    return Network(kernel, site_of, delay_ns, lambda one, other: _RETRIED_EVERY_SECOND, syns_ns)
+    return Network(
+        kernel, site_of, delay_ns, lambda site, other_site: _RETRIED_EVERY_SECOND, syns_ns
+    )
 
 
 class ProcessTable:
-    """Makes processes and keeps them by name (``redis@a01``)."""
+    """Factory and registry of processes, keyed by names such as ``redis@a01``."""
 
     def __init__(self, kernel: Kernel, design: DesignSpec, hosts: dict[str, Host]) -> None:
         self.kernel = kernel
@@ -63,10 +65,10 @@ class ProcessTable:
         boots: bool = True,
         runs: str = "",
     ) -> Process:
-        """Make the process ``program@host``; ``restart`` is the supervisor's delay, if any.
+        """Create the process ``program@host``.
 
-        ``boots``: it starts with its host, and not by another program. ``runs``: the program, if
-        the process has a name of its own.
+        ``restart`` is the supervisor's restart delay, if it has one. ``boots`` is false if another
+        program starts the process. ``runs`` names the program if it differs from ``program``.
         """
         name = f"{program}@{host}"
         if name in self.by_name:
@@ -83,7 +85,7 @@ class ProcessTable:
 class Infrastructure:
     """Infrastructure shared by all models of a run: kernel, trace, hosts, network, processes.
 
-    ``started_by_manager`` are the data stores whose servers are started by their manager alone.
+    ``started_by_manager`` names the data stores whose servers only their manager starts.
     """
 
     kernel: Kernel
@@ -95,10 +97,10 @@ class Infrastructure:
     started_by_manager: frozenset[str]
 
     @classmethod
-    def prepared(
+    def from_design(
         cls, kernel: Kernel, design: DesignSpec, *, traced: bool, started_by_manager: frozenset[str]
     ) -> Infrastructure:
-        """Return hosts and network of a design, on which nothing runs as yet."""
+        """Create the hosts and the network of a design, without any processes."""
         trace = Trace(enabled=traced)
         hosts = build_hosts(kernel, trace, design)
         network = build_network(kernel, design)
@@ -108,6 +110,8 @@ class Infrastructure:
     def server_process(
         self, program: str, host: str, store: str, restart: Distribution | None, runs: str = ""
     ) -> Process:
-        """Make the process of a server of that data store."""
-        alone = store not in self.started_by_manager
-        return self.table.make(program, host, restart if alone else None, boots=alone, runs=runs)
+        """Create the process of a server of the data store ``store``."""
+        standalone = store not in self.started_by_manager
+        return self.table.make(
+            program, host, restart if standalone else None, boots=standalone, runs=runs
+        )

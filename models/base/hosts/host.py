@@ -1,7 +1,7 @@
-"""A host: a server or virtual machine that goes down, pauses and is slow, with all that runs on it.
+"""A physical or virtual machine, which can go down, pause or slow down.
 
-Model card: ``docs/models/host-and-process.md``. CPU load and memory are not modelled: a slow host
-multiplies the time that its processes take.
+CPU load and memory are not modelled: a slow host multiplies the durations of its processes' work.
+Model card: ``docs/models/host-and-process.md``.
 """
 
 from __future__ import annotations
@@ -15,16 +15,16 @@ from sengu.sim.trace import Trace
 
 
 class Host(Entity):
-    """A machine, which can be down, paused or misconfigured.
+    """A machine. Its faults are counters, because they can overlap.
 
-    ``down``, ``paused`` and ``resolv_conf_lost`` count faults, as several may overlap.
-
-    ``down``: powered off; memory is lost, nothing answers. ``paused``: the whole machine stands
-    still (live migration, hypervisor stall); nothing answers, memory and connections survive.
-    ``halting`` counts the orders to shut down for which it waits until its programs have ended.
-    ``running``: it executes and answers packets. ``slow_factor`` multiplies the time that work
-    takes, ``added_fsync_ns`` is what a stalled disk adds to each fsync. While ``resolv_conf_lost``
-    is above 0, the resolver does not ask 127.0.0.1 but servers that know no name of the design.
+    Attributes:
+        down: powered off. Memory is lost and nothing answers.
+        paused: frozen, as in a live migration. Nothing answers, but connections survive.
+        halting: pending shutdown requests, which wait for the host's programs to exit.
+        running: whether it executes code and answers packets.
+        slow_factor: the multiplier of all work durations.
+        added_fsync_ns: the delay that a stalled disk adds to each fsync.
+        resolv_conf_lost: the resolver bypasses 127.0.0.1, so no name of the design resolves.
     """
 
     name: Final[str]
@@ -48,11 +48,11 @@ class Host(Entity):
 
     @property
     def fsync_ns(self) -> int:
-        """How long one fsync takes now."""
+        """The current duration of one fsync, in ns."""
         return self.base_fsync_ns + self.added_fsync_ns
 
     def power_off(self) -> None:
-        """Go down; every process on it dies with its memory."""
+        """Power the host off, killing all its processes."""
         self.down += 1
         self.running = False
         if self.down == 1:
@@ -61,7 +61,7 @@ class Host(Entity):
                 listener(False)
 
     def power_on(self) -> None:
-        """Undo one ``power_off``; with the last one the machine boots."""
+        """Undo one ``power_off``. The host boots once none remains."""
         self.down -= 1
         self.running = not (self.down or self.paused)
         if self.down == 0:
@@ -70,11 +70,11 @@ class Host(Entity):
                 listener(True)
 
     def at_boot(self, call: Callable[[], object]) -> None:
-        """Have ``call`` called at each boot: whenever the power has come back."""
+        """Call ``call`` each time the power returns."""
         self.power_listeners = (*self.power_listeners, lambda on: call() if on else None)
 
     def pause(self) -> None:
-        """Stand still, keeping memory."""
+        """Freeze the host, preserving its memory."""
         self.paused += 1
         self.running = False
         if self.paused == 1:

@@ -1,7 +1,7 @@
-"""/etc/hosts of a host: a file, so it outlives every process and every restart of the machine.
+"""The /etc/hosts file of a host, which survives process restarts and reboots.
 
-consul-template replaces it by a rename, so nobody reads half of it. glibc opens it at each lookup,
-so a change counts at once. Model card: ``docs/models/names.md``.
+consul-template replaces it atomically with a rename. glibc opens it at each lookup, so changes take
+effect immediately. Model card: ``docs/models/names.md``.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from sengu.sim.state import Entity, computed, state
 class HostsFile(Entity):
     """The ``/etc/hosts`` file of a host.
 
-    ``lines`` are (address, names), from the top; an address is the name of a host.
+    ``lines`` holds (address, names) in file order. Host names serve as addresses.
     """
 
     lines: tuple[tuple[str, tuple[str, ...]], ...] = state(())
@@ -31,7 +31,7 @@ class HostsFile(Entity):
         self._entries = {}
 
     def write(self, lines: tuple[tuple[str, tuple[str, ...]], ...]) -> bool:
-        """Replace the file, all at once; returns whether that changed it."""
+        """Replace the file atomically, and return whether its content changed."""
         changed = lines != self.lines
         self.lines = lines
         return changed
@@ -42,11 +42,11 @@ class HostsFile(Entity):
 
     @computed
     def by_name(self) -> Mapping[str, tuple[str, ...]]:
-        """The addresses of each name (in small letters), in the order of the file."""
+        """The addresses of each name in lower case, in file order."""
         return addresses_by_name(self.manual_lines + self.lines)
 
     def addresses(self, name: str) -> tuple[str, ...]:
-        """Return the addresses of a name on all its lines, from the top; () if it has none."""
+        """Return all addresses of a name, in file order."""
         entry = self._entries.get(name)
         if entry is None:
             entry = self._entries[name] = HostsEntry(self, name)
@@ -54,7 +54,7 @@ class HostsFile(Entity):
 
 
 class HostsEntry(Entity):
-    """One name of the file. Most rewrites leave it as it is, so its readers are not woken."""
+    """One name in a hosts file. Rewrites that do not change it do not wake its readers."""
 
     file: Final[HostsFile]
     name: Final[str]
@@ -66,20 +66,20 @@ class HostsEntry(Entity):
 
     @computed
     def addresses(self) -> tuple[str, ...]:
-        """The addresses on all its lines, from the top."""
+        """The addresses of this name, in file order."""
         return self.file.by_name.get(self.name, ())
 
 
-# All hosts of a world write much the same, and again what they had before.
+# The hosts of a world write similar files, and often return to an earlier content.
 @lru_cache(maxsize=256)
 def addresses_by_name(
     lines: tuple[tuple[str, tuple[str, ...]], ...],
 ) -> Mapping[str, tuple[str, ...]]:
-    """Return the different addresses of each name (in small letters), from the top."""
-    found: dict[str, tuple[str, ...]] = {}
+    """Return the distinct addresses of each lower-case name, in file order."""
+    by_name: dict[str, tuple[str, ...]] = {}
     for address, names in lines:
         for name in names:
-            known = found.get(name.lower(), ())
+            known = by_name.get(name.lower(), ())
             if address not in known:
-                found[name.lower()] = (*known, address)
-    return MappingProxyType(found)
+                by_name[name.lower()] = (*known, address)
+    return MappingProxyType(by_name)

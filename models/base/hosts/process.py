@@ -1,12 +1,12 @@
-"""A process: it runs on a host, dies, hangs, and is started again by a supervisor.
+"""An operating system process, which can crash, hang and be restarted by a supervisor.
 
-Model card: ``docs/models/host-and-process.md``. What others notice depends on the fault, as with
-POSIX signals and TCP on Linux:
+What its peers see follows POSIX signals and TCP on Linux:
 
-* killed: its host answers with RST, so connections are refused at once;
-* stopped (SIGSTOP): the kernel accepts connections and queues bytes, which it reads when it goes
-on;
-* its host is down or paused: nothing answers.
+- Killed: the host answers with RST, so connections are refused at once.
+- Stopped (SIGSTOP): the kernel accepts connections and buffers data until the process resumes.
+- Host down or paused: nothing answers.
+
+Model card: ``docs/models/host-and-process.md``.
 """
 
 from __future__ import annotations
@@ -23,62 +23,62 @@ from sengu.sim.timer import Timer
 
 START_LIMIT_BURST: Final = 5
 START_LIMIT_INTERVAL_NS: Final = 10 * NS_PER_S
-"""systemd.unit(5): a unit is started at most so often in that time, by hand included."""
+"""The default start rate limit of systemd.unit(5). Manual starts count too."""
 
 
 class Program(Protocol):
-    """The code of a process; these methods are called when it starts, ends or resumes."""
+    """The callbacks through which a process notifies its program."""
 
     def started(self) -> None:
-        """The process has started, with empty memory."""
+        """Handle the start of the process, whose memory is empty."""
 
     def stopped(self) -> None:
-        """The process is gone: memory is lost, files remain."""
+        """Handle the end of the process. Memory is lost, but files remain."""
 
     def resumed(self, paused_ns: int) -> None:
-        """It goes on after a pause of ``paused_ns``, with its memory and sockets."""
+        """Handle the end of a pause of ``paused_ns``. Memory and sockets are intact."""
 
 
 @runtime_checkable
 class OrderlyProgram(Program, Protocol):
-    """A program that has something to do before it ends on purpose."""
+    """A program with a graceful shutdown."""
 
     def terminate(self) -> None:
-        """SIGTERM has come: do it, and then call :meth:`Process.finished`."""
+        """Handle SIGTERM, and call :meth:`Process.finished` when the shutdown is complete."""
 
 
 @runtime_checkable
 class ReloadableProgram(Program, Protocol):
-    """A program that reads its configuration again while it runs."""
+    """A program that can reload its configuration while it runs."""
 
     def reload(self) -> None:
-        """``systemctl reload``."""
+        """Reload the configuration, as on ``systemctl reload``."""
 
 
 @runtime_checkable
 class FencingProgram(Program, Protocol):
-    """A program that can be told to keep the server down which it runs."""
+    """A program that can fence the server that it manages."""
 
     def fence(self, count: int) -> None:
-        """One more order to do so, or with -1 one less."""
+        """Add a fencing request (``count`` 1) or remove one (``count`` -1)."""
 
 
 class Process(Entity):
     """An operating system process, with its supervisor.
 
-    ``running``: it executes its own code now. ``incarnation`` counts its starts: a connection
-    belongs to one incarnation of its peer.
+    Attributes:
+        running: whether it is executing now, as opposed to dead, hung or on a paused host.
+        incarnation: the number of starts. A connection belongs to one incarnation of its peer.
+        boot: the delay from the host's boot to its start; None if another program starts it.
+        runs: the name of the program, by default taken from the path.
+        latent_faults: defects that appear only on promotion, such as configuration drift.
+        latent_noticed: whether a latent fault has appeared and not all are repaired yet.
+        logins_refused: faults that make it accept connections but reject new logins.
+        disk_full: faults that prevent writes to its data directory.
+        given_up: whether the supervisor has hit its start limit and leaves it dead.
+        shutting_down: whether its program has begun to shut down.
 
-    ``boot``: how long after its host it starts; None if another program starts it. ``runs`` is the
-    program, which its name mostly tells.
-
-    Some faults only the program can act out; they are counted here. ``latent_faults``: defects that
-    show only when it is promoted, such as a drifted configuration. ``latent_noticed``: one has
-    shown, and not all are repaired. ``logins_refused``: it accepts connections and turns each new
-    login down. ``disk_full``: nothing can be written where its data are.
-
-    ``given_up``: it has crashed so often that its supervisor leaves it dead.
-    ``shutting_down``: its program has begun to end.
+    The fault counters are stored here, but the program implements their effects.
     """
 
     host: Final[Host]
@@ -95,11 +95,11 @@ class Process(Entity):
     disk_full: int = state(0)
     enabled: bool = state(True)
     shutting_down: bool = hidden(False)
-    start_waits: bool = hidden(False)
+    start_deferred: bool = hidden(False)
     program: Program | None = hidden(None)
     inbox: tuple[Callable[[], object], ...] = hidden(())
-    stood_still_at_ns: int = hidden(-1)
-    starting: Final[Timer]
+    frozen_since_ns: int = hidden(-1)
+    start_timer: Final[Timer]
     given_up: bool = state(False)
     window_ns: int = hidden(-1)
     window_starts: int = hidden(0)
@@ -119,83 +119,83 @@ class Process(Entity):
         self.runs = runs or path.partition("@")[0]
         self.supervisor = supervisor
         self.boot = boot
-        self.starting = Timer(kernel, f"{path}/start")
-        host.power_listeners = (*host.power_listeners, self._power)
-        host.pause_listeners = (*host.pause_listeners, self._machine_paused_or_resumed)
+        self.start_timer = Timer(kernel, f"{path}/start")
+        host.power_listeners = (*host.power_listeners, self._on_power)
+        host.pause_listeners = (*host.pause_listeners, self._on_host_pause_changed)
 
     @property
     def halt(self) -> str:
-        """What a timeline calls it while it does nothing: frozen or down; empty if it runs."""
+        """The timeline label of a process that is not running, frozen or down; otherwise empty."""
         if self.running:
             return ""
         return "frozen" if self.alive else "down"
 
     @property
     def listening(self) -> bool:
-        """Whether a TCP connection to it succeeds (also while hung)."""
+        """Whether a TCP connection to it succeeds, which it does even while the process hangs."""
         return self.alive and self.host.running
 
     @property
     def refuses(self) -> bool:
-        """Whether a connection attempt is refused at once: no process, but a host that answers."""
+        """Whether connections are refused at once, as the host is up but the process is dead."""
         return not self.alive and self.host.running
 
     @property
     def stays_dead(self) -> bool:
-        """Whether nothing starts it again after a crash, but for a boot."""
+        """Whether only a reboot restarts it automatically after a crash."""
         return self.supervisor is None and self.boot is not None
 
     @property
-    def lies_dead(self) -> bool:
-        """Whether it has crashed on a host that runs, and only an operator would start it."""
-        left = self.given_up or self.stays_dead
-        return left and self.enabled and not self.alive and self.host.running
+    def needs_manual_start(self) -> bool:
+        """Whether it has crashed on a running host, and only an operator would restart it."""
+        unsupervised = self.given_up or self.stays_dead
+        return unsupervised and self.enabled and not self.alive and self.host.running
 
     @property
     def may_start(self) -> bool:
-        """Whether systemd's limit lets one more start pass.
+        """Whether systemd's rate limit allows another start.
 
-        It counts in windows that follow one another, not over the last 10 s (``ratelimit_below``).
+        The limit uses consecutive fixed windows, not a sliding one (``ratelimit_below``).
         """
-        return self._window_over or self.window_starts < START_LIMIT_BURST
+        return self._window_expired or self.window_starts < START_LIMIT_BURST
 
     @property
-    def _window_over(self) -> bool:
+    def _window_expired(self) -> bool:
         return self.window_ns < 0 or self.kernel.now - self.window_ns > START_LIMIT_INTERVAL_NS
 
     def start(self) -> None:
-        """Start it now (no effect if it is alive, disabled or its host is down)."""
-        self._forget_start()
+        """Start the process now, unless it is alive or disabled, or its host is down."""
+        self._cancel_start()
         if self.alive or not self.enabled or self.host.down:
             return
         if self.host.paused:
-            self.start_waits = True
+            self.start_deferred = True
             return
-        if self._window_over:
+        if self._window_expired:
             self.window_ns, self.window_starts = self.kernel.now, 0
         self.window_starts += 1
         self.given_up = self.shutting_down = False
         self.alive = True
         self.incarnation += 1
-        self._update()
+        self._update_running()
         self.record("started")
         if self.program is not None:
             self.program.started()
 
     def reveal_latent_faults(self) -> None:
-        """It has been promoted: latent faults show now."""
+        """Expose any latent faults, because the process has been promoted."""
         if self.latent_faults:
             self.latent_noticed = True
 
     def kill(self) -> None:
-        """Crash it (kill -9); a supervisor, if there is one, starts it again after its delay."""
+        """Kill the process (kill -9). Its supervisor, if any, restarts it after a delay."""
         if not self.alive:
             return
         self._die("killed")
         if self.supervisor is not None and self.enabled:
-            self._call_after(self.supervisor, self._start_again)
+            self._call_after(self.supervisor, self._restart)
 
-    def _start_again(self) -> None:
+    def _restart(self) -> None:
         if self.may_start:
             self.start()
         else:
@@ -203,9 +203,9 @@ class Process(Entity):
             self.record("start-limit-hit")
 
     def renew(self) -> None:
-        """Lose memory and connections because a child has crashed, and restart at once.
+        """Restart at once after the crash of a child process, losing memory and connections.
 
-        During a shutdown it just ends (``PostmasterStateMachine`` in PostgreSQL's postmaster.c).
+        During a shutdown it only exits (``PostmasterStateMachine`` in PostgreSQL's postmaster.c).
         """
         if self.alive:
             self._die("crashed")
@@ -213,123 +213,125 @@ class Process(Entity):
                 self.start()
 
     def exit(self) -> None:
-        """End by itself; a supervisor does not start it again."""
+        """Exit voluntarily. The supervisor does not restart it."""
         if self.alive:
             self._die("exited")
 
     def remove(self) -> None:
-        """Stop it, and have it forgotten by its host: it never comes back."""
+        """Stop the process permanently and detach it from its host."""
         self.stop()
         host = self.host
-        host.power_listeners = tuple(one for one in host.power_listeners if one != self._power)
+        host.power_listeners = tuple(
+            listener for listener in host.power_listeners if listener != self._on_power
+        )
         host.pause_listeners = tuple(
-            one for one in host.pause_listeners if one != self._machine_paused_or_resumed
+            listener for listener in host.pause_listeners if listener != self._on_host_pause_changed
         )
 
     def stop(self) -> None:
-        """Stop it for good, on purpose."""
+        """Stop and disable the process immediately."""
         self.enabled = False
-        self._forget_start()
+        self._cancel_start()
         if self.alive:
             self._die("stopped")
 
     def terminate(self) -> None:
-        """Stop it for good, as by ``systemctl stop``: it ends when it has done what it has to."""
+        """Disable the process and shut it down gracefully, like ``systemctl stop``."""
         if self.running and isinstance(self.program, OrderlyProgram):
             self.enabled = False
-            self._forget_start()
+            self._cancel_start()
             self.program.terminate()
         else:
             self.stop()
 
     def finished(self) -> None:
-        """End, as told before; start at once if somebody has asked for it meanwhile."""
+        """Complete a graceful shutdown, and start again if a start was requested meanwhile."""
         if self.alive:
             self._die("stopped")
             self.start()
 
-    def start_after(self, law: Distribution) -> None:
-        """Start it after a delay drawn from ``law``."""
-        self._call_after(law, self.start)
+    def start_after(self, delay: Distribution) -> None:
+        """Start the process after a time drawn from ``delay``."""
+        self._call_after(delay, self.start)
 
-    def _call_after(self, law: Distribution, start: Callable[[], object]) -> None:
-        self._forget_start()
-        drawn_ns = law.sample_ns(self.kernel.stream(self.path, "start"))
+    def _call_after(self, delay: Distribution, start: Callable[[], object]) -> None:
+        self._cancel_start()
+        drawn_ns = delay.sample_ns(self.kernel.stream(self.path, "start"))
         wait_ns = round(drawn_ns * self.host.slow_factor)
-        self.starting.set(self.kernel.now + wait_ns, start)
+        self.start_timer.set(self.kernel.now + wait_ns, start)
 
     def hang(self) -> None:
         """Stop executing, keeping memory and sockets (SIGSTOP, a long GC, a swap storm)."""
         self.hung += 1
-        self._update()
-        self._stillness()
+        self._update_running()
+        self._track_freeze()
 
     def proceed(self) -> None:
         """Undo one ``hang``."""
         self.hung -= 1
-        self._update()
-        self._stillness()
+        self._update_running()
+        self._track_freeze()
 
     def deliver(self, handle: Callable[[], object]) -> None:
-        """Hand over bytes that have arrived: now, or after the pause; never if it is gone."""
+        """Handle incoming data now, or after a hang. Data for a dead process is dropped."""
         if self.running:
             handle()
         elif self.alive and self.host.running:
             self.inbox = (*self.inbox, handle)
 
-    def _die(self, how: str) -> None:
+    def _die(self, event: str) -> None:
         self.alive = False
         self.hung = 0
-        self._update()
+        self._update_running()
         self.inbox = ()
-        self.stood_still_at_ns = -1
-        self.record(how)
+        self.frozen_since_ns = -1
+        self.record(event)
         if self.program is not None:
             self.program.stopped()
 
-    def _power(self, on: bool) -> None:
+    def _on_power(self, on: bool) -> None:
         if on:
             if self.boot is not None:
                 self.start_after(self.boot)
         else:
-            self._forget_start()
+            self._cancel_start()
             self.window_ns = -1
             if self.alive:
                 self._die("lost")
 
-    def _machine_paused_or_resumed(self) -> None:
-        self._update()
-        self._stillness()
-        if self.start_waits and not self.host.paused:
+    def _on_host_pause_changed(self) -> None:
+        self._update_running()
+        self._track_freeze()
+        if self.start_deferred and not self.host.paused:
             self.start()
 
-    def _update(self) -> None:
-        """Set ``running``. It is stored and not computed, because nearly every guard reads it."""
+    def _update_running(self) -> None:
+        """Update ``running``, which is stored, not computed, as nearly every guard reads it."""
         self.running = self.alive and not self.hung and self.host.running
 
-    def _stillness(self) -> None:
-        """Note when a pause begins; when it ends, let the program read what has queued."""
+    def _track_freeze(self) -> None:
+        """Record the start of a freeze or, at its end, deliver the buffered data."""
         if not self.alive:
             return
         if not self.running:
-            if self.stood_still_at_ns < 0:
-                self.stood_still_at_ns = self.kernel.now
+            if self.frozen_since_ns < 0:
+                self.frozen_since_ns = self.kernel.now
                 self.record("hung")
             return
-        if self.stood_still_at_ns < 0:
+        if self.frozen_since_ns < 0:
             return
-        stood_still_ns = self.kernel.now - self.stood_still_at_ns
-        self.stood_still_at_ns = -1
+        frozen_ns = self.kernel.now - self.frozen_since_ns
+        self.frozen_since_ns = -1
         self.record("resumed")
         queued, self.inbox = self.inbox, ()
         if self.program is not None:
-            self.program.resumed(stood_still_ns)
+            self.program.resumed(frozen_ns)
         for handle in queued:
             handle()
 
-    def _forget_start(self) -> None:
-        self.start_waits = False
-        self.starting.clear()
+    def _cancel_start(self) -> None:
+        self.start_deferred = False
+        self.start_timer.clear()
 
     def record(self, event: str, **fields: object) -> None:
         """Trace one event of this process."""

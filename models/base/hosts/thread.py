@@ -1,9 +1,8 @@
-"""A thread of a program: it sleeps, or waits in a system call, and does one thing at a time.
+"""A thread of a simulated program, written as a generator.
 
-A sequence of steps reads best as a sequence. Here it is a generator that yields what it waits for,
-and the thread continues it when that has come. A program that loops for ever sleeps in a ticker
-while nothing is wrong, and has no generator running then (``mysqlfailover/tool.py``): a world at
-rest can be put back to where it was (``sim/checkpoint.py``), and a generator cannot.
+The generator yields a `Wait`, and the thread resumes it when the wait is over. Checkpoints cannot
+restore generators (``sim/checkpoint.py``), so an idle program must not have one suspended. An
+endless loop sleeps in a ticker instead while all is well; see ``mysqlfailover/tool.py``.
 """
 
 from __future__ import annotations
@@ -20,9 +19,9 @@ T = TypeVar("T")
 
 
 class Wait(NamedTuple):
-    """Go on at ``at_ns``, or as soon as ``condition()`` (of observable state) is true.
+    """A wait until ``at_ns`` or until ``condition()`` is true, whichever comes first.
 
-    Without either, never go on.
+    The condition must read only observable state. Without either, the wait never ends.
     """
 
     at_ns: int | None = None
@@ -33,7 +32,7 @@ Work: TypeAlias = Generator[Wait, None, T]
 
 
 class ProgramExit(Exception):
-    """The program ends here: an exception of the real one that nothing in it catches."""
+    """Ends the simulated program, like an uncaught exception in the real one."""
 
     def __init__(self, reason: str) -> None:
         super().__init__(reason)
@@ -41,67 +40,73 @@ class ProgramExit(Exception):
 
 
 class Thread(Entity):
-    """Runs one piece of work at a time; ``ended(reason)`` is called when it raised ProgramExit."""
+    """Runs one generator at a time, and calls ``on_exit(reason)`` if it raises ProgramExit."""
 
     process: Final[Process]
-    ended: Final[Callable[[str], object]]
+    on_exit: Final[Callable[[str], object]]
     timer: Final[Timer]
-    turn: int = state(0)
+    wait_number: int = state(0)
     condition: Callable[[], object] | None = state(None)
     work: Work[None] | None = hidden(None)
     begin: Callable[[], Work[None]] | None = hidden(None)
     until_ns: int | None = hidden(None)
 
-    def __init__(self, path: str, process: Process, ended: Callable[[str], object]) -> None:
+    def __init__(self, path: str, process: Process, on_exit: Callable[[str], object]) -> None:
         super().__init__(process.kernel, path)
         self.process = process
-        self.ended = ended
+        self.on_exit = on_exit
         self.timer = Timer(process.kernel, f"{path}/timer")
-        Watch(self.kernel, f"{path}/condition", self._reading, self._changed, initial=(0, False))
+        Watch(
+            self.kernel,
+            f"{path}/condition",
+            self._read_condition,
+            self._on_condition,
+            initial=(0, False),
+        )
 
     def run(self, work: Work[None]) -> None:
-        """Begin ``work`` now; work under way is forgotten."""
+        """Start ``work`` now, discarding any work in progress."""
         self.stop()
         self.work = work
-        self._go_on()
+        self._advance()
 
     def begin_when(self, condition: Callable[[], object], begin: Callable[[], Work[None]]) -> None:
-        """Run ``begin()`` as soon as ``condition()`` is true; until then no work is under way."""
+        """Stay idle until ``condition()`` is true, then run ``begin()``."""
         self.stop()
         self.begin = begin
         self._wait(Wait(None, condition))
 
     def stop(self) -> None:
-        """Forget the work under way, because the process is gone."""
+        """Discard the work in progress."""
         self.work = self.begin = None
-        self._forget_wait()
+        self._clear_wait()
 
     def resumed(self) -> None:
-        """Go on after the process stood still, if what it waits for has come."""
+        """Continue after the process was frozen, if the wait ended meanwhile."""
         overdue = self.until_ns is not None and self.until_ns <= self.kernel.now
-        waits = self.work is not None or self.begin is not None
-        if waits and (overdue or self._reading()[1]):
-            self._go_on()
+        is_waiting = self.work is not None or self.begin is not None
+        if is_waiting and (overdue or self._read_condition()[1]):
+            self._advance()
 
-    def _reading(self) -> tuple[int, bool]:
-        # With the turn in it, two conditions in a row that both hold are two changes.
-        return self.turn, self.condition is not None and bool(self.condition())
+    def _read_condition(self) -> tuple[int, bool]:
+        # The wait number distinguishes two consecutive conditions that are both true.
+        return self.wait_number, self.condition is not None and bool(self.condition())
 
-    def _changed(self, reading: tuple[int, bool]) -> None:
-        # By now it may wait for something else: another condition, or only a time.
-        still = self.condition is not None and reading[0] == self.turn
-        if reading[1] and still and self.process.running:
-            self._go_on()
+    def _on_condition(self, reading: tuple[int, bool]) -> None:
+        # The thread may have moved on to another wait since this value was read.
+        is_current = self.condition is not None and reading[0] == self.wait_number
+        if reading[1] and is_current and self.process.running:
+            self._advance()
 
-    def _ring(self) -> None:
+    def _on_timer(self) -> None:
         if self.process.running:
-            self._go_on()
+            self._advance()
 
-    def _go_on(self) -> None:
+    def _advance(self) -> None:
         if self.begin is not None:
             self.work, self.begin = self.begin(), None
         work = self.work
-        self._forget_wait()
+        self._clear_wait()
         while work is not None:
             try:
                 wait = next(work)
@@ -112,10 +117,10 @@ class Thread(Entity):
             except ProgramExit as exit_:
                 if self.work is work:
                     self.work = None
-                    self.ended(exit_.reason)
+                    self.on_exit(exit_.reason)
                 return
             if self.work is not work:
-                # Something that it did has ended the process.
+                # The step that just ran has ended the process.
                 return
             if not self._is_over(wait):
                 self._wait(wait)
@@ -127,12 +132,12 @@ class Thread(Entity):
 
     def _wait(self, wait: Wait) -> None:
         if wait.condition is not None:
-            self.turn += 1
+            self.wait_number += 1
             self.condition = wait.condition
         self.until_ns = wait.at_ns
         if wait.at_ns is not None:
-            self.timer.set(wait.at_ns, self._ring)
+            self.timer.set(wait.at_ns, self._on_timer)
 
-    def _forget_wait(self) -> None:
+    def _clear_wait(self) -> None:
         self.condition, self.until_ns = None, None
         self.timer.clear()

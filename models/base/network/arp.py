@@ -1,11 +1,11 @@
-"""To which host a client's packets for a virtual address go: the entry in its ARP table.
+"""A client's ARP cache entry for a virtual IP address.
 
-Only a gratuitous ARP changes a good entry at once. Without one it leads to the old host until it
-has expired, and that host drops what it gets. Linux confirms an entry every 15 to 45 s
-(``base_reachable_time_ms`` 30,000), waits 5 s for a sign of life (``delay_first_probe_time``), and
-asks three times, 1 s apart (``Documentation/networking/ip-sysctl.rst``, RFC 4861 section 6.3.2).
-Where two hosts have the address, the first answer counts (``arp_process`` in ``net/ipv4/arp.c``):
-either of them, by chance.
+Only a gratuitous ARP updates a valid entry at once. Without one, packets go to the old host, which
+drops them, until the entry expires. Linux reconfirms an entry every 15 to 45 s
+(``base_reachable_time_ms`` 30,000), waits 5 s (``delay_first_probe_time``) and sends three probes 1
+s apart (``Documentation/networking/ip-sysctl.rst``, RFC 4861 section 6.3.2). If two hosts have the
+address, the first reply wins (``arp_process`` in ``net/ipv4/arp.c``); the model picks one at
+random.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ PROBED_NS: Final = 8 * NS_PER_S
 
 
 class Holder(Protocol):
-    """A program that may have the address on its host."""
+    """A program that can assign the virtual address to its host."""
 
     @property
     def host(self) -> str:
@@ -41,13 +41,13 @@ class Holder(Protocol):
 
 
 class ArpEntry(Entity):
-    """The entry of one client's host for one address; ``known`` is who has it by that."""
+    """The ARP entry of one client host for one address; ``cached`` is the holder that it names."""
 
     client: Final[Host]
     network: Final[Network]
     holders: Final[tuple[Holder, ...]]
     expired: Final[Alarm]
-    known: Holder | None = state(None)
+    cached: Holder | None = state(None)
 
     def __init__(
         self,
@@ -55,54 +55,64 @@ class ArpEntry(Entity):
         client: Host,
         network: Network,
         holders: tuple[Holder, ...],
-        known: Holder,
+        cached: Holder,
     ) -> None:
         kernel, path = client.kernel, f"{client.path}/arp/{name}"
         super().__init__(kernel, path)
         self.client, self.network, self.holders = client, network, holders
-        self.known = known
+        self.cached = cached
         self.expired = Alarm(kernel, f"{path}/expired")
-        nobody: tuple[Holder, ...] = ()
-        Watch(kernel, f"{path}/wrong", lambda: self.leads_to is None, self._doubt, initial=False)
-        Watch(kernel, f"{path}/found", lambda: self.found, self._learn, initial=nobody)
+        no_responders: tuple[Holder, ...] = ()
+        Watch(kernel, f"{path}/wrong", lambda: self.leads_to is None, self._on_stale, initial=False)
+        Watch(
+            kernel,
+            f"{path}/found",
+            lambda: self.responders,
+            self._on_responders,
+            initial=no_responders,
+        )
         client.at_boot(lambda: self.expired.arm(kernel.now))
 
     @property
     def leads_to(self) -> Holder | None:
-        """Whom it names, while that one has the address."""
-        return self.known if self.known is not None and self.known.holds else None
+        """The cached holder if it still has the address, otherwise None."""
+        return self.cached if self.cached is not None and self.cached.holds else None
 
     @property
     def host(self) -> Host | None:
-        """The host that gets the packets and takes them; None: they are lost."""
-        local = next((one for one in self.holders if one.process.host is self.client), None)
+        """The host that receives the client's packets, or None if they are lost."""
+        local = next(
+            (holder for holder in self.holders if holder.process.host is self.client), None
+        )
         if local is not None and local.holds:
             return self.client
         return self.leads_to.process.host if self.leads_to is not None else None
 
     def hear(self, holder: Holder) -> None:
-        """Believe a gratuitous ARP, if it arrives."""
+        """Update the entry from a gratuitous ARP, if the packet reaches the client."""
         if self.client.running and self.network.path(holder.host, self.client.name).open:
-            self.known = holder
+            self.cached = holder
             self.expired.disarm()
 
-    def _doubt(self, wrong: bool) -> None:
-        if wrong:
+    def _on_stale(self, is_stale: bool) -> None:
+        if is_stale:
             confirmed_ns = self.kernel.stream(self.path, "confirmed").between(*CONFIRMED_NS)
             self.expired.arm(self.kernel.now + confirmed_ns + PROBED_NS)
         else:
             self.expired.disarm()
 
     @computed
-    def found(self) -> tuple[Holder, ...]:
-        """The hosts that answer an ARP request, which is sent when the entry has expired."""
+    def responders(self) -> tuple[Holder, ...]:
+        """The holders that answer the ARP request which is sent once the entry has expired."""
         if not self.expired.due:
             return ()
-        here = self.client.name
-        there = (one for one in self.holders if one.holds and one.process.host.running)
-        return tuple(one for one in there if self.network.route(one.host, here).open)
+        client_host = self.client.name
+        active = (holder for holder in self.holders if holder.holds and holder.process.host.running)
+        return tuple(
+            holder for holder in active if self.network.route(holder.host, client_host).open
+        )
 
-    def _learn(self, found: tuple[Holder, ...]) -> None:
-        if found:
-            self.known = self.kernel.stream(self.path, "answer").choice(found)
+    def _on_responders(self, responders: tuple[Holder, ...]) -> None:
+        if responders:
+            self.cached = self.kernel.stream(self.path, "answer").choice(responders)
             self.expired.disarm()

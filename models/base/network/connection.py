@@ -1,7 +1,7 @@
-"""A client's connection to a server: direct, or through a program that passes the bytes on.
+"""A client's connection to a server, either direct or through a proxy.
 
-A connection through a proxy is two of them. The client sees only the first. It learns of the second
-what the proxy makes of it: nothing for a while, or the end of its own connection.
+A proxied connection consists of two TCP connections. The client sees only the first, so a failure
+of the second appears to it as silence or as a closed connection.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from sengu.sim.network import Network, Route
 
 
 class Port(Protocol):
-    """The target of a health check: the server itself, or a helper program beside it."""
+    """The target of a health check: the server itself, or an agent on its host."""
 
     @property
     def process(self) -> Process:
@@ -26,32 +26,32 @@ class Port(Protocol):
         """Whether its port is open."""
 
     def answer(self, question: str) -> bool | None:
-        """Whether it answers ``question`` as expected; None: not in time.
+        """Return whether ``question`` gets the expected reply, or None on a timeout.
 
-        An empty question wants any answer.
+        Any reply satisfies an empty question.
         """
 
 
 class Address(Protocol):
-    """An address that moves between hosts, as one client's host sees it."""
+    """A floating address, as seen from one client host."""
 
     @property
     def host(self) -> Host | None:
-        """The host that gets what is sent to it now; None: it is lost."""
+        """The host that currently receives its packets, or None if they are lost."""
 
 
 CallEnd = Literal["answered", "refused", "hung", "silent"]
-"""How a call to a program ends. ``hung``: its host has it, but the program stands still."""
+"""The outcome of a call. ``hung`` means that the host received it, but the process is frozen."""
 
 
 def call_now(
     network: Network, here: str, other: Process, *, arrives: bool, listening: bool = True
 ) -> CallEnd:
-    """Return how a call from the host ``here`` to another process would end now.
+    """Return the outcome of a call from the host ``here`` to the process ``other`` now.
 
-    ``arrives``: packets get through. For a program whose own tries are modelled that is
-    ``Route.open``, for others ``Route.tcp``, and ``Route.answers`` if a late answer is too late.
-    ``listening``: the program has opened its port, if it is alive.
+    ``arrives`` is whether packets get through: ``Route.open`` for a model that retries explicitly,
+    ``Route.answers`` if a delayed reply counts as a failure, and otherwise ``Route.tcp``.
+    ``listening`` is whether the program has opened its port.
     """
     if not (arrives and other.host.running):
         return "refused" if network.refuses(here, other.host.name) else "silent"
@@ -67,13 +67,13 @@ class Attempt(NamedTuple):
     takes_ns: int
 
     def logged_in(self, server: Server, timeout_ns: int) -> Attempt:
-        """Return the outcome if the client logs in: a program that hangs lets it wait."""
+        """Return the outcome of also logging in, which times out if the server hangs."""
         hangs = self.succeeds and not server.process.running
         return Attempt(False, timeout_ns) if hangs else self
 
 
 class End(NamedTuple):
-    """The end of a connection at which it was opened: what a process learns of another one."""
+    """The client end of connections, with the view that its process has of other processes."""
 
     process: Process
     network: Network
@@ -83,38 +83,38 @@ class End(NamedTuple):
         return self.network.route(self.process.host.name, other.host.name)
 
     def hears(self, other: Process) -> bool:
-        """Whether the other process runs, and what it sends arrives."""
+        """Return whether the other process is running and its data arrives."""
         return other.running and self.route(other).tcp
 
     def reaches(self, host: Host) -> bool:
-        """Whether a host answers, so that it refuses a connection which it does not know."""
+        """Return whether a host is reachable, so that it would reset an unknown connection."""
         return self.network.route(self.process.host.name, host.name).tcp and host.running
 
-    def hears_kernel(self, other: Process) -> bool:
-        """Whether the host of another process answers."""
+    def reaches_host_of(self, other: Process) -> bool:
+        """Return whether the host of another process is reachable."""
         return self.reaches(other.host)
 
     def call(self, other: Process, *, listening: bool = True) -> CallEnd:
-        """Return how a call to another process would end now."""
-        here, arrives = self.process.host.name, self.route(other).tcp
-        return call_now(self.network, here, other, arrives=arrives, listening=listening)
+        """Return the outcome of a call to another process now."""
+        host, arrives = self.process.host.name, self.route(other).tcp
+        return call_now(self.network, host, other, arrives=arrives, listening=listening)
 
     def attempt(self, server: Server, checks_role: bool, timeout_ns: int) -> Attempt:
-        """Return how connecting to ``server`` now would end."""
-        lets_in = server.listening and not server.refuses_logins
-        found = self.call(server.process, listening=lets_in)
-        if found == "silent" or (found == "hung" and checks_role):
+        """Return the outcome of connecting to ``server`` now."""
+        accepts_logins = server.listening and not server.refuses_logins
+        outcome = self.call(server.process, listening=accepts_logins)
+        if outcome == "silent" or (outcome == "hung" and checks_role):
             return Attempt(False, timeout_ns)
-        if found == "refused":
+        if outcome == "refused":
             return Attempt(False, 0)
         return Attempt(not checks_role or server.is_master, 0)
 
 
 class Connection(NamedTuple):
-    """An open connection, with the counts that its ends had when it was opened.
+    """An established connection, with the counters that its peers had when it was opened.
 
-    ``relay`` is the proxy through which it leads, and ``address`` the moving address by which the
-    client found the server or the proxy, if there are any.
+    ``relay`` is the proxy that carries it, if any. ``address`` is the floating address through
+    which the client reached the server or proxy, if any.
     """
 
     server: Server
@@ -129,20 +129,20 @@ class Connection(NamedTuple):
     def opened(
         cls, server: Server, relay: Relay | None = None, address: Address | None = None
     ) -> Connection:
-        """Return the connection that is opened now."""
-        here = server, server.process.incarnation, server.disconnections
+        """Open a connection now."""
+        server_fields = server, server.process.incarnation, server.disconnections
         if relay is None:
-            return cls(*here, address=address)
-        return cls(*here, relay, relay.process.incarnation, relay.closings, address)
+            return cls(*server_fields, address=address)
+        return cls(*server_fields, relay, relay.process.incarnation, relay.closings, address)
 
     @property
-    def _moved(self) -> bool:
-        """Whether what the client sends gets to another host by now, or to none."""
-        near = self.server.process if self.relay is None else self.relay.process
-        return self.address is not None and self.address.host is not near.host
+    def _address_moved(self) -> bool:
+        """Whether the floating address no longer routes to the original peer."""
+        peer = self.server.process if self.relay is None else self.relay.process
+        return self.address is not None and self.address.host is not peer.host
 
     @property
-    def _kept_by_server(self) -> bool:
+    def _open_at_server(self) -> bool:
         server = self.server
         return (
             server.process.incarnation == self.incarnation
@@ -150,56 +150,57 @@ class Connection(NamedTuple):
         )
 
     def _near_end(self, client: End) -> End:
-        """Return the end that the server sees."""
+        """Return the end that connects to the server: the proxy's if there is one."""
         return client if self.relay is None else End(self.relay.process, client.network)
 
-    def _relayed(self, client: End) -> bool:
-        """Whether nothing but the server can be the matter: the proxy, if any, does its part."""
+    def _relay_works(self, client: End) -> bool:
+        """Return whether the proxy, if any, is reachable and still carries this connection."""
         relay = self.relay
-        return relay is None or (client.hears(relay.process) and self._kept_by_relay(relay))
+        return relay is None or (client.hears(relay.process) and self._open_at_relay(relay))
 
-    def _kept_by_relay(self, relay: Relay) -> bool:
+    def _open_at_relay(self, relay: Relay) -> bool:
         return (
             relay.process.incarnation == self.relay_incarnation and relay.closings == self.closings
         )
 
     def answered(self, client: End) -> bool:
-        """Whether the server answers what is sent to it now."""
+        """Return whether a request sent now gets a reply."""
         end, server = self._near_end(client), self.server.process
-        if self._moved:
+        if self._address_moved:
             return False
-        return self._relayed(client) and end.hears(server) and self._kept_by_server
+        return self._relay_works(client) and end.hears(server) and self._open_at_server
 
     def silent(self, client: End) -> bool:
-        """Whether no answer comes, nor word that there will be none."""
+        """Return whether a request gets neither a reply nor an error."""
         relay = self.relay
-        if self._moved or (relay is not None and not client.hears(relay.process)):
+        if self._address_moved or (relay is not None and not client.hears(relay.process)):
             return True
         return not self._near_end(client).hears(self.server.process)
 
     def closed(self, client: End) -> bool:
-        """Whether the client learns that it is gone."""
-        if self._moved:
-            # The new host does not know the connection, and refuses it.
-            there = self.address.host if self.address is not None else None
-            return there is not None and client.reaches(there)
+        """Return whether the client can see that the connection is closed."""
+        if self._address_moved:
+            # The new host does not know the connection, and resets it.
+            new_host = self.address.host if self.address is not None else None
+            return new_host is not None and client.reaches(new_host)
         relay, server = self.relay, self.server.process
-        if relay is not None and not self._relayed(client):
-            kept = relay.process.alive and self._kept_by_relay(relay)
-            return client.hears_kernel(relay.process) and not kept
-        kept = server.alive and self._kept_by_server
-        return self._near_end(client).hears_kernel(server) and not kept
+        if relay is not None and not self._relay_works(client):
+            is_open = relay.process.alive and self._open_at_relay(relay)
+            return client.reaches_host_of(relay.process) and not is_open
+        is_open = server.alive and self._open_at_server
+        return self._near_end(client).reaches_host_of(server) and not is_open
 
     def patience_ns(self, client: End, answer_ns: int, tcp_ns: int) -> int:
-        """Return how long a silence lasts that begins now, ns.
+        """Return the time, in ns, until a connection that falls silent now times out.
 
-        The client ends it after ``answer_ns``, or the proxy. Linux does after ``tcp_ns``, but only
-        if packets are lost: the host of a program that hangs still acknowledges them.
+        The client times out after ``answer_ns``, unless the proxy does first. TCP times out after
+        ``tcp_ns``, but only if packets are lost: the host of a hung process still acknowledges
+        them.
         """
-        relay, end, there = self.relay, client, self.server.process
+        relay, end, peer = self.relay, client, self.server.process
         if relay is not None and client.hears(relay.process):
             answer_ns, end = min(answer_ns, relay.silence_ns), self._near_end(client)
         elif relay is not None:
-            there = relay.process
-        arrives = not self._moved and end.hears_kernel(there)
+            peer = relay.process
+        arrives = not self._address_moved and end.reaches_host_of(peer)
         return answer_ns if arrives else min(answer_ns, tcp_ns)

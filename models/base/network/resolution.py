@@ -1,8 +1,9 @@
-"""Destination of a connection attempt, and the fate of one that nobody answers.
+"""The destination of a connection attempt, and the handling of unanswered attempts.
 
-TCP repeats its first packet, so such an attempt succeeds soon after the way is open again. A proxy
-that gives the server up closes it only if the client has said nothing yet, as to MySQL: HAProxy
-2.6, ``back_handle_st_con`` of ``src/backend.c``. Others wait until its tries are used up.
+TCP retransmits the SYN, so a pending attempt succeeds soon after the route reopens. A proxy that
+marks the server down closes a pending attempt only if the client has sent nothing yet, as with
+MySQL (HAProxy 2.6, ``back_handle_st_con`` in ``src/backend.c``). Other clients wait until the
+proxy's retries are exhausted.
 """
 
 from __future__ import annotations
@@ -16,14 +17,17 @@ from sengu.models.base.network.server import Relay, Server
 
 
 class Resolution(NamedTuple):
-    """The answer to the question who the master is.
+    """The result of looking up the master.
 
-    ``shares``: the probability of each server to be the first address (equal if empty).
-    ``checks_role``: a server is asked for its ROLE before it is used. ``wait_ns``: how long it
-    takes to learn that there is no answer. ``relays``: the proxies that lead to the servers, one
-    for each, if the client does not connect to them itself. ``address``: the moving address by
-    which they are reached. ``proxy``: the program that takes the connections, if it is known.
-    ``silent_first``: how many hosts that do not answer are tried before.
+    Attributes:
+        servers: the candidate servers.
+        checks_role: whether the client verifies a server's ROLE before using it.
+        shares: the probability that each server is the first address; equal if empty.
+        wait_ns: how long a failed lookup takes.
+        relays: the proxy relay to each server; empty for direct connections.
+        address: the floating address through which they are reached, if any.
+        proxy: the proxy process that accepts the connections, if known.
+        silent_first: the number of unresponsive hosts that are tried first.
     """
 
     servers: tuple[Server, ...] = ()
@@ -36,7 +40,7 @@ class Resolution(NamedTuple):
     silent_first: int = 0
 
     def reaches_as(self, later: Resolution) -> bool:
-        """Whether packets that are sent this way get to where ``later`` leads."""
+        """Return whether packets sent to this destination also reach that of ``later``."""
         if self.relays:
             return self.relays == later.relays
         if self.address is not None:
@@ -49,21 +53,21 @@ class Resolution(NamedTuple):
 def led_on(
     proxy: Process, client: End, connect_timeout_ns: int, find: Callable[[], Resolution]
 ) -> Callable[[], Resolution]:
-    """Return how a client connects through a proxy: ``find`` resolves the proxy's backend."""
+    """Return a lookup function for a client of a proxy; ``find`` resolves the proxy's backend."""
 
-    def through() -> Resolution:
+    def resolve() -> Resolution:
         if client.hears(proxy):
             return find()
         wait_ns = 0 if client.call(proxy) == "refused" else connect_timeout_ns
         return Resolution(wait_ns=wait_ns, proxy=proxy)
 
-    return through
+    return resolve
 
 
 class NextAttempt(NamedTuple):
-    """The best that an attempt to connect can bring now, and the way that it would take.
+    """The best possible outcome of a connection attempt now, and its destination.
 
-    ``closings``: how often the proxies on that way have closed their connections to the server.
+    ``closings`` counts how often each relay has closed its connections to the server.
     """
 
     attempt: Attempt = Attempt(False, 0)
@@ -72,7 +76,7 @@ class NextAttempt(NamedTuple):
 
     @property
     def closed_since(self) -> bool:
-        """Whether a proxy has closed an attempt that was under way."""
-        if not any(one.greets for one in self.resolution.servers):
+        """Whether a proxy has closed the pending attempt."""
+        if not any(server.greets for server in self.resolution.servers):
             return False
         return self.closings != tuple(relay.closings for relay in self.resolution.relays)

@@ -13,12 +13,11 @@ from sengu.sim.state import Entity, hidden, state
 
 
 class Server(Entity):
-    """A server of a data store. ``address`` is the name by which others know it.
+    """Base class of data store servers, with the behaviour that most programs share.
 
-    ``disconnections`` counts the moments at which it dropped its clients while it lived.
-    ``role_listeners`` hear of each change of its role.
-
-    What is written here holds for most programs; a program has a class of its own.
+    ``address`` is the name by which other models refer to it. ``disconnections`` counts how often
+    it has dropped its clients without restarting. ``role_listeners`` are called at each role
+    change.
     """
 
     greets: ClassVar[bool] = False
@@ -34,7 +33,7 @@ class Server(Entity):
         self.process = process
         self.network = network
 
-    # What others see ---------------------------------------------------------------------------
+    # Observable state --------------------------------------------------------------------------
 
     @property
     def listening(self) -> bool:
@@ -43,22 +42,22 @@ class Server(Entity):
 
     @property
     def answers_reads(self) -> bool:
-        """Whether it answers a read: whenever clients can connect."""
+        """Whether it serves reads. By default it does whenever clients can connect."""
         return self.listening
 
     @property
     def refuses_logins(self) -> bool:
-        """Whether it accepts connections and turns new clients down: too many, a wrong password."""
+        """Whether it rejects new logins, as with too many connections or a wrong password."""
         return self.process.logins_refused > 0
 
     @property
     def is_master(self) -> bool:
-        """Whether it says that it is the master."""
+        """Whether it reports itself as the master."""
         raise NotImplementedError
 
     @property
     def read_only(self) -> bool:
-        """Whether it answers a write with the error that it is read-only."""
+        """Whether it rejects writes with a read-only error."""
         raise NotImplementedError
 
     @property
@@ -68,47 +67,48 @@ class Server(Entity):
 
     @property
     def holds_writes(self) -> bool:
-        """Whether a write that reaches it gets no answer for now; most servers refuse it."""
+        """Whether writes block without a reply. Most servers reject them instead."""
         return False
 
     @property
     def refusal(self) -> tuple[str, str]:
-        """Why a master that runs acknowledges no write, and the option that has it so, if any."""
+        """The reason why a running master acknowledges no writes, and the responsible option."""
         return "refuses writes", ""
 
     @property
     def may_lead(self) -> bool:
-        """Whether it could become the master if it runs and works."""
+        """Whether it is eligible to become the master, provided that it is healthy."""
         raise NotImplementedError
 
     @property
     def shown_as(self) -> str:
-        """Its state in a timeline while it runs: its role, or why it has none."""
+        """Its timeline label while it runs: its role, or the reason why it has none."""
         raise NotImplementedError
 
     def answer(self, question: str) -> bool | None:
-        """Whether it answers a health check as expected; None: not in time.
+        """Return whether a health check passes, or None on a timeout.
 
-        It has the role that the question names, such as `role:master` or `/slave`.
+        The check passes if the server has the role that it names, such as `role:master` or
+        `/slave`.
         """
         if question.endswith(("master", "primary")):
             return self.is_master
         return not question.endswith(("slave", "replica")) or not self.is_master
 
-    # For its own program -----------------------------------------------------------------------
+    # For subclasses ----------------------------------------------------------------------------
 
     def announce_role(self) -> None:
-        """Notify the listeners of its role."""
+        """Notify the role listeners."""
         for listener in self.role_listeners:
             listener()
 
-    def takes_ns(self, law: Distribution) -> int:
-        """Draw how long some work takes on its host as that is now."""
-        drawn_ns = law.sample_ns(self.kernel.stream(self.path, "work"))
+    def takes_ns(self, duration: Distribution) -> int:
+        """Draw the duration of some work in ns, scaled by the host's current slowdown."""
+        drawn_ns = duration.sample_ns(self.kernel.stream(self.path, "work"))
         return round(drawn_ns * self.process.host.slow_factor)
 
     def resumed(self, paused_ns: int) -> None:
-        """Go on. Standing still loses nothing."""
+        """Handle the end of a pause. By default nothing needs to be done."""
 
     def record(self, event: str, **fields: object) -> None:
         """Trace one event of this server."""
@@ -116,14 +116,15 @@ class Server(Entity):
 
 
 class Relay(Entity):
-    """A program before one server, and the connections that it carries there.
+    """The connections that one proxy carries to one server.
 
-    ``state_command``: what an operator types to see to which servers it leads. ``when_left``: what
-    that tells of a server to which it leads no more.
-
-    ``refusal_ns`` and ``unreachable_ns``: how long a new client waits for an error while the server
-    refuses connections, or does not answer. ``silence_ns``: how long the server may be silent until
-    the client's connection is closed. ``closed`` counts how often it has closed all of them.
+    Attributes:
+        state_command: the command that shows the proxy's routing to an operator.
+        when_left: how that command describes a server that gets no more traffic.
+        refusal_ns: how long a new client waits for an error if the server refuses connections.
+        unreachable_ns: the same, if the server does not answer.
+        silence_ns: how long the server may be silent before the client is disconnected.
+        closed: how often the proxy has closed all these connections.
     """
 
     when_left: ClassVar[str] = "is DOWN"
@@ -151,11 +152,12 @@ class Relay(Entity):
 
     @property
     def closings(self) -> int:
-        """How often it has closed the connections that it carries to that server."""
+        """The number of times that the proxy has closed all its connections to the server."""
         return self.closed
 
     def silenced_ns(self, refused_ns: int) -> int:
-        """Return how long a new client waits if the server refuses for ``refused_ns``, and then
-        does not answer.
+        """Return a new client's wait, in ns, if the server goes silent after ``refused_ns``.
+
+        Until then, the server refuses connections.
         """
         return self.unreachable_ns

@@ -1,13 +1,13 @@
-"""One direction of an established replication connection, and whether what is sent arrives.
+"""One direction of an established replication connection, during and after a partition.
 
-After a cut each end waits for its own retransmission. That of a primary brings its replica up to
-date; that of a replica makes its acknowledgements count again. Measured with Redis
-(``tests/fidelity/data/own``): a replica goes on 3.26 s after a cut of 10 s has healed (M9c), and
-23.8 s after one of 30 s (M9b).
+After a partition heals, each end waits for its own next retransmission. The primary's brings the
+replica up to date; the replica's delivers its acknowledgements again. In measurements with Redis
+(``tests/fidelity/data/own``), a replica resumed 3.26 s after a partition of 10 s (M9c), and 23.8 s
+after one of 30 s (M9b).
 
-A busy connection backs off later. Its receiver delays each ACK until the next segment, so the
-sender takes the interval between segments for the round trip. Each new segment then restarts the
-loss probe's timer before that fires (``tcp_write_xmit`` and ``tcp_schedule_loss_probe`` in Linux's
+A busy connection starts its backoff later. The receiver delays each ACK until the next segment, so
+the sender's RTT estimate equals the interval between segments. Each new segment then restarts the
+loss probe timer before it fires (``tcp_write_xmit`` and ``tcp_schedule_loss_probe`` in Linux's
 ``net/ipv4/tcp_output.c``), and retransmission begins only when the sender can send no more.
 """
 
@@ -24,23 +24,24 @@ from sengu.sim.tcp import resumes_at
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
-# Before the first retransmission Linux waits for 200 ms and the smoothed round trip, which delayed
-# ACKs lengthen (tcp_rto_min; RFC 6298). These are the least, the median and the most of 97 cuts on
-# one network segment (M9b and M9c; three others lie apart, at 0.155 s). In between: uniform.
+# Linux's initial retransmission timeout is 200 ms plus the smoothed RTT, which delayed ACKs inflate
+# (tcp_rto_min; RFC 6298). These are the minimum, median and maximum of 97 partitions on one network
+# segment (M9b and M9c, excluding three outliers at 0.155 s). Draws are uniform in between.
 _FIRST_WAITS_S: Final = (0.207, 0.2105, 0.218)
 
-# ``TCP_DELACK_MIN`` in ``include/net/tcp.h``. Segments that are further apart get an ACK each.
+# ``TCP_DELACK_MIN`` in ``include/net/tcp.h``. Segments further apart are acknowledged singly.
 _DELAYED_ACK_S: Final = 0.04
 
-# How many small segments Linux sends without an ACK. Measured (``tests/fidelity/data/chains``): 80
-# fill the send buffer with BBR, which the measured clusters use. CUBIC stops at its window, 10.
+# The number of small segments that Linux sends without an ACK. With BBR, which the measured
+# clusters use, 80 fill the send buffer (``tests/fidelity/data/chains``). CUBIC stops at its window
+# of 10.
 _SEGMENTS_IN_FLIGHT: Final = 80
 
 
 class Traffic(NamedTuple):
-    """A steady flow of small segments that the receiving program does not answer.
+    """A steady flow of small segments to which the receiving program does not reply.
 
-    ``per_s``: their rate now. ``missing``: how many were sent and have not arrived.
+    ``per_s`` returns their current rate, and ``missing`` the number sent but not yet received.
     """
 
     per_s: Callable[[], float]
@@ -50,10 +51,12 @@ class Traffic(NamedTuple):
 class Sender(NamedTuple):
     """The interface that this model needs from the sending program.
 
-    ``cut``: whether there is a connection, and the network or a machine keeps data from arriving.
-    ``next_sent_ns``: when there will be something to send. ``replaced_ns``: when a connection over
-    which nothing has arrived since the given time is replaced (None: not by the sender).
-    ``first_waits_s``: the least, median and greatest initial retransmission timeout.
+    Attributes:
+        cut: whether a connection exists, but a network or host fault blocks its data.
+        next_sent_ns: the time of the next send.
+        replaced_ns: when the sender replaces a connection silent since a given time, if ever.
+        traffic: the steady flow on the connection, if any.
+        first_waits_s: the minimum, median and maximum initial retransmission timeout.
     """
 
     cut: Callable[[], bool]
@@ -66,18 +69,18 @@ class Sender(NamedTuple):
 class TcpDirection(Entity):
     """One direction of a TCP connection.
 
-    ``carries``: what is sent arrives, or would if there were a connection.
-
-    ``interval_ns``: the time between segments when the cut began, if it was busy; else 0.
+    ``carries`` is true unless data is stuck in a partition or in the backoff after it.
+    ``interval_ns`` is the time between segments when the partition began, or 0 if the connection
+    was not busy.
     """
 
     sender: Final[Sender]
     route: Final[Callable[[], Route | None]]
     carries: bool = state(True)
     cut_ns: int = hidden(0)
-    unheard_since_ns: int = hidden(0)
+    unacked_since_ns: int = hidden(0)
     interval_ns: int = hidden(0)
-    returning: Final[Timer]
+    resume_timer: Final[Timer]
 
     def __init__(
         self, kernel: Kernel, path: str, route: Callable[[], Route | None], sender: Sender
@@ -85,61 +88,61 @@ class TcpDirection(Entity):
         super().__init__(kernel, path)
         self.route = route
         self.sender = sender
-        self.returning = Timer(kernel, f"{path}/return")
-        Watch(kernel, f"{path}/cut", sender.cut, self._changed, initial=False)
+        self.resume_timer = Timer(kernel, f"{path}/return")
+        Watch(kernel, f"{path}/cut", sender.cut, self._on_cut_changed, initial=False)
 
     def renew(self) -> None:
-        """The connection is gone, or a new one: nothing waits to be sent again."""
-        self.returning.clear()
+        """Reset after the connection was closed or replaced: nothing awaits retransmission."""
+        self.resume_timer.clear()
         self.carries = True
 
     def send(self) -> None:
-        """Something is sent now; in a cut the back-off begins with it, unless it has begun."""
+        """Record a send. The first send during a partition starts the backoff."""
         if not self.carries:
-            self.unheard_since_ns = min(self.unheard_since_ns, self.kernel.now)
+            self.unacked_since_ns = min(self.unacked_since_ns, self.kernel.now)
 
-    def _changed(self, cut: bool) -> None:
-        self.returning.clear()
+    def _on_cut_changed(self, cut: bool) -> None:
+        self.resume_timer.clear()
         if cut:
             self._stall()
         elif not self.carries:
-            self.returning.set(self._returns_at(), self._return)
+            self.resume_timer.set(self._resumes_at_ns(), self._resume)
 
     def _stall(self) -> None:
-        """The first lost byte begins the back-off; a second cut does not begin it anew."""
+        """Start the backoff at the first lost byte. A second partition does not restart it."""
         if self.carries:
             self.carries = False
             self.cut_ns = self.kernel.now
-            self.unheard_since_ns = self.sender.next_sent_ns()
+            self.unacked_since_ns = self.sender.next_sent_ns()
             per_s = self.sender.traffic.per_s() if self.sender.traffic else 0.0
             self.interval_ns = from_seconds(1 / per_s) if per_s * _DELAYED_ACK_S > 1 else 0
 
-    def _returns_at(self) -> int:
+    def _resumes_at_ns(self) -> int:
         now, route = self.kernel.now, self.route()
-        waits = self.unheard_since_ns < now
-        if route is None or not waits:
+        has_unacked = self.unacked_since_ns < now
+        if route is None or not has_unacked:
             return now
         round_trip_ns = route.forward.delay_ns + route.back.delay_ns
         replaced_ns = self.sender.replaced_ns(self.cut_ns)
-        first_wait_ns = self._drawn_wait_ns() + round_trip_ns + self.interval_ns
+        first_wait_ns = self._draw_rto_ns() + round_trip_ns + self.interval_ns
         sending_ns = self._sending_ns()
-        if self.unheard_since_ns + sending_ns >= now:
+        if self.unacked_since_ns + sending_ns >= now:
             return now
-        since_ns = self.unheard_since_ns + max(0, sending_ns - first_wait_ns)
+        since_ns = self.unacked_since_ns + max(0, sending_ns - first_wait_ns)
         return resumes_at(now, since_ns, replaced_ns, first_wait_ns)
 
     def _sending_ns(self) -> int:
-        """Return for how long after the cut a busy sender went on sending new segments."""
+        """Return for how long a busy sender kept sending new segments after the partition began."""
         traffic = self.sender.traffic
         missing = traffic.missing() if traffic else 0.0
         return round(min(missing, _SEGMENTS_IN_FLIGHT) * self.interval_ns)
 
-    def _drawn_wait_ns(self) -> int:
-        least_s, median_s, most_s = self.sender.first_waits_s
+    def _draw_rto_ns(self) -> int:
+        min_s, median_s, max_s = self.sender.first_waits_s
         drawn = 2.0 * self.kernel.stream(self.path, "first-wait").uniform_at(self.cut_ns)
         if drawn < 1.0:
-            return from_seconds(least_s + (median_s - least_s) * drawn)
-        return from_seconds(median_s + (most_s - median_s) * (drawn - 1.0))
+            return from_seconds(min_s + (median_s - min_s) * drawn)
+        return from_seconds(median_s + (max_s - median_s) * (drawn - 1.0))
 
-    def _return(self) -> None:
+    def _resume(self) -> None:
         self.carries = True

@@ -1,1 +1,1 @@
-"""The operators who look after a design: why they are called, and what they do by hand."""
+"""Operators: the alerts that page them, and their manual actions."""

@@ -1,4 +1,4 @@
-"""On-call response: the alerts about a data store, and what the operator does."""
+"""On-call response: the alerts for a data store, and the operator's remedy for each."""
 
 from __future__ import annotations
 
@@ -25,11 +25,11 @@ TWO_MASTERS: Final = "two-masters"
 REJOIN: Final = "rejoin"
 
 ABOUT_THE_MASTER: Final = (PROMOTE, TWO_MASTERS, REJOIN)
-"""The kinds of job that decide who is the master, and take as long as a failover by hand."""
+"""The kinds of job that change the master. Each takes as long as a manual failover."""
 
 
 class OnCall(NamedTuple):
-    """The operators on call, and how long something must be wrong before they are paged."""
+    """The on-call crew and its alerting settings."""
 
     crew: Crew
     spec: OperatorSpec
@@ -39,100 +39,103 @@ class OnCall(NamedTuple):
     def see_to(
         self,
         job: str,
-        wrong: Callable[[], object],
+        is_firing: Callable[[], object],
         act: Callable[[Operator], bool],
         *,
         name: str = "",
-        looks_first: bool = True,
+        verify_first: bool = True,
     ) -> None:
-        """Page the crew when ``wrong()`` has held for long enough; ``act`` is what it then does.
+        """Page the crew when ``is_firing()`` has been true for long enough; it then calls ``act``.
 
-        ``act`` says whether to look again: it may not have helped. Who ``looks_first`` leaves if
-        all is well by then. ``name`` is that of the operator in the trace, if not the job's.
+        ``act`` returns whether to check again later, in case it did not help. With
+        ``verify_first``, the job is dropped if the alert has cleared when the operator responds.
+        ``name`` is the operator's name in the trace, and defaults to the job's.
         """
-        Trouble(self, job, wrong, act, name or job, looks_first=looks_first)
+        Alert(self, job, is_firing, act, name or job, verify_first=verify_first)
 
 
-class Trouble(Operator):
-    """An alert condition: operators are paged once while it lasts, and try its remedy.
+class Alert(Operator):
+    """An alert, which pages an operator once per episode to apply its remedy.
 
-    If that does not help, they look again after twice as long each time, or soon after a fault has
-    begun or ended. They tell a thing once. ``tries``: how often they have tried.
+    If the remedy fails, the operator retries with exponential backoff, or soon after a fault begins
+    or ends. ``tries`` counts the attempts. Each distinct action is traced once per episode.
     """
 
     on_call: Final[OnCall]
     job: Final[str]
-    wrong: Final[Callable[[], object]]
+    is_firing: Final[Callable[[], object]]
     act: Final[Callable[[Operator], bool]]
-    looks_first: Final[bool]
+    verify_first: Final[bool]
     tries: int = state(0)
-    told: frozenset[str] = hidden(frozenset())
+    recorded: frozenset[str] = hidden(frozenset())
 
     def __init__(
         self,
         on_call: OnCall,
         job: str,
-        wrong: Callable[[], object],
+        is_firing: Callable[[], object],
         act: Callable[[Operator], bool],
         name: str,
         *,
-        looks_first: bool,
+        verify_first: bool,
     ) -> None:
         kernel = on_call.crew.kernel
         super().__init__(kernel, name, on_call.trace)
-        self.on_call, self.job, self.wrong, self.act = on_call, job, wrong, act
-        self.looks_first = looks_first
-        self.act_if_lasting(wrong, on_call.spec.alert_after, self._call, self._over)
-        Watch(kernel, f"{self.path}/faults", lambda: self._faults, self._look_soon, initial=0)
+        self.on_call, self.job, self.is_firing, self.act = on_call, job, is_firing, act
+        self.verify_first = verify_first
+        self.when_sustained(is_firing, on_call.spec.alert_after, self._page, self._on_resolved)
+        Watch(
+            kernel, f"{self.path}/faults", lambda: self._faults, self._on_faults_changed, initial=0
+        )
 
     @property
     def _faults(self) -> int:
         return self.on_call.board.active if self.tries else 0
 
-    def _call(self) -> bool:
+    def _page(self) -> bool:
         crew = self.on_call.crew
-        if self.wrong() and self.job not in crew.open_jobs:
-            wanted = self.wrong if self.looks_first else lambda: True
-            crew.call(self.job, self._work, wanted=wanted, again=self.tries > 0)
+        if self.is_firing() and self.job not in crew.open_jobs:
+            wanted = self.is_firing if self.verify_first else lambda: True
+            crew.call(self.job, self._apply_remedy, wanted=wanted, again=self.tries > 0)
         return False
 
-    def _work(self) -> None:
+    def _apply_remedy(self) -> None:
         if not self.act(self):
             return
         self.tries += 1
-        if self.tries > 1 and self.wrong():
-            struck = sorted({one.target for one in self.on_call.board.faults})
-            self.record("nothing-helps", **({"until": " ".join(struck)} if struck else {}))
-        self._look_after(self.on_call.spec.alert_after << (self.tries - 1))
+        if self.tries > 1 and self.is_firing():
+            targets = sorted({fault.target for fault in self.on_call.board.faults})
+            self.record("nothing-helps", **({"until": " ".join(targets)} if targets else {}))
+        self._retry_after(self.on_call.spec.alert_after << (self.tries - 1))
 
-    def _look_soon(self, faults: int) -> None:
+    def _on_faults_changed(self, faults: int) -> None:
         if self.tries and self.job not in self.on_call.crew.open_jobs:
             self.tries = 1
-            self._look_after(self.on_call.spec.alert_after)
+            self._retry_after(self.on_call.spec.alert_after)
 
-    def _look_after(self, wait_ns: int) -> None:
-        self.do_after(Fixed(to_seconds(wait_ns)), self._call)
+    def _retry_after(self, wait_ns: int) -> None:
+        self.do_after(Fixed(to_seconds(wait_ns)), self._page)
 
-    def _over(self) -> None:
+    def _on_resolved(self) -> None:
         self.on_call.crew.withdraw(self.job)
-        self.tries, self.told = 0, frozenset()
+        self.tries, self.recorded = 0, frozenset()
 
     def record(self, event: str, **fields: object) -> None:
-        """Trace what is done, unless it has been before."""
-        said = f"{event} {fields}"
-        if said not in self.told:
-            self.told |= {said}
+        """Trace an action, unless it was already traced in this episode."""
+        entry = f"{event} {fields}"
+        if entry not in self.recorded:
+            self.recorded |= {entry}
             super().record(event, **fields)
 
 
 def promote_by_hand(on_call: OnCall, runbook: Runbook) -> None:
-    """Have operators promote a replica when nobody accepts writes: a failover without automation.
+    """Add an alert for manual failover: promote a replica when no server accepts writes.
 
-    A master that has come back meanwhile is left alone.
+    Nothing is done if the master has recovered meanwhile.
     """
     store = runbook.store
 
-    def nobody_serves() -> bool:
+    def needs_promotion() -> bool:
         return not (runbook.planned or store.accepting) and runbook.candidate() is not None
 
     def promote(operator: Operator) -> bool:
@@ -141,52 +144,52 @@ def promote_by_hand(on_call: OnCall, runbook: Runbook) -> None:
             return False
         operator.record("promotes", server=candidate.address)
         runbook.promote(candidate)
-        # It may be master and not work.
-        return nobody_serves()
+        # The promoted server may turn out not to work.
+        return needs_promotion()
 
-    on_call.see_to(f"{PROMOTE}/{store.name}", nobody_serves, promote, looks_first=False)
+    on_call.see_to(f"{PROMOTE}/{store.name}", needs_promotion, promote, verify_first=False)
 
 
 def settle_two_masters(on_call: OnCall, runbook: Runbook) -> None:
-    """Have operators put a store right in which two masters accept writes, and nothing demotes one.
+    """Add an alert for a split brain that no program resolves.
 
-    Without them a split brain could last for the rest of the year, and decide its mean.
+    Without it, a split brain could last for the rest of the year and dominate the mean.
     """
     store = runbook.store
 
-    def two() -> bool:
+    def has_two_masters() -> bool:
         return not runbook.planned and len(store.accepting) > 1
 
-    def put_right(operator: Operator) -> bool:
-        if two():
+    def resolve(operator: Operator) -> bool:
+        if has_two_masters():
             operator.record("puts-right", what=" ".join(runbook.astray()))
             runbook.put_right()
-            return True  # One of them may have been out of reach.
+            return True  # One of the masters may have been unreachable.
         return False
 
-    on_call.see_to(f"{TWO_MASTERS}/{store.name}", two, put_right)
+    on_call.see_to(f"{TWO_MASTERS}/{store.name}", has_two_masters, resolve)
 
 
 def start_dead_programs(
-    on_call: OnCall, programs: Iterable[Process], felt: Callable[[], bool]
+    on_call: OnCall, programs: Iterable[Process], is_noticed: Callable[[], bool]
 ) -> None:
-    """Have operators start what has crashed and nothing else starts, once ``felt()`` by somebody.
+    """Add an alert that restarts crashed, unsupervised programs once ``is_noticed()`` is true.
 
-    Nobody looks at a replica or a monitor that is dead while all goes well.
+    A dead replica or monitor goes unnoticed while the service works.
     """
     programs = tuple(programs)
 
-    def missed() -> bool:
-        return felt() and any(one.lies_dead for one in programs)
+    def has_dead_program() -> bool:
+        return is_noticed() and any(program.needs_manual_start for program in programs)
 
     def start(operator: Operator) -> bool:
         for program in programs:
-            if program.lies_dead:
+            if program.needs_manual_start:
                 operator.record("starts", program=program.path)
                 program.start()
         return False
 
-    on_call.see_to("dead-programs", missed, start)
+    on_call.see_to("dead-programs", has_dead_program, start)
 
 
 def reconnect_clients(
@@ -196,22 +199,21 @@ def reconnect_clients(
     written: WrittenAddress,
     misled: Callable[[], Iterable[Process]],
 ) -> None:
-    """Have operators look when clients of a store have failed for too long, whatever the reason.
+    """Add an alert for clients of a store that keep failing, whatever the cause.
 
-    One page a store: whoever comes sees to it that the master has its name and may write, writes
-    its address into the settings that have another one, restarts the programs that are ``misled``
-    about it, and breaks the connections of all instances that are stuck.
+    The operator makes the master writable and publishes its name, corrects client settings that
+    have another address, restarts the ``misled`` programs, and resets all stuck connections.
     """
     store = runbook.store
     by_hand = store.name in on_call.spec.promote_by_hand
 
-    def failing() -> bool:
+    def is_failing() -> bool:
         if runbook.planned or (by_hand and not store.accepting):
-            return False  # Somebody is at it, or is called to promote.
+            return False  # Planned work is in progress, or the promotion alert applies.
         return any(pool.process.running and pool.writes_to is None for pool in pools)
 
     def reconnect(operator: Operator) -> bool:
-        if not failing():
+        if not is_failing():
             return False
         runbook.make_serve()
         if len(store.accepting) == 1 and written.server not in store.accepting:
@@ -225,13 +227,13 @@ def reconnect_clients(
             if _is_stuck(pool, runbook):
                 operator.record("reconnects", application=pool.process.path, store=store.name)
                 pool.disconnect("operator")
-        return True  # It may not have helped: a path may be cut.
+        return True  # This may not have helped, for example during a partition.
 
-    on_call.see_to(f"stuck/{store.name}", failing, reconnect, name=f"clients/{store.name}")
+    on_call.see_to(f"stuck/{store.name}", is_failing, reconnect, name=f"clients/{store.name}")
 
 
 def _is_stuck(pool: Pool, runbook: Runbook) -> bool:
-    """Whether a pool fails for a reason that somebody at its host, or at the names, can mend."""
+    """Return whether an operator can fix a failing pool, on its host or by correcting a name."""
     if not pool.process.running or pool.writes_to is not None:
         return False
     if pool.server is not None and pool.server.process.running:

@@ -1,6 +1,6 @@
-"""The operators who look after a design: what they do by hand, and how soon.
+"""Operators: the settings for manual actions, and the base class that schedules them.
 
-Model card: ``docs/models/operator.md``. Faults are repaired by a :class:`~sengu.sim.repair.Crew`.
+Faults are repaired by a :class:`~sengu.sim.repair.Crew`. Model card: ``docs/models/operator.md``.
 """
 
 from __future__ import annotations
@@ -28,79 +28,81 @@ from sengu.sim.watch import Watch
 
 
 class MoveSpec(StrictModel):
-    """After a failover, move a Sentinel so that the new replica's host has the majority of them.
+    """After a failover, move a Sentinel so that the new replica's host has the majority.
 
-    Slide 39 of the talk does so. Without this block nobody moves them.
+    This follows slide 39 of the talk. Without this block, Sentinels are never moved.
     """
 
     kind: ClassVar[str] = "move-sentinels"
     after: DistributionField = Fixed(0.0)
-    """How long after the failover."""
+    """Delay after the failover."""
     reset: YesNo
-    """Whether SENTINEL RESET follows, which makes the others forget the Sentinel that has gone."""
+    """Whether to run SENTINEL RESET afterwards, so that the others forget the removed Sentinel."""
 
 
 class RestoreSpec(StrictModel):
-    """After a failover, make the old master a slave again.
+    """After a failover, make the old master a replica.
 
-    Slaves that lost their master follow the new one, and a monitor that has ended or sees nothing
-    is started again.
+    The operator also points orphaned replicas to the new master, and restarts any monitor that has
+    exited or lost track of its servers.
     """
 
     kind: ClassVar[str] = "restore-redundancy"
     after: DistributionField
-    """How long after the failover somebody does it."""
+    """Delay after the failover."""
 
 
 class SwapSpec(StrictModel):
-    """Planned swaps of master and replica, which find a replica that would not work.
+    """Planned switchovers between master and replica, which expose a broken replica.
 
-    Such a replica is repaired, and its twin serves meanwhile.
+    The old master serves while such a replica is repaired.
     """
 
     kind: ClassVar[str] = "swaps"
     every: PositiveDuration
-    """Time from one swap to the next, 1 min or more; the first comes after as long."""
+    """Interval between switchovers, at least 1 min. The first one follows after one interval."""
     stores: tuple[Name, ...] = Field(min_length=1)
-    """The stores that are swapped."""
+    """The data stores to switch over."""
     takes: DistributionField
     """How long writes are stopped while an operator follows the runbook."""
     p_goes_wrong: Probability = 0.0
-    """Probability that a step is missed. Neither server takes writes then, until the people on call
-    have found it."""
+    """Probability that the operator misses a step. Neither server then accepts writes until the
+    on-call operator finds the mistake.
+    """
 
 
 class OperatorSpec(StrictModel):
-    """What operators do by hand. How fast they are stands in the profile (`people`).
+    """Manual operations. The response times are set in the profile (`people`).
 
-    Without this block, the operators of the profile are called as with its defaults, and restore
-    redundancy an hour after a failover (assumed). A profile without `people` has nobody to call.
+    Without this block, the defaults apply, and operators restore redundancy an hour after a
+    failover (assumed). A profile without `people` has no operators to page.
     """
 
     kind: ClassVar[str] = "operator"
     on_call: YesNo = True
-    """Whether somebody is called when users are down, or when two masters accept writes. `no` is
-    for a system that is left alone."""
+    """Whether an operator is paged during an outage or a split brain. Use `no` for an unattended
+    system.
+    """
     alert_after: Duration = 120 * NS_PER_S
-    """How long something fails before somebody is called. Assumed: 2 min."""
+    """How long a failure must last before an operator is paged. Assumed: 2 min."""
     move_sentinels: MoveSpec | None = None
-    """Move Sentinels after a failover of Redis."""
+    """Move Sentinels after a Redis failover."""
     promote_by_hand: tuple[Name, ...] = ()
-    """The stores in which operators promote a replica, for a design without automatic failover."""
+    """The data stores that have manual instead of automatic failover."""
     restore_redundancy: RestoreSpec | None = None
-    """Make the old master a slave again after a failover."""
+    """Make the old master a replica after a failover."""
     swaps: SwapSpec | None = None
-    """Swap master and replica on purpose, at regular dates."""
+    """Switch over between master and replica at regular intervals."""
 
 
 UNSAID: Final = OperatorSpec(restore_redundancy=RestoreSpec(after=Fixed(3600.0)))
-"""The operators of a design that says nothing of them."""
+"""The settings for a design without an `operator` block."""
 
 
 class Operator(Entity):
-    """Somebody who acts after a delay, or when a condition has lasted long enough.
+    """An operator who acts after a delay, or when a condition has persisted.
 
-    ``acts`` counts what was done without paging a crew.
+    ``acts`` counts the actions that needed no page.
     """
 
     trace: Final[Trace]
@@ -111,49 +113,51 @@ class Operator(Entity):
         super().__init__(kernel, f"operator/{name}")
         self.trace = trace
 
-    def act_if_lasting(
+    def when_sustained(
         self,
         condition: Callable[[], object],
         lasts_ns: int,
         act: Callable[[], object],
-        over: Callable[[], object],
+        on_clear: Callable[[], object],
     ) -> None:
-        """Call ``act`` whenever ``condition()`` has held for ``lasts_ns`` without a break.
+        """Call ``act`` whenever ``condition()`` has been true continuously for ``lasts_ns``.
 
-        ``over`` is called whenever it ceases to hold.
+        ``on_clear`` is called whenever the condition turns false.
         """
         rank = self.kernel.claim_rank(f"{self.path}/patience")
 
-        def changed(holds: bool) -> None:
+        def on_change(is_true: bool) -> None:
             self.cancel()
-            if holds:
+            if is_true:
                 self.waiting = self.kernel.call_at(self.kernel.now + lasts_ns, rank, act)
             else:
-                over()
+                on_clear()
 
-        Watch(self.kernel, f"{self.path}/minds", lambda: bool(condition()), changed, initial=False)
+        Watch(
+            self.kernel, f"{self.path}/minds", lambda: bool(condition()), on_change, initial=False
+        )
 
-    def do_after(self, law: Distribution, act: Callable[[], object]) -> None:
-        """Call ``act`` after a delay drawn from ``law``; a later call replaces this one.
+    def do_after(self, delay: Distribution, act: Callable[[], object]) -> None:
+        """Call ``act`` after a time drawn from ``delay``, replacing any pending action.
 
-        An ``act`` that finds nothing to do returns False, and is not counted.
+        If ``act`` returns False, it had nothing to do and is not counted.
         """
 
-        def do() -> None:
+        def perform() -> None:
             self.acts += act() is not False
 
         self.cancel()
-        wait_ns = law.sample_ns(self.kernel.stream(self.path, "delay"))
-        self.kernel.controls.drawn(f"{self.path}/delay", law, wait_ns)
+        wait_ns = delay.sample_ns(self.kernel.stream(self.path, "delay"))
+        self.kernel.controls.add_duration(f"{self.path}/delay", delay, wait_ns)
         rank = self.kernel.claim_rank(f"{self.path}/acts")
-        self.waiting = self.kernel.call_at(self.kernel.now + wait_ns, rank, do)
+        self.waiting = self.kernel.call_at(self.kernel.now + wait_ns, rank, perform)
 
     def record(self, event: str, **fields: object) -> None:
-        """Trace what is done."""
+        """Trace an action of this operator."""
         self.trace.add(self.kernel.now, self.path, event, **fields)
 
     def cancel(self) -> None:
-        """Drop what was going to be done."""
+        """Cancel the pending action, if any."""
         if self.waiting is not None:
             self.waiting.cancel()
             self.waiting = None

@@ -1,4 +1,4 @@
-"""Assumed values that short designs and imported configuration files share."""
+"""Assumed defaults, shared by short designs and imported configuration files."""
 
 from __future__ import annotations
 
@@ -10,11 +10,12 @@ RATE: Final = "50/s"
 TIMEOUTS: Final = {"connect-timeout": "1s", "read-timeout": "1s", "retry-interval": "1s"}
 
 STARTED_AGAIN: Final = "100ms"
-"""As Debian's units of Redis, HAProxy and Patroni start them again: ``Restart=always`` or
-``on-failure``, without ``RestartSec``, which is 100 ms by default (systemd.service(5))."""
+"""The restart delay of Debian's units for Redis, HAProxy and Patroni. They set ``Restart=always``
+or ``on-failure`` without ``RestartSec``, which defaults to 100 ms (systemd.service(5)).
+"""
 
 PAGE: Final = {"interval": "10s", "latency": "10ms"}
-"""How Consul is assumed to check an application's page."""
+"""The assumed settings of Consul's HTTP check of an application."""
 
 PROXY_TIMEOUTS: Final = {"timeout-connect": "5s", "timeout-server": "1min"}
-"""What is assumed where nobody says it: HAProxy alone would wait for ever."""
+"""The assumed proxy timeouts. HAProxy's own default is to wait forever."""

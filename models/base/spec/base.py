@@ -1,8 +1,8 @@
-"""The strict base class of every model's spec, and value types with units.
+"""The strict base class of all specs, and field types with units.
 
-Specs are written by people, so the types here read what people write (`30s`, `12/y`, `50%`) and
-refuse what could be read in two ways: a bare number has no unit, and `yes` is no text. In Python
-code a spec is built from what the field holds: nanoseconds, events per year, a `Distribution`.
+The types parse the notation of design files (`30s`, `12/y`, `50%`) and reject ambiguous values,
+such as a number without a unit. Python code passes the parsed values instead: nanoseconds, events
+per year or a `Distribution`.
 """
 
 from __future__ import annotations
@@ -41,10 +41,10 @@ _DURATION: Final = r"^\s*([0-9]+(\.[0-9]+)?\s*(y|w|d|h|min|s|ms|us|ns)\s*)+$"
 
 
 class FieldError(ValueError):
-    """Raised by a model's validator to point at one place of the file.
+    """A validation error that points to a specific location in the file.
 
-    `path` leads from the model that raises it to the value meant: keys as in the file (or field
-    names) and list indices. A path that goes on where the file stops points at its last place.
+    `path` leads from the model that raises it to the value, by keys (or field names) and list
+    indices. If the file lacks part of the path, the error points to the deepest part that exists.
     """
 
     def __init__(self, path: tuple[str | int, ...], message: str) -> None:
@@ -53,10 +53,10 @@ class FieldError(ValueError):
 
 
 class StrictModel(BaseModel):
-    """Base of every spec: frozen, no unknown keys, no silent conversions, keys in kebab-case.
+    """Base class of all specs: frozen, with kebab-case keys and no unknown keys or coercion.
 
-    `kind` is what errors call one of these (`sentinel` gives "in sentinel 'foo'"); a model that
-    leaves it empty is named by its key in the model around it.
+    `kind` names the spec in error messages: `sentinel` gives "in sentinel 'foo'". If it is empty,
+    errors use the spec's key in its parent.
     """
 
     model_config = ConfigDict(
@@ -70,26 +70,32 @@ class StrictModel(BaseModel):
     )
     kind: ClassVar[str] = ""
     other_names: ClassVar[Mapping[str, str]] = {}
-    """What people may write for a key, and the key that they mean, or a sentence about it."""
+    """Alternative spellings of keys, each mapped to the real key or to an explanation."""
     unknown_key_hint: ClassVar[str] = ""
     """The hint for an unknown key that resembles no known one, instead of a list of all keys."""
     units: ClassVar[Mapping[str, str]] = {}
-    """The keys whose number needs no unit, and the one in which their program counts."""
+    """The keys that accept a bare number, each with the unit that the real program uses."""
     short_form: ClassVar[tuple[str, ...] | None] = None
-    """The keys whose values may stand in place of the whole mapping, as `{a: east}` stands for
-    `{a: {site: east}}`. Of a list the first key gets the first value, the last key the others.
-    Empty if a name alone will do; None if the mapping has to be written."""
+    """The keys whose values can replace the whole mapping, as `{a: east}` does `{a: {site: east}}`.
+
+    In a list, the first key takes the first value and the last key takes the rest. Empty if a name
+    alone is enough; None if the mapping is required.
+    """
     in_place_of: ClassVar[Mapping[str, tuple[str, ...]]] = {}
-    """The keys that say the same thing in another way, by that whose new value ends them."""
+    """For each key, the alternative keys that are dropped when it is overridden."""
     worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {}
-    """The time-outs among the fields whose best value depends on the system around them, each with
-    the least and the greatest value that `sengu tune` tries. What must hold between them is what
-    the validators accept without a warning."""
+    """The timeouts that `sengu tune` optimises, each with the minimum and maximum to try.
+
+    A combination is feasible if the validators accept it without a warning.
+    """
     only_tried: ClassVar[Mapping[str, tuple[str, ...]]] = {}
-    """Of these, the values to try where all others do the same as one of them."""
+    """The only values worth trying, for tunable fields whose other values are equivalent to them.
+    """
     safeguards: ClassVar[tuple[Mapping[str, str], ...]] = ()
-    """Sets of values that protect data or redundancy. The fault search tries each as a remedy, and
-    proposes to turn one off only as a last resort."""
+    """Groups of settings that protect data or redundancy.
+
+    The fault search tries each as a remedy, and proposes turning one off only as a last resort.
+    """
 
 
 def _text_schema(title: str, pattern: str, *examples: str) -> WithJsonSchema:
@@ -154,12 +160,12 @@ YesNo = Annotated[bool, BeforeValidator(read_yes_no), _YES_NO_SCHEMA]
 """An on/off option of a real system, whose own file may write it as yes or no, or on or off."""
 
 Name = Annotated[str, BeforeValidator(read_name), _text_schema("name", NAME_PATTERN, "a01")]
-"""A name: letters, digits and `_.-`, beginning with a letter or digit."""
+"""A name of letters, digits and `_.-` that begins with a letter or digit."""
 
 DistributionField = Annotated[
     Distribution,
     PlainValidator(read_law),
-    # Exact, where distribution_to_text rounds: a resolved spec is compared as text.
+    # repr() is exact, unlike distribution_to_text. Resolved specs are compared as text.
     PlainSerializer(repr, return_type=str, when_used="json"),
     WithJsonSchema(
         {
@@ -174,8 +180,8 @@ DistributionField = Annotated[
 SupervisorDelay = Annotated[
     DistributionField | None,
     Field(
-        description="How long a supervisor takes to start the process again after a crash. Without "
-        "a supervisor it stays dead until its host boots."
+        description="Delay until a supervisor restarts the process after a crash. Without a "
+        "supervisor, it stays down until its host reboots."
     ),
 ]
-"""The `restart` of whatever a design runs."""
+"""The type of the `restart` key of every program."""

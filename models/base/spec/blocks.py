@@ -1,4 +1,4 @@
-"""The blocks of a design: all of them, and what they ask of each other (``check_beside``)."""
+"""Traversal of a design's blocks, and helpers for checks across blocks (``check_beside``)."""
 
 from __future__ import annotations
 
@@ -10,59 +10,57 @@ from sengu.models.base.spec.quantities import file_key
 from sengu.models.base.spec.remembered import cache_per_design
 
 Place = tuple[str | int, ...]
-"""The keys that lead to something in a design file."""
+"""The path of keys to a value in a design file."""
 
 
 def blocks_in(
     node: object, path: tuple[str, ...] = ()
 ) -> Iterator[tuple[tuple[str, ...], StrictModel]]:
-    """Yield every block of a design, with the keys that lead to it."""
+    """Yield every block of a design with its path of keys."""
     if isinstance(node, StrictModel):
         yield path, node
         for field in type(node).model_fields:
             yield from blocks_in(getattr(node, field), (*path, file_key(field)))
     elif isinstance(node, dict):
-        for name, one in node.items():
-            yield from blocks_in(one, (*path, name))
+        for name, child in node.items():
+            yield from blocks_in(child, (*path, name))
     elif isinstance(node, tuple):
-        for number, one in enumerate(node):
-            yield from blocks_in(one, (*path, str(number)))
+        for number, child in enumerate(node):
+            yield from blocks_in(child, (*path, str(number)))
 
 
 @cache_per_design
 def shortest_time_out_ns(design: StrictModel) -> int | None:
-    """Return how long a silence may be at most that ends no time-out of a design, ns.
-
-    None if there is no time-out.
-    """
+    """Return the shortest timeout of a design in ns, or None if it has none."""
     return min(time_outs_ns(design), default=None)
 
 
 def time_outs_ns(design: StrictModel) -> list[int]:
-    """Return the distinct time-outs of a design in ascending order, ns.
+    """Return the distinct timeouts of a design in ascending order, in ns.
 
-    Time-outs are options that are called so, and those that are worth choosing.
+    A timeout is a field with "timeout" in its name, or a duration that `sengu tune` optimises.
     """
-    found = (
+    values = (
         getattr(block, field)
         for _, block in blocks_in(design)
         for field in type(block).model_fields
         if "timeout" in field.split("_")
         or not block.worth_choosing.get(field, ("0",))[0].isdecimal()
     )
-    # Some may be without end, and 0 mostly stands for that.
-    return sorted({value for value in found if isinstance(value, int) and value > 0})
+    # Skip unlimited timeouts, which are usually written as 0.
+    return sorted({value for value in values if isinstance(value, int) and value > 0})
 
 
 def listed(names: Iterable[str]) -> str:
-    """Return names as an error lists them."""
+    """Format names as a sorted list for an error message."""
     return ", ".join(sorted(names)) or "none"
 
 
 def require_server(host: str, hosts: Iterable[str], place: Place) -> None:
-    """Raise FieldError unless that host is one of a data store's."""
+    """Raise FieldError unless ``host`` is among a data store's ``hosts``."""
     if host not in hosts:
-        raise FieldError(place, f"'{host}' is no server of the group; they are {listed(hosts)}")
+        message = f"'{host}' is not a server of the group; the servers are {listed(hosts)}"
+        raise FieldError(place, message)
 
 
 def require_once(hosts: Sequence[str], place: Place) -> None:
@@ -71,20 +69,21 @@ def require_once(hosts: Sequence[str], place: Place) -> None:
         raise FieldError(place, "a host is named twice")
 
 
-def require_alone(called: str, blocks: Mapping[str, Any], place: Place) -> None:
-    """Raise FieldError if a host of the block at ``place`` has such a program already."""
-    name, hosts = str(place[-1]), {key: one.hosts for key, one in blocks.items()}
+def require_alone(program: str, blocks: Mapping[str, Any], place: Place) -> None:
+    """Raise FieldError if a host of the block at ``place`` already runs such a program."""
+    name, hosts = str(place[-1]), {key: block.hosts for key, block in blocks.items()}
     for number, host in enumerate(hosts[name]):
         if other := had_before(host, number, name, hosts):
             raise FieldError(
-                (*place, "hosts", number), f"'{host}' has the {called} '{other}' already"
+                (*place, "hosts", number), f"'{host}' has the {program} '{other}' already"
             )
 
 
 def had_before(host: str, number: int, name: str, blocks: Mapping[str, Sequence[str]]) -> str:
-    """Return the block whose program a host has already, when that of ``name`` comes; or nothing.
+    """Return the name of an earlier block that already uses ``host``, or an empty string.
 
-    ``blocks``: the hosts of each. ``number``: which host of its own block it is.
+    ``blocks`` maps each block to its hosts. ``host`` is at index ``number`` in the block ``name``,
+    whose earlier entries count too.
     """
     for other, hosts in blocks.items():
         if host in (hosts[:number] if other == name else hosts):

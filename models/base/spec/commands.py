@@ -1,4 +1,4 @@
-"""Commands in the words in which people type them, such as ``REPLICAOF <host> <port>``."""
+"""Parse the commands that scripts send to programs, such as ``REPLICAOF <host> <port>``."""
 
 from __future__ import annotations
 
@@ -16,52 +16,54 @@ R = TypeVar("R")
 class Command(NamedTuple):
     """A command that scripts can send to a program.
 
-    ``answer`` gets whom the command is for, and a word for each ``<name>`` in ``words``.
-
-    ``returns``: what a script gets, for readers. ``acts``: it changes something. ``takes_ns``: how
-    long the work takes until it answers.
+    Attributes:
+        words: the syntax, with a ``<name>`` placeholder for each argument.
+        answer: the handler, which receives the target and the arguments.
+        returns: a description of the result, for the documentation.
+        acts: whether the command changes any state.
+        takes_ns: returns the time that the target needs to reply.
     """
 
     words: str
     answer: Callable[..., Any]
     returns: str
     acts: bool = False
-    takes_ns: Callable[[Any], int] = lambda at: 0
+    takes_ns: Callable[[Any], int] = lambda target: 0
 
 
 class ServerCalled(NamedTuple, Generic[S, R]):
-    """A server of a data store that is asked, and the runbook by which people change its role."""
+    """The server that a command is sent to, and the runbook that can change its role."""
 
     server: S
     runbook: R
 
     def other(self, server: S | None, host: str) -> S:
-        """Return that server of the group; raises ValueError if ``host`` has no other one."""
+        """Return ``server``. Raises ValueError unless it is another server of this group."""
         if server is None or server is self.server:
             raise ValueError(f"'{host}' has no other server of this group")
         return server
 
 
 class Called(NamedTuple):
-    """A command as a script has it, with the words that it fills in."""
+    """A parsed command with its arguments."""
 
     command: Command
     given: tuple[str, ...]
 
 
-def called(text: str, table: Sequence[Command], whom: str) -> Called:
-    """Return the command that a text is; raises ValueError, saying what there is, for another."""
+def called(text: str, table: Sequence[Command], program: str) -> Called:
+    """Parse a command. Raises ValueError, with the known commands, if it is not in ``table``."""
     typed = " ".join(text.split()).rstrip("; ")
     for command in table:
-        if found := _pattern(command.words).fullmatch(typed):
-            return Called(command, found.groups())
+        if match := _pattern(command.words).fullmatch(typed):
+            return Called(command, match.groups())
     known = [command.words for command in table]
     hint = did_you_mean(typed, known) or f"; it knows {', '.join(known)}"
-    raise ValueError(f"{whom} does not understand '{typed[:60]}'{hint}")
+    raise ValueError(f"{program} does not understand '{typed[:60]}'{hint}")
 
 
 @lru_cache(maxsize=256)
 def _pattern(words: str) -> re.Pattern[str]:
-    """Match the words in small or capital letters, with any word for each ``<name>``."""
+    """Compile a case-insensitive pattern in which each ``<name>`` matches one argument."""
     parts = re.split(r"<[a-z-]+>", words)
     return re.compile(r"([^\s']+)".join(re.escape(part) for part in parts), re.IGNORECASE)

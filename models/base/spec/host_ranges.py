@@ -1,7 +1,7 @@
-"""`app[01-20]` for twenty names, as pdsh, ClusterShell and the inventories of Ansible have it.
+"""Host name ranges such as `app[01-20]`, as in pdsh, ClusterShell and Ansible inventories.
 
-Numbers keep the zeros that they begin with. Several ranges make all combinations, the last one
-changing first; `[1-3,7]` has gaps; `[a-c]` are letters. Ansible's colon, `[01:20]`, means the same.
+Leading zeros are preserved. Several ranges expand to their product, with the last one varying
+fastest. `[1-3,7]` is a list and `[a-c]` a range of letters. Ansible's `[01:20]` is accepted too.
 """
 
 from __future__ import annotations
@@ -14,132 +14,139 @@ from typing import Any, Final
 from sengu.models.base.spec.quantities import format_value
 
 MOST: Final = 10_000
-"""Names that one text may stand for."""
+"""The maximum number of names that one range may expand to."""
 
 MANY: Final = 5
-"""Hosts that stand in one entry if they are equal: a few are clearer one by one."""
+"""The number of identical hosts from which they are written as one range."""
 
 _BRACKETS: Final = re.compile(r"\[([^][]*)\]")
 _NUMBERED: Final = re.compile(r"(.*?)([0-9]{1,9})([^0-9]*)")
-"""A name: what stands before its last number, that number, and what follows."""
+"""Splits a name into a prefix, its last number and a suffix."""
 
 _SPAN: Final = re.compile(r"(.*?)([0-9]+-[0-9]+)([^0-9]*)")
 _PART: Final = re.compile(r"([0-9]{1,9}|[a-z]|[A-Z])(?:[-:]([0-9]{1,9}|[a-z]|[A-Z]))?")
 
 
 def is_range(text: object) -> bool:
-    """Whether a text is meant for several names: it has a bracket, and is not a sentence."""
+    """Return whether a value looks like a range: a single word that contains a bracket."""
     is_word = isinstance(text, str) and " " not in re.sub(r"\[[^]]*\]?", "", text)
     return is_word and ("[" in str(text) or "]" in str(text))
 
 
 def names_of(text: str) -> list[str]:
-    """The names that a text stands for, in its order; itself if it has no range.
+    """Expand a range into its names, in order. A plain name expands to itself.
 
-    Raises ValueError for what is no range, or stands for more than `MOST` names.
+    Raises ValueError if the range is malformed or has more than `MAX_NAMES` names.
     """
-    around = _BRACKETS.split(text)
-    if any(is_range(one) for one in around[::2]):
-        raise _unread(text)
+    parts = _BRACKETS.split(text)
+    if any(is_range(literal) for literal in parts[::2]):
+        raise _syntax_error(text)
     choices = [
-        [part] if place % 2 == 0 else _choices(part, text) for place, part in enumerate(around)
+        [part] if index % 2 == 0 else _expand_brackets(part, text)
+        for index, part in enumerate(parts)
     ]
     count = 1
-    for one in choices:
-        count *= len(one)
+    for options in choices:
+        count *= len(options)
     if count > MOST:
-        raise ValueError(f"{format_value(text)} stands for {count:,} names; the limit is {MOST:,}")
-    return ["".join(one) for one in product(*choices)]
+        raise ValueError(f"{format_value(text)} expands to {count:,} names; the limit is {MOST:,}")
+    return ["".join(combination) for combination in product(*choices)]
 
 
-def _choices(inside: str, text: str) -> list[str]:
-    found: list[str] = []
+def _expand_brackets(inside: str, text: str) -> list[str]:
+    values: list[str] = []
     for part in inside.split(","):
         ends = _PART.fullmatch(part.strip())
         if ends is None:
-            raise _unread(text)
+            raise _syntax_error(text)
         first, last = ends[1], ends[2] or ends[1]
-        found += _between(first, last, text)
-        if len(found) > MOST:
-            raise ValueError(f"{format_value(text)} stands for more than {MOST:,} names")
-    return found
+        values += _expand_span(first, last, text)
+        if len(values) > MOST:
+            raise ValueError(f"{format_value(text)} expands to more than {MOST:,} names")
+    return values
 
 
-def _unread(text: str) -> ValueError:
+def _syntax_error(text: str) -> ValueError:
     return ValueError(f"{format_value(text)}: write a range as app[01-20] or app[1-3,7]")
 
 
-def _between(first: str, last: str, text: str) -> list[str]:
+def _expand_span(first: str, last: str, text: str) -> list[str]:
     if first.isdigit() != last.isdigit() or first.isupper() != last.isupper():
         raise ValueError(f"{format_value(text)}: a range has two numbers or two letters")
     if not first.isdigit():
-        found = [chr(code) for code in range(ord(first), ord(last) + 1)]
+        values = [chr(code) for code in range(ord(first), ord(last) + 1)]
     elif first.startswith("0") and len(first) > 1 and len(first) != len(last):
         raise ValueError(
-            f"{format_value(text)}: {first} and {last} must have as many digits, as in [01-20]"
+            f"{format_value(text)}: {first} and {last} must have the same length, as in [01-20]"
         )
     elif int(last) - int(first) >= MOST:
-        raise ValueError(f"{format_value(text)} stands for more than {MOST:,} names")
+        raise ValueError(f"{format_value(text)} expands to more than {MOST:,} names")
     else:
-        found = [f"{number:0{len(first)}}" for number in range(int(first), int(last) + 1)]
-    if not found:
+        values = [f"{number:0{len(first)}}" for number in range(int(first), int(last) + 1)]
+    if not values:
         raise ValueError(
             f"{format_value(text)}: the range ends before it begins; write [{last}-{first}]"
         )
-    return found
+    return values
 
 
 def by_number(name: str) -> list[tuple[int, str]]:
-    """By which names are sorted as people do it: db2 comes before db10."""
+    """Return a natural sort key, which puts db2 before db10."""
     return [(int(part) if part.isdigit() else 0, part) for part in re.split(r"([0-9]+)", name)]
 
 
-def in_short(names: Iterable[str], least: int = 3) -> list[str]:
-    """Names as people write them: those that follow each other by number as one range.
+def in_short(names: Iterable[str], min_length: int = 3) -> list[str]:
+    """Compress each run of at least ``min_length`` consecutive names into a range.
 
-    The order stays, so `names_of` gives the same names again. ``least``: names of a range.
+    The order is preserved, so expanding the result gives the same names.
     """
-    return [*folded(dict.fromkeys(names), least)]
+    return [*folded(dict.fromkeys(names), min_length)]
 
 
-def folded(table: Mapping[str, Any], least: int = 3) -> dict[str, Any]:
-    """A table with one entry for names that follow each other and have the same: `app[01-20]: fra`.
+def folded(table: Mapping[str, Any], min_length: int = 3) -> dict[str, Any]:
+    """Merge the entries of consecutive names with equal values, as in `app[01-20]: fra`.
 
-    Where the values are names that go on likewise, they are a range as well.
+    Values that are consecutive names themselves become a range too.
     """
     runs: list[list[str]] = []
     for name, value in table.items():
-        before = [table[one] for one in runs[-1]] if runs else []
-        if before and _goes_on(runs[-1], name) and (_same(before, value) or _next(before, value)):
+        earlier = [table[member] for member in runs[-1]] if runs else []
+        if (
+            earlier
+            and _continues_run(runs[-1], name)
+            and (_is_constant(earlier, value) or _continues_values(earlier, value))
+        ):
             runs[-1].append(name)
         else:
             runs.append([name])
-    found: dict[str, Any] = {}
+    merged: dict[str, Any] = {}
     for run in runs:
         values = [table[name] for name in run]
-        if len(run) < least:
-            found |= zip(run, values, strict=True)
+        if len(run) < min_length:
+            merged |= zip(run, values, strict=True)
         else:
-            found[_range(run)] = values[0] if _same(values, values[-1]) else _range(values)
-    return found
+            merged[_format_range(run)] = (
+                values[0] if _is_constant(values, values[-1]) else _format_range(values)
+            )
+    return merged
 
 
-def _same(values: Sequence[object], value: object) -> bool:
+def _is_constant(values: Sequence[object], value: object) -> bool:
     return values[0] == value and values[-1] == value
 
 
-def _next(values: Sequence[object], value: object) -> bool:
-    names = [one for one in values if isinstance(one, str)]
+def _continues_values(values: Sequence[object], value: object) -> bool:
+    names = [earlier for earlier in values if isinstance(earlier, str)]
     return (
         isinstance(value, str)
         and len({*names}) == len(values)
         and names[-1] != value
-        and _goes_on(names, value)
+        and _continues_run(names, value)
     )
 
 
-def _goes_on(run: Sequence[str], name: str) -> bool:
-    """Whether a name has the next number after those of a run."""
+def _continues_run(run: Sequence[str], name: str) -> bool:
+    """Return whether ``name`` has the next number after the names in ``run``."""
     before, after = _NUMBERED.fullmatch(run[0]), _NUMBERED.fullmatch(name)
     if before is None or after is None or before.group(1, 3) != after.group(1, 3):
         return False
@@ -149,8 +156,8 @@ def _goes_on(run: Sequence[str], name: str) -> bool:
     return follows and not (has_zeros and len(after[2]) > len(first))
 
 
-def _range(run: Sequence[str]) -> str:
-    # From the end: the last number of 192.0.2.1 is the one that grows.
+def _format_range(run: Sequence[str]) -> str:
+    # Use the last number in a name, which is the one that varies in 192.0.2.1.
     first, last = _NUMBERED.fullmatch(run[0]), _NUMBERED.fullmatch(run[-1])
     assert first is not None
     assert last is not None
@@ -158,17 +165,19 @@ def _range(run: Sequence[str]) -> str:
 
 
 def together(names: Iterable[str]) -> str:
-    """Names as one text for a picture or a table, in the order of their numbers: `app[01-06,08]`.
+    """Format names compactly for a figure or table, in natural order: `app[01-06,08]`.
 
-    Not for reading back.
+    The result is for display only, and may not parse as a range.
     """
     numbers: dict[tuple[str, str], list[str]] = {}
-    for name in in_short(sorted({*names}, key=by_number), least=2):
+    for name in in_short(sorted({*names}, key=by_number), min_length=2):
         bare = name.replace("[", "").replace("]", "")
-        found = _SPAN.fullmatch(bare) if bare != name else _NUMBERED.fullmatch(name)
-        stem, number, end = found.groups() if found else (name, "", "")
+        match = _SPAN.fullmatch(bare) if bare != name else _NUMBERED.fullmatch(name)
+        stem, number, end = match.groups() if match else (name, "", "")
         numbers.setdefault((stem, end), []).append(number)
     return ", ".join(
-        f"{stem}[{','.join(own)}]{end}" if len(own) > 1 or "-" in own[0] else f"{stem}{own[0]}{end}"
-        for (stem, end), own in numbers.items()
+        f"{stem}[{','.join(spans)}]{end}"
+        if len(spans) > 1 or "-" in spans[0]
+        else f"{stem}{spans[0]}{end}"
+        for (stem, end), spans in numbers.items()
     )

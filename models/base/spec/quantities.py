@@ -1,8 +1,8 @@
-"""Reading what people write in specs: `30s`, `12/y`, `50%`, `yes`, a name, a distribution.
+"""Parsers for spec values: durations, rates, probabilities, booleans, names and distributions.
 
-Each reader takes a value as it came out of a file and gives what a field holds, or raises
-`ValueError` with a sentence for the writer. In Python code numbers are already in the field's
-unit; in a file (pydantic's JSON mode) a number without a unit is refused.
+Each parser converts a raw value from a file into a field value, or raises `ValueError` with a
+message for the user. Numbers from Python code are already in the field's unit. In a file
+(pydantic's JSON mode), a number without a unit is rejected.
 """
 
 from __future__ import annotations
@@ -29,14 +29,16 @@ _RATE: Final = re.compile(
     r"(?P<number>[0-9]*\.?[0-9]*)\s*(?P<unit>[a-z]+)"
 )
 LETTERS: Final = "A-Za-zÀ-ÖØ-öø-ɏͰ-ͽΆΈ-ҁҊ-ԯぁ-ゖァ-ヺ一-鿿가-힣"
-"""Letters of names, for regular expressions that Python and JSON schemas read alike: Latin with its
-accents, Greek, Cyrillic, Japanese, Chinese and Korean. Scripts from right to left, and marks that
-join the letter before them, would mix up names in pictures and tables."""
+"""The letters allowed in names, as a character class for both Python and JSON Schema.
+
+It covers Latin with accents, Greek, Cyrillic, Japanese, Chinese and Korean. Right-to-left scripts
+and combining marks are excluded, because they would garble figures and tables.
+"""
 NAME_PATTERN: Final = rf"^[{LETTERS}0-9][{LETTERS}0-9_.-]*$"
 
 
 def format_value(value: object, limit: int = 60) -> str:
-    """`value` as an error shows it: YAML's words, one line, at most about `limit` characters."""
+    """Format a value for an error message: in YAML terms, on one line, truncated near `limit`."""
     if value is None:
         return "nothing"
     if isinstance(value, bool):
@@ -51,17 +53,19 @@ def format_value(value: object, limit: int = 60) -> str:
 
 
 def printable(text: str) -> str:
-    """`text` on one line: line breaks and control characters as escapes."""
-    return "".join(c if c.isprintable() else c.encode("unicode_escape").decode() for c in text)
+    """Escape the line breaks and control characters in `text`."""
+    return "".join(
+        char if char.isprintable() else char.encode("unicode_escape").decode() for char in text
+    )
 
 
 def file_key(field_name: str) -> str:
-    """The key in a file for a field: `down_after_milliseconds` -> `down-after-milliseconds`."""
+    """Return a field's key in files: `down_after_milliseconds` -> `down-after-milliseconds`."""
     return field_name.rstrip("_").replace("_", "-")
 
 
 def read_duration(value: object, info: ValidationInfo) -> int:
-    """Nanoseconds of a text such as `30s`."""
+    """Parse a duration such as `30s` into nanoseconds."""
     if isinstance(value, int) and not isinstance(value, bool) and info.mode == "python":
         return value
     if not isinstance(value, str) or len(value) > 60:
@@ -82,7 +86,7 @@ def _unit_hint(value: object) -> str:
 
 
 def check_bounded(value_ns: int) -> int:
-    """The same duration, if it is from 0 to 292 years."""
+    """Return the duration. Raises ValueError unless it is from 0 to 292 years."""
     if value_ns < 0:
         raise ValueError("a duration is 0s or longer")
     if value_ns > _LONGEST_NS:
@@ -91,7 +95,7 @@ def check_bounded(value_ns: int) -> int:
 
 
 def check_positive(value_ns: int) -> int:
-    """The same duration, if it is more than 0."""
+    """Return the duration. Raises ValueError if it is 0."""
     if value_ns == 0:
         raise ValueError("must be longer than 0s")
     return value_ns
@@ -100,7 +104,7 @@ def check_positive(value_ns: int) -> int:
 def rate_reader(
     per_ns: int, example: str, units: tuple[str, str]
 ) -> Callable[[object, ValidationInfo], float]:
-    """A reader of rates into events per `per_ns` nanoseconds; errors suggest `units`."""
+    """Return a parser of rates in events per `per_ns` nanoseconds; its errors suggest `units`."""
 
     def read(value: object, info: ValidationInfo) -> float:
         number = float(value) if _is_number(value) else None
@@ -117,7 +121,7 @@ def rate_reader(
         every_ns = parse_duration((match["number"] or "1") + match["unit"])
         if every_ns == 0:
             raise ValueError(f"{format_value(value)}: the time after / must be longer than 0")
-        # The quotient first: it is exactly 1 for the rate's own unit, so 0.56/y stays 0.56.
+        # Divide first: the quotient is exactly 1 for the rate's own unit, so 0.56/y stays 0.56.
         return _checked_rate(float(match["count"]) * (per_ns / every_ns), value)
 
     return read
@@ -132,7 +136,7 @@ def _checked_rate(rate: float, value: object) -> float:
 
 
 def read_probability(value: object) -> float:
-    """Between 0 and 1, of a number or a text such as `50%`."""
+    """Parse a probability from a number or a percentage such as `50%`."""
     if isinstance(value, str) and re.fullmatch(r"[0-9]{1,3}(\.[0-9]{1,40})?\s*%", value):
         number = float(value.rstrip("% ")) / 100
     elif _is_number(value):
@@ -147,34 +151,34 @@ def read_probability(value: object) -> float:
 
 
 def read_law(value: object, info: ValidationInfo) -> Distribution:
-    """A law of a mapping or of one fixed duration; traces are in the context's `folder`."""
+    """Parse a distribution. Trace files are relative to `folder` in the validation context."""
     from sengu.sim.distributions import distribution_from_mapping
 
     if hasattr(value, "sample_ns"):
         return cast("Distribution", value)
     if isinstance(value, Mapping) or (isinstance(value, str) and len(value) <= 60):
-        # A trace's file is named relative to the file that names it.
-        folder = (info.context or {}).get("folder")
-        _protect_traces(value, Path(folder or "."))
-        return distribution_from_mapping(value, folder)
+        # A trace file is relative to the file that refers to it.
+        directory = (info.context or {}).get("folder")
+        _protect_traces(value, Path(directory or "."))
+        return distribution_from_mapping(value, directory)
     hint = _unit_hint(value)
     raise ValueError(
         f"expected a distribution or a duration such as 30s, got {format_value(value)}{hint}"
     )
 
 
-def _protect_traces(value: object, folder: Path) -> None:
+def _protect_traces(value: object, directory: Path) -> None:
     """Report the trace files of a distribution, also inside a mixture, to the overwrite guard."""
     if isinstance(value, Mapping):
         if isinstance(file := value.get("file"), str):
-            protect_input(folder / file)
+            protect_input(directory / file)
         value = [*value.values()]
     for inner in value if isinstance(value, (list, tuple)) else ():
-        _protect_traces(inner, folder)
+        _protect_traces(inner, directory)
 
 
 def read_yes_no(value: object) -> bool:
-    """True or false of yes or no, or of on or off."""
+    """Parse a boolean from yes, no, on or off."""
     if isinstance(value, bool):
         return value
     if value not in ("yes", "no", "on", "off"):
@@ -183,7 +187,7 @@ def read_yes_no(value: object) -> bool:
 
 
 def read_name(value: object) -> str:
-    """The same text, if it is a name."""
+    """Return the value. Raises ValueError unless it is a valid name."""
     if not isinstance(value, str):
         hint = "" if isinstance(value, Mapping | list | None) else "; write it in quotes"
         raise ValueError(f"expected a name, got {format_value(value)}{hint}")
@@ -194,17 +198,17 @@ def read_name(value: object) -> str:
 
 
 def nearest(word: str, known: Sequence[str]) -> str | None:
-    """The one of `known` that `word` was probably meant to be, if any is near."""
-    # difflib compares pair by pair; a word of a megabyte would keep it busy for minutes.
+    """Return the closest match for `word` among `known`, or None if none is close."""
+    # Truncate the word: difflib is quadratic, and would take minutes on a megabyte.
     folded = {name.lower().replace("_", "-"): name for name in known}
     word = word[:80].lower().replace("_", "-")
     near = difflib.get_close_matches(word, list(folded), n=3)
-    # Two letters exchanged is the commonest slip, and difflib thinks little of it.
+    # Prefer transposed letters, the most common typo, which difflib scores low.
     near.sort(key=lambda name: sorted(name) != sorted(word))
     return folded[near[0]] if near else None
 
 
 def did_you_mean(word: str, known: Sequence[str]) -> str:
-    """`; did you mean 'quorum'?` for the nearest of `known`, or nothing if none is near."""
+    """Return a hint such as `; did you mean 'quorum'?`, or an empty string if nothing is close."""
     near = nearest(word, known)
     return f"; did you mean {format_value(near)}?" if near else ""

@@ -1,6 +1,6 @@
-"""The releases of a program: which one a design names, and since when a rule holds.
+"""Program versions, and behaviour that depends on them.
 
-A program often brings a change to several series at once, such as Patroni to 3.3.7 and 4.0.6.
+A change is often backported to several release series, such as Patroni 3.3.7 and 4.0.6.
 """
 
 from __future__ import annotations
@@ -13,34 +13,34 @@ from typing import Final, NamedTuple
 from sengu.models.base.spec.remarks import remark
 
 _NUMBER: Final = re.compile(r"v?(\d{1,6}(?:\.\d{1,6}){0,3})")
-# `3.2` stands for the last release of that series.
+# `3.2` means the last release of that series.
 _LAST: Final = 10**6
 
 
 @cache
-def _numbers(release: str) -> tuple[int, ...]:
+def _version_key(release: str) -> tuple[int, ...]:
     parts = [int(part) for part in release.split(".")]
     return tuple(parts) if len(parts) > 2 else (*parts, _LAST)
 
 
 class Since(NamedTuple):
-    """A rule that holds since some releases, one for each series that was maintained then."""
+    """A behaviour change, with the first release that has it in each maintained series."""
 
     program: Releases
     first: tuple[str, ...]
 
     def holds(self, version: str) -> bool:
-        """Whether that version has it: its own series decides, or the last one before."""
-        release = _numbers(self.program.release(version))
-        series = [one for one in map(_numbers, self.first) if one[:2] <= release[:2]]
+        """Return whether a version has the change, by its own series or the closest earlier one."""
+        release = _version_key(self.program.release(version))
+        series = [first for first in map(_version_key, self.first) if first[:2] <= release[:2]]
         return bool(series) and release >= max(series)
 
 
 class Releases:
     """The releases of one program.
 
-    ``names``: what designs have called some of them. ``oldest`` and ``newest`` are those that were
-    compared with the model.
+    ``names`` maps the aliases used in designs to release numbers. ``oldest`` and ``newest`` bound
+    the releases that the model was compared with.
     """
 
     def __init__(self, program: str, names: Mapping[str, str], oldest: str, newest: str) -> None:
@@ -49,31 +49,31 @@ class Releases:
         self.oldest, self.newest = oldest, newest
 
     def release(self, version: str) -> str:
-        """Return the number of the release that a design means."""
+        """Return the release number for a version or its alias."""
         return self.names.get(version, version)
 
     def since(self, *first: str) -> Since:
-        """Return a change that came with these releases."""
+        """Return a change that was introduced in these releases."""
         return Since(self, first)
 
     def read(self, value: object) -> str:
-        """Return the version that somebody wrote, as text; raises ValueError for anything else."""
+        """Validate a version and return it as text. Raises ValueError if it is not a number."""
         text = str(value).strip() if isinstance(value, str | int | float) else ""
-        found = _NUMBER.fullmatch(text.lower())
-        if isinstance(value, bool) or found is None:
+        match = _NUMBER.fullmatch(text.lower())
+        if isinstance(value, bool) or match is None:
             raise ValueError(
                 f"write the version of {self.program} as a number, such as {self.newest}"
             )
-        version = found[1]
-        release = _numbers(self.release(version))
-        if version not in self.names and release < _numbers(self.oldest):
+        version = match[1]
+        release = _version_key(self.release(version))
+        if version not in self.names and release < _version_key(self.oldest):
             self._warn(version, "older", self.oldest)
-        elif version not in self.names and release[:2] > _numbers(self.newest)[:2]:
+        elif version not in self.names and release[:2] > _version_key(self.newest)[:2]:
             self._warn(version, "newer", self.newest)
         return version
 
-    def _warn(self, version: str, how: str, compared: str) -> None:
+    def _warn(self, version: str, relation: str, closest: str) -> None:
         remark(
-            f"{self.program} {version} is {how} than all versions that were compared: "
-            f"it is simulated like {compared}"
+            f"{self.program} {version} is {relation} than all versions that were compared: "
+            f"it is simulated like {closest}"
         )

@@ -1,4 +1,4 @@
-"""Remarks on what can be simulated and is perhaps not meant."""
+"""Warnings about input that is valid but probably unintended."""
 
 from __future__ import annotations
 
@@ -6,31 +6,31 @@ import sys
 import warnings
 from typing import Final
 
-_OURS: Final = frozenset({"sengu", "pydantic"})
-"""Whose lines tell a user nothing of what to change."""
+_INTERNAL_PACKAGES: Final = frozenset({"sengu", "pydantic"})
+"""Packages whose stack frames are skipped when attributing a warning."""
 
 
-_TOLD: Final[set[str]] = set()
+_WARNED: Final[set[str]] = set()
 
 
 def remark(text: str) -> None:
-    """Warn once, at the line of the user's program that has led here.
+    """Issue a warning once, attributed to the calling line of the user's program.
 
-    A design is read again wherever it is changed, run or opened. Somebody who collects warnings, or
-    makes errors of them, gets each.
+    A design is parsed again whenever it is changed, run or opened, so duplicates are suppressed.
+    They are not if a filter collects all warnings or turns them into errors.
     """
-    is_usual = not warnings.filters or warnings.filters[0][2] is not Warning
-    if is_usual and text in _TOLD:
+    deduplicate = not warnings.filters or warnings.filters[0][2] is not Warning
+    if deduplicate and text in _WARNED:
         return
-    if is_usual:
-        _TOLD.add(text)
+    if deduplicate:
+        _WARNED.add(text)
     warnings.warn(text, UserWarning, stacklevel=level_of_user())
 
 
 def level_of_user() -> int:
-    """The ``stacklevel`` with which the caller warns at the line of the user's program."""
+    """Return the ``stacklevel`` that attributes the caller's warning to the user's program."""
     frame, level = sys._getframe(1), 1
-    while frame.f_back is not None and _package(frame.f_globals) in _OURS:
+    while frame.f_back is not None and _package(frame.f_globals) in _INTERNAL_PACKAGES:
         frame, level = frame.f_back, level + 1
     return level
 

@@ -11,18 +11,18 @@ T = TypeVar("T")
 R = TypeVar("R")
 
 
-def cache_per_design(work: Callable[[T], R]) -> Callable[[T], R]:
-    """Have a function of a frozen model work once for each, and forget those that are gone.
+def cache_per_design(function: Callable[[T], R]) -> Callable[[T], R]:
+    """Cache a function of a frozen model for as long as that model is alive.
 
-    They are distinguished by identity: to compare two designs takes longer than most of such work.
+    Models are keyed by identity, because comparing two designs costs more than most such functions.
     """
-    known: dict[int, tuple[ref[T], R]] = {}
+    cache: dict[int, tuple[ref[T], R]] = {}
 
-    @wraps(work)
-    def answer(of: T) -> R:
-        key = id(of)
-        if key not in known:
-            known[key] = ref(of, lambda gone: known.pop(key, None)), work(of)
-        return known[key][1]
+    @wraps(function)
+    def wrapper(design: T) -> R:
+        key = id(design)
+        if key not in cache:
+            cache[key] = ref(design, lambda dead_ref: cache.pop(key, None)), function(design)
+        return cache[key][1]
 
-    return answer
+    return wrapper

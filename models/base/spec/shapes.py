@@ -1,8 +1,8 @@
 """Type introspection of specs: the types that are valid at a path.
 
-Pydantic says where a value is wrong; what should have been there (the known keys for "did you
-mean", the kind of thing for "in sentinel 'foo'") is read from the model's annotations here.
-A shape is the tuple of types that a place accepts, unions and annotations opened.
+Pydantic reports where a value is invalid. This module reads the annotations to find what was
+expected there, such as the known keys for "did you mean". A *shape* is the tuple of types that a
+location accepts, with unions and `Annotated` unwrapped.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ Shape: TypeAlias = tuple[Any, ...]
 
 
 def shape_of(annotation: Any) -> Shape:
-    """The types that `annotation` accepts, without `None`."""
+    """Return the types that `annotation` accepts, excluding `None`."""
     if isinstance(annotation, TypeVar):
         return ()
     if isinstance(annotation, TypeAliasType):
@@ -35,63 +35,67 @@ def shape_of(annotation: Any) -> Shape:
 
 
 def step(shape: Shape, key: str | int) -> Shape:
-    """The shape one key or index deeper; empty where nothing is known."""
-    return tuple(part for one in shape for part in _step_one(one, key))
+    """Return the shape of the child at `key`, which is empty if it is unknown."""
+    return tuple(part for type_ in shape for part in _step_one(type_, key))
 
 
 def models_of(shape: Shape) -> tuple[type[StrictModel], ...]:
-    """The models among a shape's types."""
-    return tuple(t for t in shape if isinstance(t, type) and issubclass(t, StrictModel))
+    """Return the spec classes in a shape."""
+    return tuple(
+        type_ for type_ in shape if isinstance(type_, type) and issubclass(type_, StrictModel)
+    )
 
 
 def known_keys(shape: Shape) -> list[str]:
-    """The keys, as a file spells them, of all models of a shape."""
-    found = {
+    """Return the file keys of all spec classes in a shape."""
+    keys = {
         field.alias or name: None
         for model in models_of(shape)
         for name, field in model.model_fields.items()
     }
-    return list(found)
+    return list(keys)
 
 
 def known_key(key: str, shape: Shape) -> str:
-    """The key as files spell it: `synchronous_mode` is `synchronous-mode`, and the `standbys` of
-    PostgreSQL are its `replicas`; a name stays as it is.
+    """Return the canonical spelling of a key, or the key itself if it is unknown.
 
-    Some programs write their options with underscores, others with dashes.
+    For example, `synchronous_mode` becomes `synchronous-mode`, and PostgreSQL's `standbys` becomes
+    `replicas`.
     """
     known = known_keys(shape)
     dashed = key.replace("_", "-")
-    others = (one.other_names.get(dashed, "") for one in models_of(shape))
-    return next((one for one in (key, dashed, *others) if one in known), key)
+    aliases = (model.other_names.get(dashed, "") for model in models_of(shape))
+    return next((candidate for candidate in (key, dashed, *aliases) if candidate in known), key)
 
 
 def choices(shape: Shape) -> list[str]:
-    """The texts that a shape's literals and enumerations allow."""
-    found: list[object] = []
-    for one in shape:
-        origin: Any = get_origin(one)
+    """Return the values that a shape's literals and enumerations allow, as text."""
+    values: list[object] = []
+    for type_ in shape:
+        origin: Any = get_origin(type_)
         if origin is Literal:
-            found += get_args(one)
-        elif isinstance(one, type) and issubclass(one, enum.Enum):
-            found += [member.value for member in one]
-    return [str(choice) for choice in found]
+            values += get_args(type_)
+        elif isinstance(type_, type) and issubclass(type_, enum.Enum):
+            values += [member.value for member in type_]
+    return [str(choice) for choice in values]
 
 
 def as_meant(value: object, shape: Shape) -> object:
-    """The value, or its text where only that is possible: `2015` as the version "2015".
+    """Convert a number to the string literal that it matches, if the shape allows only that.
 
-    YAML reads the version 0.10 as the number 0.1.
+    YAML parses the version 0.10 as the number 0.1, and the version 2015 as an integer.
     """
     if isinstance(value, bool) or not isinstance(value, int | float):
         return value
-    words: list[object] = []
-    for one in shape:
-        origin: Any = get_origin(one)
-        words += get_args(one) if origin is Literal else ()
-    if value in words:
+    literals: list[object] = []
+    for type_ in shape:
+        origin: Any = get_origin(type_)
+        literals += get_args(type_) if origin is Literal else ()
+    if value in literals:
         return value
-    return next((one for one in words if isinstance(one, str) and _number(one) == value), value)
+    return next(
+        (text for text in literals if isinstance(text, str) and _number(text) == value), value
+    )
 
 
 def _number(text: str) -> float | None:
@@ -102,45 +106,45 @@ def _number(text: str) -> float | None:
 
 
 def with_unit(key: str, value: object, shape: Shape) -> object:
-    """A number whose unit is known, as a duration: 5000 `down-after-milliseconds`, a `ttl` of 30.
+    """Append the implied unit to a bare number, such as `down-after-milliseconds: 5000`.
 
-    ``shape`` is that of the mapping around it.
+    ``shape`` is that of the enclosing mapping.
     """
     if not isinstance(value, int) or isinstance(value, bool):
         return value
     unit = unit_of(key, shape)
-    # Who writes `inter: 2` may well mean seconds, and is asked.
-    is_doubtful = unit == "ms" and 0 < value < 50 and not key.endswith("-milliseconds")
-    return f"{value}{unit}" if unit and not is_doubtful else value
+    # `inter: 2` may well be intended as seconds, so leave it to fail validation.
+    is_ambiguous = unit == "ms" and 0 < value < 50 and not key.endswith("-milliseconds")
+    return f"{value}{unit}" if unit and not is_ambiguous else value
 
 
 def unit_of(key: str, shape: Shape) -> str:
-    """The unit in which the program counts this option, if its name or its spec says so."""
+    """Return the real program's unit for an option, or an empty string if it is unknown."""
     if key.endswith("-milliseconds"):
         return "ms"
-    return next((one.units[key] for one in models_of(shape) if key in one.units), "")
+    return next((model.units[key] for model in models_of(shape) if key in model.units), "")
 
 
 def is_table(shape: Shape) -> bool:
-    """Whether the place is a mapping whose keys are the user's own names."""
-    return any(_is_mapping(one) for one in shape)
+    """Return whether the shape is a mapping with user-defined keys."""
+    return any(_is_mapping(type_) for type_ in shape)
 
 
 def is_list(shape: Shape) -> bool:
-    """Whether nothing but a list may stand there."""
-    origins: list[Any] = [get_origin(one) for one in shape]
+    """Return whether the shape accepts only a list."""
+    origins: list[Any] = [get_origin(type_) for type_ in shape]
     return bool(origins) and all(origin is tuple for origin in origins)
 
 
 def narrow(shape: Shape, label: str | int) -> Shape:
-    """The arms of a union of models that `label` selects, by tag or class name; else empty.
+    """Return the members of a union of specs that `label` selects, by tag or class name.
 
-    Pydantic puts such labels into error locations; they stand nowhere in the file.
+    Pydantic puts such labels into error locations, although they do not appear in the file.
     """
     models = models_of(shape)
     if len(models) < 2 or not isinstance(label, str):
         return ()
-    return tuple(m for m in models if m.__name__ == label or label in _tags(m))
+    return tuple(model for model in models if model.__name__ == label or label in _tags(model))
 
 
 def _tags(model: type[StrictModel]) -> list[str]:
@@ -148,28 +152,28 @@ def _tags(model: type[StrictModel]) -> list[str]:
     return [tag for field in fields for tag in choices(shape_of(field.annotation))]
 
 
-def _is_mapping(one: Any) -> bool:
-    origin = get_origin(one)
+def _is_mapping(type_: Any) -> bool:
+    origin = get_origin(type_)
     return isinstance(origin, type) and issubclass(origin, Mapping)
 
 
-def _step_one(one: Any, key: str | int) -> Shape:
-    arguments = get_args(one)
+def _step_one(type_: Any, key: str | int) -> Shape:
+    arguments = get_args(type_)
     if isinstance(key, int):
-        origin: Any = get_origin(one)
-        if not arguments or not isinstance(origin, type) or _is_mapping(one):
+        origin: Any = get_origin(type_)
+        if not arguments or not isinstance(origin, type) or _is_mapping(type_):
             return ()
         if origin is tuple and arguments[-1] is not Ellipsis:
             return shape_of(arguments[key]) if key < len(arguments) else ()
         return shape_of(arguments[0])
-    if _is_mapping(one):
+    if _is_mapping(type_):
         return shape_of(arguments[1])
-    return next((_fields(model).get(key, ()) for model in models_of((one,))), ())
+    return next((_fields(model).get(key, ()) for model in models_of((type_,))), ())
 
 
 @cache
 def _fields(model: type[StrictModel]) -> Mapping[str, Shape]:
-    """The shape of each key of a model, as files and as Python spell it."""
+    """Return the shape of each field of a spec, by both its file key and its Python name."""
     return {
         key: shape_of(field.annotation)
         for name, field in model.model_fields.items()

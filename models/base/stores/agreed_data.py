@@ -1,4 +1,4 @@
-"""The data of a server that acknowledges a write when the others have it: nothing is under way."""
+"""Synchronously replicated data: a write is acknowledged only once the other servers have it."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ Phase = Literal["down", "starting", "joining", "open", "stopping"]
 class AgreedData(ReplicatedData):
     """A server whose data is replicated by consensus.
 
-    ``source``: whose writes it gets. ``phase`` is ``open`` while clients can connect, and
-    ``change`` leads to the next one.
+    ``source`` is the server whose writes it receives. ``phase`` is ``open`` while clients can
+    connect, and the timer ``change`` drives the transition to the next phase.
     """
 
     greets: ClassVar[bool] = True
@@ -40,29 +40,29 @@ class AgreedData(ReplicatedData):
         return self.phase == "open"
 
     def copied(self) -> ReplicatedData | None:
-        """Return whose writes it gets."""
+        """Return the server whose writes it receives."""
         return self.source
 
     def lag_ns(self, master: ReplicatedData) -> int:
-        """No time: the others have a write when it is acknowledged."""
+        """Return 0: every server has a write by the time it is acknowledged."""
         return 0
 
     def receive(self, source: ReplicatedData | None) -> None:
-        """Get what that one writes, and what was missing; None: keep what it has."""
+        """Catch up with ``source`` and follow its writes. With None, stop receiving writes."""
         self.freeze_own()
         self.source, self.follows = source, source is not None
         if source is not None:
             self.head, self.head_since_ns = source.head_now(), self.kernel.now
 
     def copy(self, donor: ReplicatedData, others: Iterable[ReplicatedData] = ()) -> None:
-        """Get what that one has, and nothing else. What ``others`` lack, too, is lost."""
-        held, kept = self.head_now(), donor.head_now()
+        """Replace the data with the donor's. Writes that ``others`` also lack are lost."""
+        own_head, donor_head = self.head_now(), donor.head_now()
         self.source, self.follows = None, False
-        self.head, self.head_since_ns = kept, self.kernel.now
-        left: list[Head] = [kept, *(one.head_now() for one in others)]
-        if self.branches.missing(held, left) >= 0.5:
-            self.record("writes-lost", count=round(self.branches.discard(held, left)))
+        self.head, self.head_since_ns = donor_head, self.kernel.now
+        surviving: list[Head] = [donor_head, *(server.head_now() for server in others)]
+        if self.branches.missing(own_head, surviving) >= 0.5:
+            self.record("writes-lost", count=round(self.branches.discard(own_head, surviving)))
 
-    def later(self, law: Distribution, call: Callable[[], object]) -> None:
-        """Do the next change after a time; it replaces one that is under way."""
-        self.change.set(self.kernel.now + self.takes_ns(law), call)
+    def later(self, delay: Distribution, call: Callable[[], object]) -> None:
+        """Schedule the next phase transition, replacing any pending one."""
+        self.change.set(self.kernel.now + self.takes_ns(delay), call)

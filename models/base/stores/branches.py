@@ -1,9 +1,9 @@
-"""Write history as a tree: a data set is a branch and a position on it.
+"""Write history as a tree, in which a data set is a position on a branch.
 
-Replication is asynchronous, so data sets diverge. A server that is promoted starts a new branch at
-the position that it had received. What the old master acknowledged beyond that position exists
-nowhere else. A position counts the acknowledged writes since the run began, so lost writes are a
-difference of two positions, and no write is simulated by itself.
+With asynchronous replication, data sets diverge. A promoted server starts a new branch at the
+position that it had received, and whatever the old master acknowledged beyond it exists nowhere
+else. A position counts acknowledged writes since the start of the run, so lost writes are the
+difference of two positions and no individual write is simulated.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from typing import NamedTuple
 class Head(NamedTuple):
     """The contents of a data set: the first ``offset`` acknowledged writes along ``branch``.
 
-    ``checkpoints``: the records that servers have added on their own, which no client ever misses.
-    A program whose copies are equal to the last byte cannot follow a branch that lacks one.
-    ``padding``: unused space in the log, in writes. It advances the log position, not ``offset``.
+    ``checkpoints`` counts records that servers add themselves. Clients never miss them, but a
+    physical replica cannot follow a branch that lacks one of its records. ``padding`` is unused log
+    space, measured in writes; it advances the log position but not ``offset``.
     """
 
     branch: int
@@ -40,33 +40,33 @@ class Branches:
         self._fork_of.append(head)
         return head._replace(branch=len(self._fork_of) - 1)
 
-    def common(self, one: Head, other: Head) -> float:
+    def common(self, first: Head, second: Head) -> float:
         """Return how many acknowledged writes two data sets share."""
-        return self._shared(one, other).offset
+        return self._common_prefix(first, second).offset
 
-    def goes_beyond(self, one: Head, other: Head) -> bool:
-        """Whether ``one`` holds a write, or a record of a server's own, that ``other`` lacks."""
-        shared = self._shared(one, other)
-        return one.offset - shared.offset >= 0.5 or one.checkpoints > shared.checkpoints
+    def goes_beyond(self, first: Head, second: Head) -> bool:
+        """Return whether ``first`` has a write or a checkpoint that ``second`` lacks."""
+        shared = self._common_prefix(first, second)
+        return first.offset - shared.offset >= 0.5 or first.checkpoints > shared.checkpoints
 
-    def _shared(self, one: Head, other: Head) -> Head:
+    def _common_prefix(self, first: Head, second: Head) -> Head:
         """Return the common prefix."""
-        while one.branch != other.branch:
-            if one.branch > other.branch:
-                one = self._onto_parent(one)
+        while first.branch != second.branch:
+            if first.branch > second.branch:
+                first = self._onto_parent(first)
             else:
-                other = self._onto_parent(other)
-        return _shorter(one, other)
+                second = self._onto_parent(second)
+        return _shorter(first, second)
 
-    def discard(self, head: Head, kept: list[Head]) -> float:
-        """Count as lost the writes that ``head`` holds and none of ``kept``; return how many."""
-        lost = self.missing(head, kept)
+    def discard(self, head: Head, surviving: list[Head]) -> float:
+        """Count the writes in ``head`` that no ``surviving`` head has as lost, and return them."""
+        lost = self.missing(head, surviving)
         self.lost += lost
         return lost
 
-    def missing(self, head: Head, kept: list[Head]) -> float:
-        """Return how many writes ``head`` holds and none of ``kept``."""
-        shared = max((self.common(head, other) for other in kept), default=0.0)
+    def missing(self, head: Head, surviving: list[Head]) -> float:
+        """Return the number of writes in ``head`` that no ``surviving`` head has."""
+        shared = max((self.common(head, survivor) for survivor in surviving), default=0.0)
         return max(0.0, head.offset - shared)
 
     def _onto_parent(self, head: Head) -> Head:
@@ -74,6 +74,6 @@ class Branches:
         return _shorter(fork, head)
 
 
-def _shorter(one: Head, other: Head) -> Head:
-    checkpoints = min(one.checkpoints, other.checkpoints)
-    return Head(one.branch, min(one.offset, other.offset), checkpoints)
+def _shorter(first: Head, second: Head) -> Head:
+    checkpoints = min(first.checkpoints, second.checkpoints)
+    return Head(first.branch, min(first.offset, second.offset), checkpoints)

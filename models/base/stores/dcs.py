@@ -1,8 +1,7 @@
-"""Client interface of a distributed configuration store (DCS): the keys of etcd and Consul.
+"""Client interface of a distributed configuration store (DCS), such as etcd or Consul.
 
-Patroni calls such a store a DCS, a distributed configuration store. It and its clients are systems
-that know nothing of each other: a client uses these protocols, the store implements them, and
-``experiments/simulation/world`` joins the two.
+A DCS and its clients do not import each other. Clients use these protocols, stores implement them,
+and ``experiments/simulation/world`` connects the two.
 """
 
 from __future__ import annotations
@@ -17,7 +16,7 @@ from sengu.models.base.hosts.thread import Work
 class Item(NamedTuple):
     """A key with its value.
 
-    ``session`` is the lease that it goes with, 0 for none; ``revision`` counts its last change.
+    ``session`` is the attached lease, or 0 for none. ``revision`` is that of its last change.
     """
 
     key: str
@@ -27,7 +26,7 @@ class Item(NamedTuple):
 
 
 Items = tuple[Item, ...]
-"""Items by key: those that Patroni keeps below its scope, such as ``leader`` or ``members/a``."""
+"""Items sorted by key, such as ``leader`` and ``members/a`` below Patroni's scope."""
 
 
 def find(items: Items, key: str) -> Item | None:
@@ -40,9 +39,9 @@ Outcome = Literal["answered", "refused", "silent", "unavailable"]
 
 
 class Limits(NamedTuple):
-    """Connect and request time-outs of a DCS client.
+    """The connect and request timeouts of a DCS client.
 
-    ``held_ns``: what the client itself adds to a request on a connection that has been used.
+    ``held_ns`` is the delay that the client itself adds to a request on a reused connection.
     """
 
     connect_ns: int
@@ -51,7 +50,7 @@ class Limits(NamedTuple):
 
 
 class EtcdConnection(Protocol):
-    """The connection of one process to one member of etcd, kept open between requests."""
+    """A persistent connection from one process to one etcd member."""
 
     @property
     def process(self) -> Process:
@@ -59,7 +58,7 @@ class EtcdConnection(Protocol):
 
     @property
     def items(self) -> Items:
-        """The keys as the member has them. Observable."""
+        """The member's copy of the keys. Observable."""
 
     @property
     def answers(self) -> bool:
@@ -67,27 +66,27 @@ class EtcdConnection(Protocol):
 
     @property
     def refused(self) -> bool:
-        """Whether the member's host says at once that nobody is there. Observable."""
+        """Whether the member's host refuses connections. Observable."""
 
     @property
     def knows_leader(self) -> bool:
-        """Whether the member believes that somebody leads. Observable."""
+        """Whether the member believes that the cluster has a leader. Observable."""
 
     def serves(self, kind: Kind) -> bool:
-        """Whether the member would serve such a request now. Observable."""
+        """Return whether the member would serve such a request now. Observable."""
 
     @property
     def is_open(self) -> bool:
-        """Whether it has been opened and not closed since."""
+        """Whether the connection is open."""
 
     def open(self) -> None:
-        """Have it open, as in the steady state."""
+        """Mark the connection as open, to initialise the steady state."""
 
     def close(self) -> None:
-        """Close it."""
+        """Close the connection."""
 
     def ask(self, kind: Kind, limits: Limits, apply: Callable[[], object]) -> Work[Outcome]:
-        """Send a request; ``apply`` is called when the cluster has agreed on it."""
+        """Send a request; ``apply`` is called when the cluster has committed it."""
 
 
 class ConsulApi(Protocol):

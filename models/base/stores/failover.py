@@ -1,7 +1,7 @@
 """Base class of failover managers: a program, a cloud provider or an operator.
 
-Each store has one manager, which knows it; a store does not know its manager. A program that has
-several stores, such as the shards of a cluster, is behind the managers of them all.
+Each store has one manager. The manager knows its store, but not the reverse. A program that manages
+several stores, such as the shards of a cluster, has a manager object for each.
 """
 
 from __future__ import annotations
@@ -31,22 +31,22 @@ D_co = TypeVar("D_co", bound=Store, covariant=True)
 
 
 class ManagerOf(Entity, Generic[D_co]):
-    """The failover manager of a data store, which replaces its master.
+    """The failover manager of a data store, which replaces a failed master.
 
-    What is written here holds for a store that no program manages: operators promote a replica
-    (``by_hand``), or nobody does. A program has a class of its own, which says what differs.
+    This base class models a store without automatic failover: operators promote a replica
+    (``by_hand``), or nobody does. Each program overrides what differs.
     """
 
     hands_over_safely: ClassVar[bool] = True
-    """Whether no acknowledged write is lost when it hands over."""
+    """Whether a switchover preserves all acknowledged writes."""
     hands_over_to_newer: ClassVar[bool] = True
-    """Whether it hands over to a replica that has been upgraded."""
+    """Whether it can switch over to a replica with a newer version."""
     title: ClassVar[str] = "an operator"
     """Its name as the subject of a sentence."""
     needs_bootstrap: ClassVar[bool] = False
-    """Whether an operator must form the cluster again once all its servers have stopped."""
+    """Whether an operator must bootstrap the cluster after all its servers have stopped."""
     commands: ClassVar[tuple[Command, ...]] = ()
-    """What scripts can ask of its programs."""
+    """The commands that scripts can send to its programs."""
     store: Final[D_co]  # type: ignore[misc]  # see StoreOf
     by_hand: Final[bool]
 
@@ -60,52 +60,52 @@ class ManagerOf(Entity, Generic[D_co]):
     def of_each(
         cls, ground: Infrastructure, stores: Mapping[str, D_co], clusters: Clusters
     ) -> list[Self]:
-        """Return one for each of these stores, which knows nothing of the others."""
+        """Create an independent manager for each store."""
         return [cls(ground, store) for _, store in sorted(stores.items())]
 
     # For meters --------------------------------------------------------------------------------
 
     @computed
     def protected(self) -> bool:
-        """Whether the loss of the master's host would be survived now.
+        """Whether the store would survive the loss of the master's host now.
 
-        A replica has the master's writes, and somebody would promote it.
+        That requires an in-sync replica that would be promoted.
         """
         if len(self.store.accepting) != 1:
             return False
         (master,) = self.store.accepting
         host = master.process.host.name
-        return any(self.would_promote(one, host) for one in self.store.in_step(master))
+        return any(self.would_promote(replica, host) for replica in self.store.in_step(master))
 
-    def would_promote(self, stand_by: Server, without: str) -> bool:
-        """Whether that server would become the master if the host ``without`` were lost now."""
+    def would_promote(self, replica: Server, without: str) -> bool:
+        """Return whether ``replica`` would be promoted if the host ``without`` failed now."""
         return self.by_hand
 
     @computed
     def awaits(self) -> Stage:
-        """While nobody accepts writes: the stage in which the failover is, or why none comes.
+        """The current failover stage. Meaningful only while no server accepts writes.
 
-        One of detect, agree, elect, promote, repair and no-spare; of no meaning at other times.
+        One of detect, agree, elect, promote, repair and no-spare.
         """
-        spare = any(self.may_promote(one) for one in self.store.spares)
-        return self.stage if spare else "no-spare"
+        has_spare = any(self.may_promote(server) for server in self.store.spares)
+        return self.stage if has_spare else "no-spare"
 
     @property
     def stage(self) -> Stage:
-        """The stage of the failover of a store that has a spare."""
+        """The failover stage, assuming that a replica is available for promotion."""
         return "repair"
 
     @property
     def obstacle(self) -> str:
-        """Why no failover can start, as a clause for users; read only in the stage ``repair``.
+        """The reason why no failover can start, as a clause; read only in the stage ``repair``.
 
-        Empty if nothing is wrong with the manager: it takes the master for healthy.
+        Empty if the manager works but considers the master healthy.
         """
         return "there is no automatic failover: an operator must promote a replica"
 
     @property
     def detection_gap(self) -> str:
-        """Why detecting this failure takes longer than its timeouts say; empty if it does not."""
+        """The reason why detection takes longer than the timeouts imply, or an empty string."""
         return ""
 
     @property
@@ -115,52 +115,55 @@ class ManagerOf(Entity, Generic[D_co]):
 
     @property
     def fencing_gap(self) -> str:
-        """Why a replaced master goes on accepting writes, as a clause for users."""
+        """The reason why a replaced master still accepts writes, as a clause."""
         return "nothing fences the old master"
 
     @property
     def detection_ns(self) -> int:
-        """How long its failure detector needs at the most, as configured."""
+        """The maximum failure detection time that its configuration implies, in ns."""
         return 0
 
     def superseded(self, server: Server) -> bool:
-        """Whether that master has been replaced, so that what is written to it will be lost."""
+        """Return whether a master has been replaced, so that writes to it will be lost."""
         return self.store.superseded(server)
 
     @property
     def loops(self) -> Mapping[Process, Ticker]:
-        """The loops of its programs in which the moment of a fault matters much, by process.
+        """The loops, by process, in which the timing of a fault strongly affects the outcome.
 
-        Importance sampling has faults strike in every step of them, however short.
+        Importance sampling places faults in every step of these loops, however short.
         """
         return {}
 
     @property
     def remembered(self) -> Mapping[str, object]:
-        """The state that earlier incidents have left in its programs, by process; None: unused.
+        """The state that earlier incidents have left in its programs, by process; None if unused.
 
-        It can be written as JSON, and is read when nothing is scheduled but the next fault.
+        It must be JSON-serialisable, and is read only while the world is idle.
         """
         return {}
 
     @property
     def lanes(self) -> tuple[Lane, ...]:
-        """The lanes of its programs in a timeline; there may be more of them later."""
+        """The timeline lanes of its programs. More may be added during a run."""
         return ()
 
     # For clients -------------------------------------------------------------------------------
 
     def ask(self, host: str) -> Resolution:
-        """Return what a client on ``host`` learns of the master from its programs."""
+        """Look up the master as a client on ``host`` would, by querying the manager."""
         return Resolution()
 
     @property
     def labelled(self) -> str | None:
-        """The host that it names to a Service of Kubernetes, or ''; None if it names none ever."""
+        """The host that it labels as master for a Kubernetes Service.
+
+        Empty if no host has the label now; None if this manager never sets labels.
+        """
         return None
 
     def health_port(self, address: str, check: CheckOption) -> Port:
-        """Return what answers this kind of health check for a server of the store."""
+        """Return the port that answers this kind of health check for a server."""
         return self.store.servers[address]
 
     # For scripts and operators --------------------------------------------------------------------
@@ -171,17 +174,17 @@ class ManagerOf(Entity, Generic[D_co]):
         return ()
 
     def listens(self, program: Any) -> bool:
-        """Whether one of its programs accepts connections."""
+        """Return whether one of its programs accepts connections."""
         return bool(program.process.alive)
 
     @property
     def demotes(self) -> bool:
-        """Whether it makes a second master a replica, and no operator need."""
+        """Whether it demotes a second master without an operator."""
         return False
 
     @property
     def at_work(self) -> bool:
-        """Whether a promotion that an operator has asked it for goes on."""
+        """Whether a promotion that an operator requested is in progress."""
         return False
 
     @property
@@ -190,30 +193,27 @@ class ManagerOf(Entity, Generic[D_co]):
         return True
 
     def names_as_master(self, master: Server) -> bool:
-        """Whether its status command names that server as the master."""
+        """Return whether its status command shows this server as the master."""
         return True
 
     def may_promote(self, server: Server) -> bool:
-        """Whether its settings let that server become the master."""
+        """Return whether its configuration allows this server to become the master."""
         return True
 
-    def accepts(self, stand_by: Server) -> bool:
-        """Whether it would accept an order to promote that replica."""
+    def accepts(self, replica: Server) -> bool:
+        """Return whether it would accept a request to promote this replica."""
         return True
 
-    def hand_over(self, stand_by: Server) -> bool:
-        """Have it promote that replica, and return whether that is its job and not operators'."""
+    def hand_over(self, replica: Server) -> bool:
+        """Request a switchover to ``replica``. Return False if operators must do it manually."""
         return False
 
-    def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
-        """Return what an operator types for :meth:`hand_over`."""
+    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
+        """Return the commands that an operator runs for :meth:`hand_over`."""
         return ()
 
     def pause(self, paused: bool) -> tuple[str, ...]:
-        """Have it leave its store alone, or look after it again; return what an operator types.
-
-        Nothing, if it has no such order.
-        """
+        """Pause or resume automatic failover, and return the operator's commands, if any."""
         return ()
 
     @property
@@ -221,43 +221,43 @@ class ManagerOf(Entity, Generic[D_co]):
         """The command that prints the master's address, if operators need it."""
         return ""
 
-    def appoint(self, stand_by: Server | None) -> None:
-        """Have it give a store without a master one, if need be that replica."""
+    def appoint(self, replica: Server | None) -> None:
+        """Request a master for a store that has none, forcing ``replica`` if necessary."""
 
     def rebuild(self, server: Server) -> bool:
-        """Have it copy the data of a server anew; return whether that is its job, not people's."""
+        """Request a fresh copy of a server's data. Return False if operators must make it."""
         return False
 
     def needs_restart(self, master: Server) -> tuple[str, ...]:
-        """Return those of its programs that people must restart, or they never replace that one."""
+        """Return the programs that must be restarted before they can fail this master over."""
         return ()
 
     def restart(self, master: Server) -> None:
-        """Start its programs anew with the servers as they are, if they cannot find that out."""
+        """Restart the programs that cannot discover the current topology by themselves."""
 
     def restart_commands(self, master: Server) -> tuple[str, ...]:
-        """Return what an operator types for :meth:`restart`."""
+        """Return the commands that an operator runs for :meth:`restart`."""
         return ()
 
     def look_after(self, ground: Infrastructure, on_call: OnCall | None) -> Iterable[Operator]:
-        """Employ who sees to its programs; return those who are not paged."""
+        """Set up the manual maintenance of its programs, and return the unpaged operators."""
         return ()
 
     def begin(self, runbook: Runbook) -> None:
-        """Begin to act by the runbook of its store, as people do; programs know their own ways."""
+        """Receive the store's runbook, for managers that use the same steps as an operator."""
 
 
-def describe_shortfall(have: int, total: int, voters: str, needed: int = 0) -> str:
-    """Word a lost quorum; ``needed`` is a majority unless given."""
-    if total == 1 and not have:
+def describe_shortfall(available: int, total: int, voters: str, needed: int = 0) -> str:
+    """Describe a lost quorum. ``needed`` defaults to a majority."""
+    if total == 1 and not available:
         return f"there is only one of the {voters}, and it is down"
-    verb = "is" if have <= 1 else "are"
+    verb = "is" if available <= 1 else "are"
     purpose = f"a failover needs {needed}" if needed else f"a majority is {total // 2 + 1}"
-    return f"{have or 'none'} of {total} {voters} {verb} left; {purpose}"
+    return f"{available or 'none'} of {total} {voters} {verb} left; {purpose}"
 
 
 def describe_lost_majority(members: Collection[Process], voters: str) -> str:
-    """Word why the members of a consensus cluster have no majority: they are down, or apart."""
+    """Describe why a consensus cluster has no majority: members are down, or partitioned."""
     running = sum(process.running for process in members)
     if 2 * running > len(members):
         return f"no majority of the {len(members)} {voters} is in contact"
@@ -265,4 +265,4 @@ def describe_lost_majority(members: Collection[Process], voters: str) -> str:
 
 
 Manager: TypeAlias = ManagerOf[Store]
-"""Who replaces the master of any data store."""
+"""The failover manager of any data store."""

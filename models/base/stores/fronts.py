@@ -1,6 +1,6 @@
 """Base types of proxies and floating addresses between applications and data stores.
 
-A new kind has a class for the protocol here and a line in ``FRONTS`` of
+A new kind needs a class that implements `Front`, and an entry in ``FRONTS`` in
 ``experiments/simulation/world/kinds.py``.
 """
 
@@ -23,21 +23,21 @@ if TYPE_CHECKING:
 
 
 class Front(Protocol):
-    """All proxies, or all moving addresses, of one kind."""
+    """All proxies, or all floating addresses, of one kind."""
 
     @property
     def lanes(self) -> Iterable[Lane]:
-        """Their lanes in a timeline."""
+        """Their timeline lanes."""
 
     @property
     def remembered(self) -> object:
-        """The state that earlier incidents have left, such as the holder of an address; JSON."""
+        """JSON-serialisable state left by earlier incidents, such as the holder of an address."""
 
 
 class BuildContext(NamedTuple):
-    """The parts that exist when a system is built; ``fronts`` has those earlier in the table.
+    """The parts of a world that already exist when a front end is built.
 
-    ``managers`` has that of each store, by the name of the store.
+    ``managers`` is keyed by store name. ``fronts`` contains the earlier entries of ``FRONTS``.
     """
 
     stores: Mapping[str, Store]
@@ -48,31 +48,31 @@ class BuildContext(NamedTuple):
 
 
 Announce = Callable[[Holder], None]
-"""Send a gratuitous ARP to all clients: that one has the address now."""
+"""Callback that sends a gratuitous ARP for a holder to all clients."""
 
 
 class VirtualAddress:
-    """An address that moves between hosts, and what each client's host knows of it.
+    """A floating address, with the ARP entry of each client host.
 
-    ``holders``: the programs that may have it; ``first`` has it in the steady state.
+    ``holders`` are the programs that can hold it; ``first`` holds it in the steady state.
     """
 
     def __init__(
         self, ground: Infrastructure, name: str, start: Callable[[Announce], tuple[Holder, ...]]
     ) -> None:
-        """``start`` those who may have it; one of them has it then, if all is well."""
+        """Call ``start`` to start the holders, one of which normally takes the address."""
         self.name = name
         self.ground = ground
         self.entries: dict[str, ArpEntry] = {}
         self.holders = start(self._announce)
-        self.first = next((one for one in self.holders if one.holds), self.holders[0])
+        self.first = next((holder for holder in self.holders if holder.holds), self.holders[0])
 
     def _announce(self, holder: Holder) -> None:
         for entry in self.entries.values():
             entry.hear(holder)
 
     def seen_from(self, host: str) -> ArpEntry:
-        """Return what a client's host knows; called while the world is built."""
+        """Return the ARP entry of a client host. Call this while the world is built."""
         if host not in self.entries:
             client, network = self.ground.hosts[host], self.ground.network
             self.entries[host] = ArpEntry(self.name, client, network, self.holders, self.first)
@@ -80,31 +80,34 @@ class VirtualAddress:
 
 
 class Addresses(dict[str, VirtualAddress]):
-    """The addresses of one kind by name. ``lane_of`` shows a program that may have one."""
+    """The floating addresses of one kind, by name. ``lane_of`` creates a holder's lane."""
 
     def __init__(self, addresses: Iterable[VirtualAddress], lane_of: Callable[..., Lane]) -> None:
-        super().__init__((one.name, one) for one in addresses)
+        super().__init__((address.name, address) for address in addresses)
         self.lane_of = lane_of
 
     @property
     def lanes(self) -> list[Lane]:
-        """The lanes of all hosts that may have them."""
+        """The timeline lanes of all holders."""
         return [
-            self.lane_of(one, name) for name, address in self.items() for one in address.holders
+            self.lane_of(holder, name)
+            for name, address in self.items()
+            for holder in address.holders
         ]
 
     @property
     def remembered(self) -> dict[str, list[str]]:
         """The holders of each address."""
         return {
-            name: [one.host for one in held.holders if one.holds] for name, held in self.items()
+            name: [holder.host for holder in address.holders if holder.holds]
+            for name, address in self.items()
         }
 
 
 class WrittenAddress(Entity):
-    """The master of a store as the settings of its clients name it; only operators change it.
+    """The master's address as it is hard-coded in client settings; it never changes by itself.
 
-    ``on_hosts``: what scripts have written on single hosts since.
+    ``on_hosts`` holds the overrides that scripts have written on individual hosts.
     """
 
     server: Server = state(cast("Server", None))
@@ -115,14 +118,14 @@ class WrittenAddress(Entity):
         self.server = store.first_master
 
     def read(self, host: str) -> Server:
-        """Return the master as clients on a host know it."""
+        """Return the master that clients on a host are configured with."""
         return dict(self.on_hosts).get(host, self.server) if self.on_hosts else self.server
 
     def write(self, host: str, server: Server) -> None:
-        """Change it on one host."""
-        others = (one for one in self.on_hosts if one[0] != host)
+        """Set the address on one host."""
+        others = (entry for entry in self.on_hosts if entry[0] != host)
         self.on_hosts = (*others, (host, server))
 
     def correct(self, server: Server) -> None:
-        """Change it everywhere."""
+        """Set the address on all hosts."""
         self.server, self.on_hosts = server, ()

@@ -1,4 +1,4 @@
-"""Proxies that ask the servers who takes writes, and lead their clients there: ProxySQL, Router."""
+"""Proxies that poll the servers for the writer and route clients to it: ProxySQL, MySQL Router."""
 
 from __future__ import annotations
 
@@ -21,15 +21,15 @@ if TYPE_CHECKING:
     from sengu.models.application.spec import StoreUseSpec
 
 
-class _Line(Relay):
+class _WriterRelay(Relay):
     when_left: ClassVar[str] = "is not among the writers"
 
 
 class LeadingProxy(Entity):
-    """One such proxy. ``lines``: what it carries, by the address of the server."""
+    """A proxy that routes to the writer. ``lines`` holds its relays, by server address."""
 
     asks_by: ClassVar[str]
-    """What the part of the program is called that asks the servers."""
+    """The name of the component that polls the servers."""
     process: Final[Process]
     end: Final[End]
     lines: Final[Mapping[str, Relay]]
@@ -49,7 +49,10 @@ class LeadingProxy(Entity):
         self.process, self.end, self.servers = process, End(process, network), store.servers
         waits = {"refusal_ns": refusal_ns, "unreachable_ns": unreachable_ns}
         self.lines = MappingProxyType(
-            {one: _Line(process, one, state_command, **waits) for one in store.servers}
+            {
+                address: _WriterRelay(process, address, state_command, **waits)
+                for address in store.servers
+            }
         )
         process.program = self
 
@@ -64,78 +67,78 @@ class LeadingProxy(Entity):
         raise NotImplementedError
 
     def leads(self, client: End, use: StoreUseSpec) -> Callable[[], Resolution]:
-        """Return how an instance connects through it."""
+        """Return the lookup function of a client that connects through this proxy."""
 
         def find() -> Resolution:
-            servers = tuple(self.servers[one] for one in self.leads_to)
-            relays = tuple(self.lines[one] for one in self.leads_to)
+            servers = tuple(self.servers[address] for address in self.leads_to)
+            relays = tuple(self.lines[address] for address in self.leads_to)
             return Resolution(servers, relays=relays, proxy=self.process)
 
         return led_on(self.process, client, use.connect_timeout, find)
 
     def record_route(self) -> None:
-        """Trace that it leads elsewhere from now on."""
+        """Trace a change of routing."""
         self.process.record("leads-to", servers=" ".join(self.leads_to))
 
-    # Life --------------------------------------------------------------------------------------
+    # Lifecycle ---------------------------------------------------------------------------------
 
     def settle(self) -> None:
-        """Begin in the steady state."""
+        """Initialise the steady state."""
 
     def started(self) -> None:
-        """Know nothing before the first answer."""
+        """Start without routes, until the first poll is answered."""
         raise NotImplementedError
 
     def stopped(self) -> None:
-        """Lose all connections."""
+        """Drop all connections."""
         raise NotImplementedError
 
     def resumed(self, paused_ns: int) -> None:
-        """Go on; connections have survived."""
+        """Resume after a pause, with all connections intact."""
 
 
 P = TypeVar("P", bound=LeadingProxy)
 
 
 class LeadingProxies(dict[str, list[P]], Generic[P]):
-    """The proxies of one kind, by the store to which they lead. ``lane`` is the kind of theirs."""
+    """The proxies of one kind, by the name of their store. ``lane`` is their kind of lane."""
 
     def __init__(
         self,
         ground: Infrastructure,
-        behind: BuildContext,
+        context: BuildContext,
         blocks: Mapping[str, Any],
         make: Callable[[Process, Any, Any, Network], P],
         program: str,
         lane: str,
     ) -> None:
-        """Start all of a design in the steady state; ``make`` makes the program of a process."""
+        """Start all proxies in the steady state; ``make`` creates the program for a process."""
         super().__init__()
         self.lane = lane
         for name, spec in sorted(blocks.items()):
             self[name] = []
             for host in spec.hosts:
                 process = ground.table.make(program, host, spec.restart)
-                proxy = make(process, spec, behind.stores[name], ground.network)
+                proxy = make(process, spec, context.stores[name], ground.network)
                 process.start()
                 proxy.settle()
                 self[name].append(proxy)
 
     def near(self, store: str, host: str) -> P:
         """Return the proxy of a store on a host, or else the first one."""
-        found = self[store]
-        return next((one for one in found if one.process.host.name == host), found[0])
+        proxies = self[store]
+        return next((proxy for proxy in proxies if proxy.process.host.name == host), proxies[0])
 
     @property
     def lanes(self) -> list[Lane]:
-        """Their lanes in a timeline."""
+        """Their timeline lanes."""
 
         def lane_of(proxy: P) -> Lane:
             return Lane.of(proxy.process, self.lane, lambda: proxy.shown_as)
 
-        return [lane_of(one) for proxies in self.values() for one in proxies]
+        return [lane_of(proxy) for proxies in self.values() for proxy in proxies]
 
     @property
     def remembered(self) -> dict[str, list[tuple[str, ...]]]:
-        """To whom each leads."""
-        return {name: [one.leads_to for one in proxies] for name, proxies in self.items()}
+        """The current routes of each proxy."""
+        return {name: [proxy.leads_to for proxy in proxies] for name, proxies in self.items()}

@@ -1,8 +1,8 @@
-"""Keys that the servers of a store have agreed on, and the leases that end some of them.
+"""The committed keys of a DCS, and the leases that expire them.
 
-Only the leader lets leases expire. **A new leader gives every lease its whole time again**, because
-it does not know when the old one heard of it last. etcd does so (``Promote`` in ``lease/lessor.go``
-of 3.4.23), and so does Consul with its sessions (``initializeSessionTimers`` in
+Only the leader expires leases. **A new leader resets every lease to its full TTL**, because it does
+not know when the old leader last saw a renewal. This holds for etcd (``Promote`` in
+``lease/lessor.go`` of 3.4.23) and for Consul's sessions (``initializeSessionTimers`` in
 ``consul/session_ttl.go`` of 1.19.2).
 """
 
@@ -24,9 +24,10 @@ from sengu.sim.watch import Watch
 class LeaseTimes(NamedTuple):
     """The timing of leases in a DCS.
 
-    ``least_ns``: no lease is shorter. ``after_election_ns``: what a new leader adds to each.
-
-    ``looks_every_ns``: how often the leader looks for leases that have expired; 0: at once.
+    Attributes:
+        least_ns: the minimum TTL.
+        after_election_ns: the extra time that a new leader grants each lease.
+        looks_every_ns: the interval of the leader's expiry check; 0 for immediate expiry.
     """
 
     least_ns: int
@@ -38,7 +39,7 @@ class LeaseTimes(NamedTuple):
 class Lease:
     """A lease on keys in a DCS.
 
-    ``renewals``: the ticks at which its holder renews it, as long as nothing else happens.
+    ``renewals`` is the schedule on which its holder renews it in the steady state.
     """
 
     ttl_ns: int
@@ -50,8 +51,8 @@ class Lease:
 class LeasedKeys(Entity):
     """The committed keys of a DCS; ``revision`` counts the entries of its log.
 
-    ``can_commit`` tells whether there is a leader with a quorum now. Nothing here asks it but the
-    expiry of leases: whoever writes has found the leader before.
+    ``can_commit`` returns whether a leader with a quorum exists. Only lease expiry checks it;
+    writers must have found the leader already.
     """
 
     trace: Final[Trace]
@@ -83,7 +84,7 @@ class LeasedKeys(Entity):
 
     @property
     def log_end(self) -> tuple[int, int]:
-        """The length of the log, for comparison: its revision, and the time of the last renewal.
+        """A comparable log position: the revision, and the time of the last renewal.
 
         A holder that renews its lease also writes a status that is not modelled, such as the WAL
         position in Patroni's member key (``touch_member`` in its ``ha.py``).
@@ -93,7 +94,7 @@ class LeasedKeys(Entity):
         return self.revision, max(self.renewed_ns, skipped_ns)
 
     def get(self, key: str) -> Item | None:
-        """Return the item of a key, None if there is none."""
+        """Return the item of a key, or None if there is none."""
         return find(self.items, key)
 
     def put(self, key: str, value: object, session: int = 0) -> Item | None:
@@ -103,18 +104,18 @@ class LeasedKeys(Entity):
         self.revision += 1
         item = Item(key, value, session, self.revision)
         others = (other for other in self.items if other.key != key)
-        self.items = tuple(sorted((*others, item), key=lambda each: each.key))
+        self.items = tuple(sorted((*others, item), key=lambda entry: entry.key))
         return item
 
     def delete(self, key: str) -> None:
-        """Delete a key, if it is there."""
+        """Delete a key if it exists."""
         self.revision += 1
         self.items = tuple(item for item in self.items if item.key != key)
 
     # Leases ------------------------------------------------------------------------------------
 
     def grant(self, ttl_ns: int, holder: str = "") -> int:
-        """Begin a lease, and return its number."""
+        """Grant a lease and return its ID."""
         self.granted += 1
         ending = Timer(self.kernel, self.path)
         self.leases[self.granted] = Lease(max(ttl_ns, self.times.least_ns), holder, ending)
@@ -122,7 +123,7 @@ class LeasedKeys(Entity):
         return self.granted
 
     def renew(self, number: int) -> bool:
-        """Give a lease its whole time again; return False if it is gone."""
+        """Reset a lease to its full TTL. Return False if it no longer exists."""
         lease = self.leases.get(number)
         if lease is None:
             return False
@@ -131,9 +132,9 @@ class LeasedKeys(Entity):
         return True
 
     def renew_at(self, number: int, ticks: Grid) -> None:
-        """From now on its holder renews it at each of the ``ticks``, until ``stop_renewing``.
+        """Treat a lease as renewed at each of the ``ticks``, until ``stop_renewing``.
 
-        So a quiet year costs no event.
+        These renewals need no events, which keeps an idle year cheap.
         """
         lease = self.leases.get(number)
         if lease is not None:
@@ -141,7 +142,7 @@ class LeasedKeys(Entity):
             lease.ending.clear()
 
     def stop_renewing(self, number: int) -> None:
-        """Nobody renews it any more; the last tick up to now counted."""
+        """End the periodic renewals. The TTL runs from the last tick."""
         lease = self.leases.get(number)
         if lease is None or lease.renewals is None:
             return
@@ -153,7 +154,7 @@ class LeasedKeys(Entity):
             self._expire_at(number, self._expiry_after_election(lease))
 
     def new_leader(self) -> None:
-        """Begin every lease anew."""
+        """Reset all leases after an election."""
         self.revision += 1
         self.leader_since_ns = self.kernel.now
         for number, lease in self.leases.items():
@@ -164,19 +165,19 @@ class LeasedKeys(Entity):
         return self.leader_since_ns + self.times.after_election_ns + lease.ttl_ns
 
     def _expire_at(self, number: int, at_ns: int) -> None:
-        late = self.kernel.stream(self.path, "expiry", str(number)).uniform_at(at_ns)
-        seen_ns = max(at_ns, self.kernel.now) + round(late * self.times.looks_every_ns)
+        phase = self.kernel.stream(self.path, "expiry", str(number)).uniform_at(at_ns)
+        seen_ns = max(at_ns, self.kernel.now) + round(phase * self.times.looks_every_ns)
         self.leases[number].ending.set(seen_ns, lambda: self._expire(number))
 
     def _expire_overdue(self, can_commit: bool) -> None:
-        """Revoke what has expired while the leader had no quorum."""
+        """Revoke the leases that expired while the leader had no quorum."""
         if can_commit:
             for number, lease in tuple(self.leases.items()):
                 if not lease.ending.pending and lease.renewals is None:
                     self._expire(number)
 
     def _expire(self, number: int) -> None:
-        """Revoke a lease. Without a leader it waits for the next one, who begins it anew."""
+        """Revoke a lease if a leader can commit. Otherwise the next leader resets it."""
         if self.can_commit():
             self.revoke(number)
 

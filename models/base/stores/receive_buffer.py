@@ -1,8 +1,8 @@
 """The socket receive buffer of a hung replica.
 
-The kernel of a stopped process goes on accepting the replication stream. The replica reads it when
-it resumes, even if its master is gone by then. Measured with Redis 7.0.15 and PostgreSQL 15.18
-(``tests/fidelity/data/chains``). A host that is paused or cut off receives nothing.
+The kernel keeps accepting the replication stream for a stopped process. The replica reads it when
+it resumes, even if its master has failed by then. This was measured with Redis 7.0.15 and
+PostgreSQL 15.18 (``tests/fidelity/data/chains``). A paused or partitioned host receives nothing.
 """
 
 from __future__ import annotations
@@ -24,8 +24,8 @@ of a stopped reader took 70 to 78 kB (``tests/fidelity/data/chains``)."""
 class ReceiveBuffer(Entity):
     """Writes that have reached a replica's host, but not its process.
 
-    ``source`` is the master whose stream fills it now. ``unread`` is what the replica holds once it
-    has read what arrived before; None if nothing waits.
+    ``source`` is the master whose stream currently fills the buffer. ``unread`` is the position
+    that the replica reaches by reading the earlier data, or None if there is none.
     """
 
     replica: Final[ReplicatedData]
@@ -39,28 +39,28 @@ class ReceiveBuffer(Entity):
         self.write_bytes = write_bytes
 
     def fill_while(self, arrives: Callable[[], bool]) -> None:
-        """Fill whenever the process hangs and the master's stream ``arrives`` at its host."""
+        """Fill the buffer whenever the process hangs and the master's stream ``arrives``."""
         process = self.replica.process
 
         def source() -> ReplicatedData | None:
             hangs = not process.running and process.listening
             return self.replica.copied() if hangs and arrives() else None
 
-        nobody: ReplicatedData | None = None
-        Watch(self.kernel, f"{self.path}/source", source, self.switch_to, nobody)
+        no_source: ReplicatedData | None = None
+        Watch(self.kernel, f"{self.path}/source", source, self.switch_to, no_source)
 
     @property
     def head(self) -> Head:
-        """What the replica would hold if it read the buffer now."""
-        held = self.replica.head_now()
-        if self.source is None or (sent := self.source.head_now()).branch != held.branch:
-            return self.unread or held
+        """The position that the replica would reach by reading the buffer now."""
+        own_head = self.replica.head_now()
+        if self.source is None or (sent := self.source.head_now()).branch != own_head.branch:
+            return self.unread or own_head
         lag_s = to_seconds(self.replica.lag_ns(self.source))
         arrived = sent.offset - self.source.accepted_since_per_s(self.kernel.now) * lag_s
-        full = held.offset + CAPACITY_BYTES / self.write_bytes
+        full = own_head.offset + CAPACITY_BYTES / self.write_bytes
         if arrived > full:
-            return held._replace(offset=full)
-        return sent._replace(offset=max(held.offset, arrived))
+            return own_head._replace(offset=full)
+        return sent._replace(offset=max(own_head.offset, arrived))
 
     def switch_to(self, source: ReplicatedData | None) -> None:
         """Keep what has arrived so far, and fill from ``source`` from now on."""
@@ -69,7 +69,7 @@ class ReceiveBuffer(Entity):
         self.source = source
 
     def drain(self) -> None:
-        """Move its content into the replica's data."""
+        """Apply the buffered writes to the replica's data."""
         self.switch_to(None)
         if self.unread is not None:
             self.replica.head, self.replica.head_since_ns = self.unread, self.kernel.now

@@ -1,7 +1,7 @@
-"""The data of a server that others copy asynchronously: how much of the writes it holds.
+"""The replication position of a server in an asynchronously replicated store.
 
-Clients write at a rate. A position in the data is an integral of the accepted rate, and a copy is
-behind by what is under way to it.
+Writes are modelled as a flow. A master's position is the integral of its accepted write rate, and a
+replica trails it by the writes in flight.
 """
 
 from __future__ import annotations
@@ -18,8 +18,9 @@ from sengu.sim.watch import Watch
 class ReplicatedData(Server):
     """A server whose data is replicated from a primary.
 
-    ``head`` is what it held at ``head_since_ns``. ``follows``: it grows with that of the server
-    which it copies. ``offered_per_s`` tells the writes that reach it, acknowledged or not.
+    ``head`` is its position at ``head_since_ns``. While ``follows`` is true, the position advances
+    with that of its replication source. ``offered_per_s`` returns the rate of incoming writes,
+    whether or not they are acknowledged.
     """
 
     write_rate_per_s: float = hidden(0.0)
@@ -35,32 +36,32 @@ class ReplicatedData(Server):
         raise NotImplementedError
 
     def holding(self) -> Head:
-        """Return what it could still contribute to the data of all."""
+        """Return the position up to which its data could still be recovered."""
         return self.head_now()
 
     def head_now(self) -> Head:
-        """Return what the data set holds at this moment."""
+        """Return its current position."""
         source, behind = self, 0.0
-        passed: list[ReplicatedData] = []
+        visited: list[ReplicatedData] = []
         while source.follows and (master := source.copied()) is not None:
-            if source in passed:
-                # Servers can be told to follow each other in a ring. Then nothing moves: all hold
-                # what the last one held when it closed the ring.
-                source = max(passed, key=lambda one: one.head_since_ns)
+            if source in visited:
+                # Servers can be configured to replicate in a ring. They then all stay at the
+                # position of the server that closed the ring.
+                source = max(visited, key=lambda server: server.head_since_ns)
                 break
-            passed.append(source)
+            visited.append(source)
             behind += source.in_flight()
             source = master
-        held_s = to_seconds(self.kernel.now - source.head_since_ns)
-        grown = source.head.offset + source.write_rate_per_s * held_s
-        return source.head._replace(offset=grown - behind)
+        elapsed_s = to_seconds(self.kernel.now - source.head_since_ns)
+        offset = source.head.offset + source.write_rate_per_s * elapsed_s
+        return source.head._replace(offset=offset - behind)
 
     def lag_ns(self, master: ReplicatedData) -> int:
-        """Return after how long a write is here: asynchronous replication lags by one way."""
+        """Return the replication lag in ns, which is the one-way network delay."""
         return self.network.path(master.process.host.name, self.process.host.name).delay_ns
 
     def in_flight(self) -> float:
-        """Writes acknowledged but not yet here."""
+        """Return the number of acknowledged writes that have not arrived yet."""
         master = self.copied()
         assert master is not None
         lag_ns = self.lag_ns(master)
@@ -76,17 +77,17 @@ class ReplicatedData(Server):
         self.write_rate_per_s = rate_per_s
 
     def accepted_since_per_s(self, at_ns: int) -> float:
-        """Return the highest rate at which it has accepted writes at that time or later."""
+        """Return the highest write rate that it has accepted since ``at_ns``."""
         before_per_s = self.rate_before_per_s if self.rate_since_ns >= at_ns else 0.0
         return max(self.write_rate_per_s, before_per_s)
 
     def freeze_own(self) -> None:
-        """Bring the position up to now; it goes on growing from here."""
+        """Store the current position in ``head``, as the base for further growth."""
         self.head, self.head_since_ns = self.head_now(), self.kernel.now
 
 
 class WriteMeter:
-    """Keeps a server's position growing at the rate at which its clients' writes are accepted."""
+    """Advances a server's position at the rate at which it accepts its clients' writes."""
 
     def __init__(self, server: ReplicatedData, offered_per_s: Callable[[], float]) -> None:
         self.server = server

@@ -14,14 +14,15 @@ D_co = TypeVar("D_co", bound=Store, covariant=True)
 
 
 class RunbookOf(Entity, Generic[D_co]):
-    """An operator's actions on a data store. Its reads may be watched, and it draws nothing.
+    """An operator's actions on a data store. Its queries are observable and deterministic.
 
-    What the manager of the store does when it is told to is left to that. ``planned``: somebody is
-    at work on the store on purpose, so nobody else is called.
+    Actions that the store's manager can perform are delegated to it. ``planned`` is true during
+    planned work, which suppresses pages.
 
-    What an operator does has two sides, and :meth:`does` takes both: the commands, and what they do
-    to the world. ``typed`` are the commands since the last :meth:`typed_since`. So a runbook tells
-    what was simulated. ``undoes`` lets the master take writes again if a hand-over stops half way.
+    :meth:`does` takes both the commands of an action and their simulated effect, so a printed
+    runbook always matches the simulation. ``typed`` collects the commands until
+    :meth:`take_commands`. ``undoes`` is the command that re-enables writes if a switchover is
+    aborted.
     """
 
     store: Final[D_co]  # type: ignore[misc]  # see StoreOf
@@ -36,29 +37,30 @@ class RunbookOf(Entity, Generic[D_co]):
         self.store = store
         self.manager = manager
 
-    # Two sides of one thing --------------------------------------------------------------------
+    # Commands and their effects ----------------------------------------------------------------
 
-    def does(self, effect: Callable[[], object], *commands: str, back: str = "") -> None:
-        """Have an operator type these commands, with that effect; ``back`` would undo it."""
+    def does(self, effect: Callable[[], object], *commands: str, undo: str = "") -> None:
+        """Record the ``commands`` and apply their ``effect``; ``undo`` is the rollback command."""
         self.typed = (*self.typed, *map(self.in_words, commands))
-        self.undoes = self.in_words(back) or self.undoes
+        self.undoes = self.in_words(undo) or self.undoes
         effect()
 
     def in_words(self, command: str) -> str:
-        """Return a command in the words of the store's version."""
+        """Translate a command into the syntax of the store's version."""
         return command
 
     def typed_since(self) -> tuple[str, ...]:
-        """Return the commands that were typed since this was last asked.
+        """Return and clear the recorded commands.
 
-        ``typed_last`` are those for which no client should wait, such as the editing of a unit.
+        ``typed_last`` go at the end, because clients should not wait for them. Editing a unit file
+        is an example.
         """
         typed = (*self.typed, *self.typed_last)
         self.typed = self.typed_last = ()
         return typed
 
     def hand_over(self, server: Server) -> bool:
-        """Have the manager promote that replica, if that is its job and not operators'."""
+        """Ask the manager to promote a replica. Return False if operators must do it manually."""
         commands = self.manager.hand_over_commands(server)
         if not self.manager.hand_over(server):
             return False
@@ -68,77 +70,79 @@ class RunbookOf(Entity, Generic[D_co]):
     # Replicas ---------------------------------------------------------------------------------
 
     def stand_bys(self) -> Sequence[Server]:
-        """Return those that run and may be promoted, without those that are known not to work."""
+        """Return the running replicas that may be promoted, excluding those known to be broken."""
         raise NotImplementedError
 
     def in_step(self) -> Sequence[Server]:
-        """Return those that receive what a master writes."""
-        return [one for master in self.store.accepting for one in self.store.in_step(master)]
+        """Return the replicas that are in sync with a master."""
+        return [
+            replica for master in self.store.accepting for replica in self.store.in_step(master)
+        ]
 
     def candidate(self) -> Server | None:
-        """Return the replica that an operator would promote now: the first, one in step before all.
+        """Return the replica that an operator would promote, preferring one that is in sync.
 
-        None if none runs.
+        Return None if no replica is running.
         """
         return next(iter([*self.in_step(), *self.stand_bys()]), None)
 
-    # A promotion -------------------------------------------------------------------------------
+    # Promotion ---------------------------------------------------------------------------------
 
     def ready_to_swap(self) -> bool:
-        """Whether one master serves and a replica is in step with it."""
+        """Return whether exactly one master accepts writes and a replica is in sync with it."""
         return len(self.store.accepting) == 1 and bool(self.in_step())
 
     def stop_writes(self) -> None:
-        """Make the master refuse writes, the first step of a swap."""
+        """Make the master reject writes, the first step of a switchover."""
         raise NotImplementedError
 
     def resume_writes(self) -> None:
-        """Undo :meth:`stop_writes` where it still holds: the swap is given up."""
+        """Abort a switchover by undoing :meth:`stop_writes`, where it still applies."""
         raise NotImplementedError
 
     def caught_up(self, server: Server) -> bool:
-        """Whether that replica has all that the master had acknowledged when writes stopped."""
+        """Return whether a replica has every write that was acknowledged before writes stopped."""
         raise NotImplementedError
 
     def promote(self, server: Server) -> None:
-        """Make ``server`` the master, point the others that run to it, publish its name."""
+        """Make ``server`` the master, point the running replicas to it and publish its name."""
         raise NotImplementedError
 
     def relieve(self, old: Server, new: Server) -> None:
-        """Have the old master follow the new one at once, where its manager takes its time."""
+        """Make the old master follow the new one now, without waiting for the manager."""
 
     def drop_clients(self, old: Server) -> None:
-        """Break the connections of clients to an old master that runs on."""
+        """Disconnect the clients of an old master that is still running."""
 
     @property
     def at_work(self) -> bool:
-        """Whether a promotion that an operator has asked for goes on."""
+        """Whether a promotion that an operator requested is in progress."""
         return self.manager.at_work
 
     def start_as_replica(self, server: Server) -> None:
-        """Start an old master that is to be a replica from now on."""
+        """Start an old master as a replica."""
         server.process.start()
 
     def prepare_replica(self) -> None:
-        """Leave the replica as automation needs it, once no client is connected to it any more."""
+        """Prepare the new replica for automatic failover, once its clients have disconnected."""
 
-    # Afterwards --------------------------------------------------------------------------------
+    # Recovery ----------------------------------------------------------------------------------
 
     def misnamed(self) -> bool:
-        """Whether the name that people or scripts give the master leads elsewhere, or nowhere."""
+        """Return whether the master's published name is missing or points to another server."""
         return False
 
     def make_serve(self) -> None:
-        """Give the master its name, and let it write: what a failover may have left undone."""
+        """Complete a partial failover: publish the master's name and make it writable."""
 
     def astray(self) -> tuple[str, ...]:
-        """Return what is not as it should be and runs: by name, to be put right by an operator."""
+        """Return the names of the running servers that an operator must reconfigure."""
         raise NotImplementedError
 
     def put_right(self) -> None:
-        """Put right all that is astray."""
+        """Reconfigure all servers that :meth:`misconfigured` reports."""
         raise NotImplementedError
 
 
 Runbook: TypeAlias = RunbookOf[Store]
-"""What an operator can do to any data store."""
+"""The runbook of any data store."""

@@ -1,7 +1,7 @@
-"""The stages of an outage: where a second without service was spent.
+"""The stages of an outage, to which each second of downtime is attributed.
 
-How a second is attributed: ``experiments/simulation/world/outage_stage.py``, and in words
-``docs/reference/metrics.md``.
+``experiments/simulation/world/outage_stage.py`` implements the attribution, and
+``docs/reference/metrics.md`` describes it.
 """
 
 from __future__ import annotations
@@ -25,28 +25,28 @@ Stage = Literal[
 ]
 
 STAGES: Final[dict[Stage, str]] = {
-    "detect": "the master has failed, and nobody who could replace it suspects it yet",
-    "agree": "somebody suspects it, and it is not certain yet: others are asked, or it is retried",
-    "elect": "it is certain, and nobody leads the failover yet",
-    "promote": "a failover is being carried out, and the new master does not accept writes yet",
-    "publish": "a master accepts writes, and the published name or address does not lead there",
-    "reconnect": "the name leads to the master, and clients wait, retry or keep old connections",
-    "repair": "nobody accepts writes, and no automatic failover can come as things stand",
-    "no-spare": "nobody accepts writes, and no replica runs that could be promoted",
-    "false-alarm": "what a failover costs that replaced a master which could serve",
-    "path": "the network between clients and what they need is cut",
-    "backend": "an instance or its proxy is dead, hangs or is overloaded, and still asked",
-    "planned-swap": "a planned switchover is under way",
-    "stuck": "the name leads to the new master, and clients stay on the read-only old one",
+    "detect": "the master has failed, and the failover manager has not noticed yet",
+    "agree": "the failure is suspected, and is being confirmed by other nodes or by retries",
+    "elect": "the failure is confirmed, and no leader has been elected for the failover yet",
+    "promote": "the failover is in progress, and the new master does not accept writes yet",
+    "publish": "a master accepts writes, but the published name or address points elsewhere",
+    "reconnect": "the name points to the master, but clients wait, retry or use old connections",
+    "repair": "no server accepts writes, and automatic failover is currently impossible",
+    "no-spare": "no server accepts writes, and no running replica can be promoted",
+    "false-alarm": "a healthy master is being replaced by an unnecessary failover",
+    "path": "a network partition separates clients from a service that they need",
+    "backend": "requests still go to an instance or proxy that is dead, hung or overloaded",
+    "planned-swap": "a planned switchover is in progress",
+    "stuck": "the name points to the new master, but clients stay on the read-only old one",
 }
-"""All stages, in the order in which figures and tables show them, with what each means."""
+"""The description of each stage, in the order used by figures and tables."""
 
 
 S = TypeVar("S", bound=str)
 
 
 class StageSeconds(dict[S, float]):
-    """Seconds by stage; none were spent in a stage that the outage did not have."""
+    """Seconds by stage. A stage that did not occur has 0."""
 
     def __missing__(self, stage: S) -> float:
         if stage not in STAGES:

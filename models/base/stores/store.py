@@ -1,7 +1,7 @@
 """Base class of data stores: their interface to clients, meters and operators.
 
-A store knows its servers and what data they have. Who replaces its master when that fails is
-another matter (``failover.py``), of which it knows nothing.
+A store knows its servers and their data. Replacing a failed master is the job of its manager
+(``failover.py``).
 """
 
 from __future__ import annotations
@@ -22,9 +22,9 @@ if TYPE_CHECKING:
     from sengu.models.consul.scripts import Role
 
 Clusters: TypeAlias = Mapping[str, Any]
-"""The clusters by which programs agree on something, by their block in a design file (``consul``).
+"""The consensus clusters of a world, keyed by their block in the design, such as ``consul``.
 
-Whoever needs one knows its type.
+Callers know the type of the cluster that they need.
 """
 
 
@@ -33,20 +33,20 @@ R_co = TypeVar("R_co", bound=ReplicatedData, covariant=True)
 
 
 class StoreOf(Entity, Generic[S_co]):
-    """A replicated data store: one master at a time, if all is well.
+    """A replicated data store, which normally has one master.
 
-    ``name`` is that in the design. ``servers`` are there by address, sorted. ``first_master`` is
-    the master that the design begins with.
+    ``name`` is its name in the design. ``servers`` is keyed and sorted by address. ``first_master``
+    is the initial master.
     """
 
     write_meter: ClassVar[Callable[..., object]] = WriteMeter
-    """What lets the data of a server grow with the writes of its clients."""
+    """The class that advances a server's position with its clients' writes."""
     lane: ClassVar[str] = "process"
     """The kind of its servers' lanes in a timeline."""
     lost_once_left: ClassVar[bool] = True
-    """Whether a write counts as lost once the master lacks it; if not, once no server has it."""
+    """Whether a write is lost as soon as the master lacks it, or only when every server does."""
     name: Final[str]
-    # mypy allows no type variable here, as Final may also be of the class; an entity's never is.
+    # mypy rejects a type variable in Final, which could be a class attribute. Here it never is.
     servers: Final[Mapping[str, S_co]]  # type: ignore[misc]
     first_master: Final[S_co]  # type: ignore[misc]
     on_hosts: Final[Mapping[str, S_co]]  # type: ignore[misc]
@@ -58,9 +58,9 @@ class StoreOf(Entity, Generic[S_co]):
         self.name = name
         self.servers = MappingProxyType(servers)
         self.first_master = first_master
-        self.on_hosts = {one.process.host.name: one for one in servers.values()}
+        self.on_hosts = {server.process.host.name: server for server in servers.values()}
 
-    # What it is like now -----------------------------------------------------------------------
+    # Current state -----------------------------------------------------------------------------
 
     @computed
     def accepting(self) -> tuple[S_co, ...]:
@@ -68,61 +68,63 @@ class StoreOf(Entity, Generic[S_co]):
         return tuple(server for server in self.servers.values() if server.accepts_writes)
 
     def alike(self, master: Server) -> tuple[Server, ...]:
-        """Return the servers that take the same writes: that master alone, but where all do."""
+        """Return ``master`` and, in a multi-primary store, the other writers."""
         return (master,)
 
     def held_ns(self, every_ns: int) -> int:
-        """How long a client that writes ``every_ns`` still waits at a master that was swapped."""
+        """Return how long a client that writes ``every_ns`` stays blocked on a demoted master."""
         return 0
 
     @property
     def masters(self) -> frozenset[str]:
-        """The addresses of the servers that take themselves for a master."""
-        return frozenset(one.address for one in self.servers.values() if one.is_master)
+        """The addresses of the servers that consider themselves master."""
+        return frozenset(server.address for server in self.servers.values() if server.is_master)
 
     @property
     def spares(self) -> list[S_co]:
-        """The servers that could become the master: they run, and are not known to be unfit."""
+        """The running servers that could become the master and are not known to be broken."""
         return [
-            one
-            for one in self.servers.values()
-            if one.process.running and not one.process.latent_noticed and one.may_lead
+            server
+            for server in self.servers.values()
+            if server.process.running and not server.process.latent_noticed and server.may_lead
         ]
 
     def in_step(self, master: Server) -> Iterable[S_co]:
-        """Return the replicas that receive what that master writes."""
+        """Return the replicas that are in sync with ``master``."""
         raise NotImplementedError
 
     @property
     def lost(self) -> float:
-        """Acknowledged writes that are absent from what survives, so far."""
+        """The number of acknowledged writes lost so far."""
         raise NotImplementedError
 
     def has_alone(self, server: Server, others: Collection[Server]) -> float:
-        """Return how many acknowledged writes that server has and none of the others."""
+        """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
         raise NotImplementedError
 
-    def left_on(self, kept: Collection[Server]) -> dict[str, float]:
-        """Return how many acknowledged writes other servers have that ``kept`` lack, by address.
+    def left_on(self, survivors: Collection[Server]) -> dict[str, float]:
+        """Return the acknowledged writes that the ``survivors`` lack, by the address that has them.
 
-        Those that several have count at the one with most of them.
+        Writes that several servers have are counted once, for the server with the most.
         """
-        held, left = [*kept], dict[str, float]()
-        others: list[Server] = [one for one in self.servers.values() if one not in kept]
-        for one in sorted(others, key=lambda one: -self.has_alone(one, kept)):
-            left[one.address] = self.has_alone(one, held)
-            held.append(one)
-        return left
+        counted, stranded = [*survivors], dict[str, float]()
+        others: list[Server] = [
+            server for server in self.servers.values() if server not in survivors
+        ]
+        for server in sorted(others, key=lambda server: -self.has_alone(server, survivors)):
+            stranded[server.address] = self.has_alone(server, counted)
+            counted.append(server)
+        return stranded
 
     def promoted(self, address: str) -> bool:
-        """Whether that master was made one by a promotion, and is not just starting."""
+        """Return whether a master was promoted, as opposed to having just started as one."""
         raise NotImplementedError
 
     def superseded(self, server: Server) -> bool:
-        """Whether the data show that this master has been replaced by another."""
+        """Return whether the data show that this master has been replaced."""
         return False
 
-    # For others --------------------------------------------------------------------------------
+    # For other models --------------------------------------------------------------------------
 
     @property
     def registered_as(self) -> str | None:
@@ -134,11 +136,11 @@ class StoreOf(Entity, Generic[S_co]):
         return self.on_hosts.get(host)
 
     def role_on(self, host: str) -> Role:
-        """Return what a script of Consul finds there, if the system has such a check."""
+        """Return the role that a Consul check script sees on a host, if the store has one."""
         raise NotImplementedError
 
     def meter_writes(self, offered_per_s: Callable[[Server], float]) -> None:
-        """Have what each server holds grow with what its clients write."""
+        """Advance each server's position with the writes of its clients."""
         for server in self.servers.values():
             self.write_meter(server, partial(offered_per_s, server))
 
@@ -149,14 +151,14 @@ class StoreOf(Entity, Generic[S_co]):
 
     @property
     def lanes(self) -> tuple[Lane, ...]:
-        """The lanes of its servers in a timeline."""
+        """The timeline lanes of its servers."""
         return tuple(
-            Lane.of(one.process, self.lane, partial(getattr, one, "shown_as"), self.name)
-            for one in self.servers.values()
+            Lane.of(server.process, self.lane, partial(getattr, server, "shown_as"), self.name)
+            for server in self.servers.values()
         )
 
     def close(self) -> None:
-        """Bring the counts up to the end of the run."""
+        """Update the counters at the end of a run."""
 
 
 Store: TypeAlias = StoreOf[Server]
@@ -164,7 +166,7 @@ Store: TypeAlias = StoreOf[Server]
 
 
 class BranchingStore(StoreOf[R_co]):
-    """A store that knows what each server has by the branches of one history."""
+    """A store that tracks its servers' data as branches of one write history."""
 
     branches: Final[Branches]
 
@@ -181,10 +183,10 @@ class BranchingStore(StoreOf[R_co]):
 
     @property
     def lost(self) -> float:
-        """Acknowledged writes that are absent from what survives, so far."""
+        """The number of acknowledged writes lost so far."""
         return self.branches.lost
 
     def has_alone(self, server: Server, others: Collection[Server]) -> float:
-        """Return how many acknowledged writes that server has and none of the others."""
-        held = [self.servers[one.address].holding() for one in others]
-        return self.branches.missing(self.servers[server.address].holding(), held)
+        """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
+        heads = [self.servers[other.address].holding() for other in others]
+        return self.branches.missing(self.servers[server.address].holding(), heads)

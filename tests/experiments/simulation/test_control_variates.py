@@ -21,8 +21,8 @@ def test_a_duration_counts_less_its_mean() -> None:
     """The mean of a study would be moved by what is known to be 0 on average."""
     controls = Controls()
     law = Lognormal(60.0, 1.0)
-    controls.drawn("lasts/cut", law, 100 * NS_PER_S)
-    controls.drawn("lasts/cut", law, 20 * NS_PER_S)
+    controls.add_duration("lasts/cut", law, 100 * NS_PER_S)
+    controls.add_duration("lasts/cut", law, 20 * NS_PER_S)
     assert controls.values(0) == {"lasts/cut": pytest.approx(120.0 - 2 * law.mean_s)}
 
 
@@ -30,7 +30,7 @@ def test_a_duration_counts_less_its_mean() -> None:
 def test_what_is_not_random_counts_nowhere(law: Fixed | Replay) -> None:
     """A replayed trace is no draw around a mean: its sum is what the trace says."""
     controls = Controls()
-    controls.drawn("lasts/cut", law, 10 * NS_PER_S)
+    controls.add_duration("lasts/cut", law, 10 * NS_PER_S)
     assert controls.values(0) == {}
 
 
@@ -41,7 +41,7 @@ def test_arrivals_count_less_the_time_waited_for_them() -> None:
     assert counted is not None
     counted.wait(0)
     assert controls.values(HOUR_NS) == {"every/cut": -1.0}
-    counted.strike(2 * HOUR_NS)
+    counted.arrive(2 * HOUR_NS)
     assert controls.values(5 * HOUR_NS) == {"every/cut": -1.0}
     counted.wait(6 * HOUR_NS)
     assert controls.values(7 * HOUR_NS) == {"every/cut": -2.0}

@@ -73,7 +73,7 @@ def test_mixture_accepts_the_alias() -> None:
     ("keys", "message"),
     [
         ("mtbf: 30d, every: 9d, mttr: 1h", "named twice"),
-        ("mtbf: {law: gamma, distribution: weibull}, mttr: 1h", "one key"),
+        ("mtbf: {law: gamma, distribution: weibull}, mttr: 1h", "are synonyms"),
         ("mtbf: 30d, mttr: 1h, distribution: weibull", "as in mtbf: {distribution"),
         ("mtbf: 30, mttr: 1h", "unit"),
     ],

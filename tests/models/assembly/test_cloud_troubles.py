@@ -422,9 +422,9 @@ def test_a_source_of_occasions_is_checked() -> None:
     world = World()
     member = ("db01", world.effect("resolv-conf", "db01"))
     args = (world.kernel, world.board, "fault/dhcp/db01", "dhcp", "resolv-conf", member)
-    with pytest.raises(ValueError, match="either lasts a drawn time or is repaired"):
+    with pytest.raises(ValueError, match="either a duration or a repair crew"):
         OccasionalSource(*args, 0.5, None)
-    with pytest.raises(ValueError, match="either lasts a drawn time or is repaired"):
+    with pytest.raises(ValueError, match="either a duration or a repair crew"):
         OccasionalSource(*args, 0.5, Fixed(1.0), world.crew)
     with pytest.raises(ValueError, match=r"between 0 and 1, not 1\.5"):
         OccasionalSource(*args, 1.5, Fixed(1.0))

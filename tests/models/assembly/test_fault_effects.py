@@ -428,10 +428,10 @@ def test_the_board_refuses_what_cannot_be() -> None:
     effect = Effect(lambda: None, lambda: None)
     fault = world.board.begin("c", "down", "a01", effect)
     assert world.board.faults == (Fault(1, "c", "down", "a01", 0),)
-    with pytest.raises(ValueError, match="at work already"):
+    with pytest.raises(ValueError, match="already applied"):
         world.board.begin("c", "down", "a01", effect)
     world.board.end(fault)
-    with pytest.raises(ValueError, match="is not standing"):
+    with pytest.raises(ValueError, match="is not in progress"):
         world.board.end(fault)
     world.run(10.0)
     with pytest.raises(ValueError, match="in the past"):

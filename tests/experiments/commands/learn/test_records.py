@@ -357,7 +357,7 @@ QUESTIONS: Mapping[str, tuple[str, str]] = {
     "no start": ("a,b\n1,2\n", "there are 'a', 'b'. Say --column start=NAME"),
     "unit": ("start,duration\n2026-01-02,5\n", "2:1: '5': in which unit? Say --unit min"),
     "clock": ("start,duration\n2026-01-02,1:05\n", "say --unit h or --unit min"),
-    "thousands": ('start,min\n2026-01-02,"1,234"\n', '2:1: "1,234min" can be read in two ways'),
+    "thousands": ('start,min\n2026-01-02,"1,234"\n', '2:1: "1,234min" is ambiguous'),
     "no date": ("start\n2026-01-02\nsoon\n", "3:1: 'soon' is no date"),
     "end first": ("start,end\n2026-01-02,2026-01-01\n", "ends (2026-01-01 00:00) before it begins"),
     "empty": (" \n", "the file is empty"),
