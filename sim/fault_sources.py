@@ -115,7 +115,7 @@ class _Lifecycle:
     def length(self) -> tuple[Distribution, Stream] | None:
         """The distribution and stream of the fault's duration or repair time, if it has one."""
         if self.crew is not None:
-            return self.crew.length_of(self._job_name)
+            return self.crew.fix_time_of(self._job_name)
         if self.lasts is None:
             return None
         return self.lasts, self.kernel.stream(source_path(self.cause, self.target), "lasts")

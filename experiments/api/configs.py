@@ -23,7 +23,7 @@ from sengu.models.assembly.configs.text import MAX_BYTES
 from sengu.models.base.files.contents import read_bytes
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.findings import LEVELS, Finding, Level, Rule, find, place_of
-from sengu.models.base.spec.remarks import remark
+from sengu.models.base.spec.remarks import warn_once
 from sengu.sim.process_lock import exclusive
 
 if TYPE_CHECKING:
@@ -160,7 +160,7 @@ def check_configs(
         deployment = Deployment(configs, sites, versions or {}, places=places or {})
         found = find(_select_rules(ignore), deployment)
     for text in dict.fromkeys(str(one.message) for one in noted):  # several rules ask for a value
-        remark(text)
+        warn_once(text)
     return Findings(found)
 
 

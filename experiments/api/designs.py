@@ -30,7 +30,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import printable
-from sengu.models.base.spec.remarks import level_of_user
+from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.models.script.code import Code, giving, remarks
 from sengu.sim.process_lock import Exclusive, exclusive
 
@@ -283,7 +283,7 @@ def load_scripts(scripts: Script | Sequence[Script]) -> list[Code]:
     """Load the code of script files and functions, and warn about likely mistakes."""
     codes = [*_load_codes(as_list(scripts))]
     for remark in remarks(codes):
-        warnings.warn(remark, UserWarning, stacklevel=level_of_user())
+        warnings.warn(remark, UserWarning, stacklevel=user_stacklevel())
     return codes
 
 

@@ -36,7 +36,7 @@ from sengu.experiments.study.spec_json import study_from
 from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.storage import failed_in, is_unfinished, read_document, reopen
 from sengu.experiments.study.stored_specs import match_stored_study
-from sengu.models.base.spec.remarks import level_of_user, remark
+from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.sim.clock import to_seconds
 
 _INTERRUPTED: Final[list[Scratch]] = []
@@ -87,7 +87,7 @@ def simulate_study(
     if place is not None and not force:
         study, difference = match_stored_study(study, place)
         if difference:
-            remark(
+            warn_once(
                 f"{place}: continues with the design and profile that it stores; the shipped ones "
                 f"have changed since ({difference}). For these, name another directory"
             )
@@ -96,7 +96,7 @@ def simulate_study(
     failed = result.first_failure() if result.failed and not is_command_line() else None
     if failed is not None:
         told = f"{result.failed} runs failed; the first, {failed.name}: {failed.reason}"
-        warnings.warn(told, UserWarning, stacklevel=level_of_user())
+        warnings.warn(told, UserWarning, stacklevel=user_stacklevel())
     return result
 
 

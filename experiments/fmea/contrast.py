@@ -18,7 +18,7 @@ from sengu.experiments.fmea.counterparts import MatchedFault, match_faults
 from sengu.experiments.fmea.findings import finding_of
 from sengu.experiments.fmea.wording import PERSON, SOME_TIME, fault_row
 from sengu.experiments.spec.phrases import join_words
-from sengu.models.base.spec.host_ranges import in_short
+from sengu.models.base.spec.host_ranges import compress_names
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
@@ -164,7 +164,7 @@ def _sentence(differences: Sequence[Difference]) -> ContrastSummary:
     """Join faults with the same effect into one sentence."""
     first, *others = differences
     targets = [difference.clause.target for difference in differences]
-    short = in_short(targets, min_length=MAX_SENTENCES + 1)
+    short = compress_names(targets, min_length=MAX_SENTENCES + 1)
     subject = f"{'one of ' * (len(short) < len(targets))}{join_words(short, 'or')}"
     if first.aliases and not others:
         subject += f" ({', '.join(first.aliases)})"

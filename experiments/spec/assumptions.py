@@ -23,7 +23,7 @@ from sengu.models.base.spec.assumed import (
     PAGE,
     PROXY_TIMEOUTS,
     RATE,
-    STARTED_AGAIN,
+    RESTART_DELAY,
     TIMEOUTS,
 )
 from sengu.models.base.spec.base import StrictModel
@@ -459,7 +459,7 @@ TYPICAL: Final[Rules] = {
     MonitorSpec: {"version": Rule(_monitor_version)},
     PostgresqlSpec: {
         "restart": Rule(
-            lambda context: None if _has_own_manager(context) else STARTED_AGAIN, "as systemd does"
+            lambda context: None if _has_own_manager(context) else RESTART_DELAY, "as systemd does"
         ),
         **{key: Rule(_cnpg_wal_timeout, "as CloudNativePG sets it") for key in _WAL_TIMEOUTS},
     },
@@ -509,5 +509,5 @@ def typical_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
     """Return the defaults of a block in a short design. Every program that can restart does."""
     rules = dict(TYPICAL.get(model, {}))
     if "restart" in model.model_fields:
-        rules.setdefault("restart", Rule(STARTED_AGAIN, "as systemd does"))
+        rules.setdefault("restart", Rule(RESTART_DELAY, "as systemd does"))
     return {**rules, **required_defaults(model)}

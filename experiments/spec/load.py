@@ -39,7 +39,7 @@ from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.spec.base import FieldError, StrictModel
 from sengu.models.base.spec.quantities import file_key, format_value, nearest
-from sengu.models.base.spec.shapes import Shape, as_meant, known_keys, step, with_unit
+from sengu.models.base.spec.shapes import Shape, coerce_literal, known_keys, step, with_unit
 from sengu.sim.distributions import ConflictingKeysError
 
 M = TypeVar("M", bound=StrictModel)
@@ -133,7 +133,7 @@ def _coerce(node: Node, shape: Shape) -> Any:
     """Convert a node to plain data, with numbers as strings where the model requires a string."""
     match node:
         case ScalarNode():
-            return as_meant(node.value, shape)
+            return coerce_literal(node.value, shape)
         case ListNode():
             return [_coerce(item, step(shape, index)) for index, item in enumerate(node.items)]
         case MappingNode():

@@ -26,7 +26,7 @@ from sengu.experiments.spec.short_forms import exponential, is_mean
 from sengu.experiments.spec.yaml_document import parse_value
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.spec.base import StrictModel
-from sengu.models.base.spec.host_ranges import names_of
+from sengu.models.base.spec.host_ranges import expand_range
 from sengu.models.base.spec.quantities import did_you_mean, format_value
 from sengu.models.base.spec.shapes import Shape, is_table, known_key, known_keys, models_of, step
 from sengu.sim.distributions import Distribution, compatible_keys, with_law_key
@@ -59,7 +59,7 @@ def apply_override(document: MappingNode, model: type[StrictModel], text: str) -
 def _expand_path(path: str, mark: Mark) -> list[str]:
     """Expand the ranges in a path such as `hosts.app[01-20].boot`."""
     try:
-        return names_of(path)
+        return expand_range(path)
     except ValueError as error:
         raise mark.error(str(error)) from None
 

@@ -13,7 +13,7 @@ from typing import Final
 from sengu.experiments.spec.nodes import Entry, ListNode, MappingNode, Node, ScalarNode, extent
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
-from sengu.models.base.spec.host_ranges import is_range, names_of
+from sengu.models.base.spec.host_ranges import expand_range, is_range
 from sengu.models.base.spec.quantities import format_value
 from sengu.models.base.spec.shapes import Shape, is_list, is_table, models_of, step
 
@@ -103,7 +103,7 @@ class _RangeExpander:
 
     def names(self, text: str, mark: Mark) -> list[str]:
         try:
-            names = names_of(text)
+            names = expand_range(text)
         except ValueError as error:
             raise mark.error(str(error)) from None
         self.add_count(len(names), mark)

@@ -15,7 +15,7 @@ from ruamel.yaml.comments import CommentedMap, CommentedSeq
 from ruamel.yaml.scalarstring import LiteralScalarString
 
 from sengu.models.base.spec.base import StrictModel
-from sengu.models.base.spec.host_ranges import MANY, folded, in_short
+from sengu.models.base.spec.host_ranges import MIN_RANGE_HOSTS, compress_names, compress_table
 from sengu.models.base.spec.quantities import file_key
 from sengu.sim.clock import format_duration, from_seconds
 from sengu.sim.distributions import (
@@ -85,7 +85,9 @@ def _fold_hosts(
         if path[0] == "hosts" and len(path) > 1:
             by_host[path[1]][path[2:]] = comment
     others = {path: comment for path, comment in by_path.items() if path[0] != "hosts"}
-    hosts = folded({name: (host, by_host[name]) for name, host in document["hosts"].items()}, MANY)
+    hosts = compress_table(
+        {name: (host, by_host[name]) for name, host in document["hosts"].items()}, MIN_RANGE_HOSTS
+    )
     result = CommentedMap({key: _fold_names(value) for key, value in document.items()})
     result["hosts"] = CommentedMap({name: host for name, (host, _) in hosts.items()})
     for name, (_, comments) in hosts.items():
@@ -96,11 +98,11 @@ def _fold_hosts(
 def _fold_names(value: Any) -> Any:
     """Fold consecutive names in a block into ranges."""
     if isinstance(value, CommentedSeq) and all(isinstance(item, str) for item in value):
-        return _to_flow_style(in_short(value, MANY))
+        return _to_flow_style(compress_names(value, MIN_RANGE_HOSTS))
     if not isinstance(value, CommentedMap):
         return value
     has_only_names = all(isinstance(item, str) for item in value.values())
-    entries = folded(value, MANY) if has_only_names else value
+    entries = compress_table(value, MIN_RANGE_HOSTS) if has_only_names else value
     result = CommentedMap({key: _fold_names(item) for key, item in entries.items()})
     if value.fa.flow_style():
         result.fa.set_flow_style()

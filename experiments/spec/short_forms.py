@@ -12,7 +12,7 @@ from typing import Final
 from sengu.experiments.spec.assumptions import REQUIRED
 from sengu.experiments.spec.nodes import Entry, ListNode, MappingNode, Node, ScalarNode
 from sengu.models.base.spec.base import StrictModel
-from sengu.models.base.spec.host_ranges import by_number
+from sengu.models.base.spec.host_ranges import natural_key
 from sengu.models.base.spec.quantities import format_value, read_name
 from sengu.models.base.spec.shapes import (
     Shape,
@@ -126,7 +126,7 @@ def _expand_table(node: Node, shape: Shape, path: tuple[str, ...]) -> Node:
 def _number_processes(prefix: str, hosts: ListNode) -> MappingNode:
     """Expand `[b, a]` to `{s2: b, s1: a}`: numbered by host name, in the listed order."""
     indices = range(len(hosts.items))
-    by_name = sorted(indices, key=lambda index: by_number(_name(hosts.items[index])))
+    by_name = sorted(indices, key=lambda index: natural_key(_name(hosts.items[index])))
     numbers = {index: number for number, index in enumerate(by_name, 1)}
     return _mapping([f"{prefix}{numbers[index]}" for index in indices], hosts.items, hosts)
 

@@ -33,7 +33,7 @@ class ApplicationGroupSpec(ApplicationSpec):
             place = ("instances", instance)
             yield PlacedProgram(APPLICATION, place, instance, host, f"{name} ({instance})")
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless it depends on what is there, and finds it."""
         name = str(place[-1])
         called = any(name in other.calls for other in design.applications.values())

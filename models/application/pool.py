@@ -416,7 +416,7 @@ class Pool(Entity):
             takes_ns = min(relays[0].silenced_ns(now - begun_ns), self.spec.connect_timeout)
         times_out_ns = begun_ns + takes_ns
         given_up_ns = begun_ns + self.spec.next_attempt_ns(takes_ns)
-        if outlook.attempt.takes_ns or not before.resolution.reaches_as(way):
+        if outlook.attempt.takes_ns or not before.resolution.same_destination(way):
             return given_up_ns
         tries: Iterable[int] = (begun_ns + after_ns for after_ns in self.network.syns_ns)
         if way.relays and relays:

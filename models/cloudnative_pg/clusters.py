@@ -376,7 +376,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         """Return the promote command; each host is named after its pod."""
         return (f"kubectl cnpg promote {self.store.name} {stand_by.process.host.name}",)
 
-    def appoint(self, stand_by: Server | None) -> None:
+    def force_master(self, stand_by: Server | None) -> None:
         """Promote this replica if there is no primary."""
         if stand_by is not None and not self.store.accepting:
             self.target = stand_by.process.host.name

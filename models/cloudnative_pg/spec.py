@@ -87,7 +87,7 @@ class CloudNativePgSpec(StrictModel):
         "s",
     )
     short_form: ClassVar[tuple[str, ...] | None] = ()
-    worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {"failover_delay": ("0s", "1min")}
+    tunable: ClassVar[Mapping[str, tuple[str, str]]] = {"failover_delay": ("0s", "1min")}
     version: Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA] = "1.30"
     """The release, such as `1.26`. Since 1.27 an isolated primary stops itself, and since 1.30 a
     lease prevents a premature promotion.
@@ -136,7 +136,7 @@ class CloudNativePgSpec(StrictModel):
         for host in hosts:
             yield PlacedProgram(CLOUDNATIVE_PG, (), "instance-manager", host)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless the design has this PostgreSQL group and Kubernetes."""
         name = str(place[-1])
         if name not in design.postgresql:

@@ -63,7 +63,7 @@ class HooksSpec(StrictModel):
 class AnyCheckSpec(StrictModel):
     """What the checks of a service have in common."""
 
-    worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {
+    tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "interval": ("1s", "1min"),
     }
     name: Name
@@ -297,7 +297,7 @@ class ConsulSpec(StrictModel):
             if host not in self.servers:
                 yield PlacedProgram(CONSUL, (), "consul", host)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless what it publishes is there, and once."""
         for node, host in self.external_nodes.items():
             if host not in design.hosts:

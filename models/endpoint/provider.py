@@ -87,9 +87,15 @@ class ManagedFailover(Entity):
             initial=False,
         )
         Watch(kernel, f"{self.path}/back", lambda: self.returning, self._restart_as_replicas, empty)
-        Watch(kernel, f"{self.path}/astray", runbook.astray, self._repair, empty)
+        Watch(kernel, f"{self.path}/astray", runbook.misconfigured, self._repair, empty)
         if not readable:
-            Watch(kernel, f"{self.path}/stand-bys", lambda: self.stand_bys, self._close, empty)
+            Watch(
+                kernel,
+                f"{self.path}/stand-bys",
+                lambda: self.promotable_replicas,
+                self._close,
+                empty,
+            )
 
     @computed
     def master_lost(self) -> bool:
@@ -154,21 +160,21 @@ class ManagedFailover(Entity):
             self.runbook.start_as_replica(server)
 
     @computed
-    def stand_bys(self) -> tuple[str, ...]:
+    def promotable_replicas(self) -> tuple[str, ...]:
         """The replicas, to which clients may not connect."""
         servers = self.runbook.store.servers.values()
         return tuple(server.address for server in servers if not server.is_master)
 
-    def _close(self, stand_bys: tuple[str, ...]) -> None:
+    def _close(self, promotable_replicas: tuple[str, ...]) -> None:
         """Refuse logins on these servers, and allow them on all others."""
-        for address in {*self.closed} ^ {*stand_bys}:
+        for address in {*self.closed} ^ {*promotable_replicas}:
             process = self.runbook.store.servers[address].process
-            process.logins_refused += 1 if address in stand_bys else -1
-        self.closed = stand_bys
+            process.logins_refused += 1 if address in promotable_replicas else -1
+        self.closed = promotable_replicas
 
-    def _repair(self, astray: tuple[str, ...]) -> None:
-        if astray and not self.runbook.planned:
-            self.runbook.put_right()
+    def _repair(self, misconfigured: tuple[str, ...]) -> None:
+        if misconfigured and not self.runbook.planned:
+            self.runbook.reconfigure()
 
 
 def start_providers(

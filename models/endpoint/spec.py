@@ -111,7 +111,7 @@ class EndpointSpec(StrictModel):
         duration = distribution_to_text(self.failover)
         return f"a failover of {name} takes {duration}, {origin}; that time is not simulated"
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless it belongs to a store that has no other failover manager."""
         name = str(place[-1])
         servers = [

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final, TypeAlias
 
-from sengu.models.base.spec.commands import Command, ServerCalled
+from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.galera.node import GaleraNode
 from sengu.models.galera.runbook import GaleraRunbook
 
-NodeCalled: TypeAlias = ServerCalled[GaleraNode, GaleraRunbook]
+NodeCalled: TypeAlias = ServerTarget[GaleraNode, GaleraRunbook]
 
 
 def _status(at: NodeCalled) -> dict[str, object]:

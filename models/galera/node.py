@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.stores.agreed_data import AgreedData
+from sengu.models.base.stores.agreed_data import ConsensusData
 from sengu.models.base.stores.branches import Branches
 from sengu.models.galera.member import Member, View
 from sengu.models.galera.spec import GaleraSpec
@@ -25,7 +25,7 @@ _EXIT_DELAY: Final[Distribution] = Uniform(1.0, 1.2)
 """Measured: from SIGTERM to the end of the process."""
 
 
-class GaleraNode(AgreedData):
+class GaleraNode(ConsensusData):
     """A database node of a Galera cluster.
 
     ``synced``: it is a full member of the primary view (``wsrep_ready``), and accepts writes.
@@ -103,7 +103,7 @@ class GaleraNode(AgreedData):
         return not question or (self.synced and not self.desynced)
 
     @property
-    def shown_as(self) -> str:
+    def display_state(self) -> str:
         """Whether it takes writes, or why not."""
         if self.phase != "open":
             return self.phase
@@ -122,7 +122,7 @@ class GaleraNode(AgreedData):
             donor = self.store.donor(view) if self.store is not None else None
             was_serving = donor is not None and donor.synced and donor.synced_in != view.number
             ahead = donor is not None and (
-                was_serving or self.branches.goes_beyond(donor.head_now(), self.head_now())
+                was_serving or self.branches.has_extra_records(donor.head_now(), self.head_now())
             )
             if ahead:
                 self.later(_IST_TIME if self.listening else self.spec.ist_time, self._sync)

@@ -17,7 +17,7 @@ from sengu.models.mysql.runbook import CLIENTS
 class GaleraRunbook(RunbookOf[GaleraStore]):
     """The runbook of a cluster."""
 
-    def stand_bys(self) -> list[GaleraNode]:
+    def promotable_replicas(self) -> list[GaleraNode]:
         """Return the other nodes that run."""
         return [one for one in self.store.spares if one not in self.store.accepting]
 
@@ -38,9 +38,9 @@ class GaleraRunbook(RunbookOf[GaleraStore]):
     def drop_clients(self, old: Server) -> None:
         """KILL the connections of its clients: a proxy leaves them where they are."""
         cli, node = f"mysql -h {old.process.host.name}", self.store.servers[old.address]
-        self.does(partial(_kill, node), f'{cli} --force <<< "$({cli} -Ne "{CLIENTS}")"')
+        self.execute(partial(_kill, node), f'{cli} --force <<< "$({cli} -Ne "{CLIENTS}")"')
 
-    def make_serve(self) -> None:
+    def restore_service(self) -> None:
         """Go on with the nodes that are left, if none of them has a majority."""
         nodes = [one for one in self.store.servers.values() if one.member.reachable_members]
         views = [one.member.view for one in nodes]
@@ -62,13 +62,13 @@ class GaleraRunbook(RunbookOf[GaleraStore]):
                 f"ssh {host} '{sets} && systemctl stop mysql && galera_new_cluster'",
                 *(f"ssh {other} systemctl start garb" for other in arbitrators),
             ]
-        self.does(partial(_bootstrap, first), *boots)
+        self.execute(partial(_bootstrap, first), *boots)
 
-    def astray(self) -> tuple[str, ...]:
+    def misconfigured(self) -> tuple[str, ...]:
         """Nobody: a node that runs comes back by itself."""
         return ()
 
-    def put_right(self) -> None:
+    def reconfigure(self) -> None:
         """Nothing is to do."""
 
 

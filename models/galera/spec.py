@@ -20,7 +20,7 @@ from sengu.models.base.spec.base import (
     SupervisorDelay,
     YesNo,
 )
-from sengu.models.base.spec.blocks import Place, require_once, require_server
+from sengu.models.base.spec.blocks import Place, require_distinct_hosts, require_server
 from sengu.models.base.system import PlacedProgram
 from sengu.models.galera.system import GALERA, GARBD
 from sengu.sim.clock import from_seconds
@@ -40,7 +40,7 @@ class GaleraSpec(StrictModel):
 
     kind: ClassVar[str] = "galera"
     short_form: ClassVar[tuple[str, ...] | None] = ("members",)
-    worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {
+    tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "evs_suspect_timeout": ("3s", "30s"),
         "evs_keepalive_period": ("1s", "1s"),  # a longer one keeps the other from being short
     }
@@ -129,11 +129,11 @@ class GaleraSpec(StrictModel):
             text = f"garbd, votes for {name}"
             yield PlacedProgram(GARBD, ("garbd", number), "garbd", host, text)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError if two of its nodes share a host, or a weight is nobody's."""
         voters = (*self.members, *self.garbd)
-        require_once(self.members, (*place, "members"))
-        require_once(voters, (*place, "garbd"))
+        require_distinct_hosts(self.members, (*place, "members"))
+        require_distinct_hosts(voters, (*place, "garbd"))
         for host in self.weights:
             require_server(host, voters, (*place, "weights", host))
         for number, host in enumerate(self.begins_alone):

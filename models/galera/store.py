@@ -74,16 +74,16 @@ class GaleraStore(BranchingStore[GaleraNode]):
                 parts.setdefault(node.member.view, node)
         return tuple(parts.values())
 
-    def alike(self, master: Server) -> tuple[GaleraNode, ...]:
+    def co_writers(self, master: Server) -> tuple[GaleraNode, ...]:
         """Return all nodes that take the same writes as that one."""
         view = self.servers[master.address].member.view
         return tuple(
             one for one in self._in_order() if one.member.view == view and one.accepts_writes
         )
 
-    def in_step(self, master: Server) -> list[GaleraNode]:
+    def in_sync(self, master: Server) -> list[GaleraNode]:
         """Return the other nodes that have what that one writes."""
-        return [one for one in self.alike(master) if one.address != master.address]
+        return [one for one in self.co_writers(master) if one.address != master.address]
 
     def promoted(self, address: str) -> bool:
         """No: nobody is made a master, as all are."""
@@ -118,6 +118,6 @@ class GaleraStore(BranchingStore[GaleraNode]):
             def offered(
                 node: GaleraNode = node, source: Callable[[], GaleraNode | None] = source
             ) -> float:
-                return 0.0 if source() else sum(offered_per_s(one) for one in self.alike(node))
+                return 0.0 if source() else sum(offered_per_s(one) for one in self.co_writers(node))
 
             WriteMeter(node, offered)

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final, TypeAlias
 
-from sengu.models.base.spec.commands import Command, ServerCalled
+from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.group_replication.member import GroupMember
 from sengu.models.group_replication.runbook import GroupRunbook
 
-MemberCalled: TypeAlias = ServerCalled[GroupMember, GroupRunbook]
+MemberCalled: TypeAlias = ServerTarget[GroupMember, GroupRunbook]
 
 
 def _members(at: MemberCalled) -> list[dict[str, str]]:

@@ -222,7 +222,7 @@ class Group(Entity):
         for joining in self.joining.values():
             joining.restart_backoff(self.kernel.now)
         if not member.source:
-            member.freeze_own()
+            member.snapshot_position()
             member.head = member.branches.fork(member.head)
         member.member_state, member.offline_mode = "ONLINE", False
         self.install(member, [member.address], member.address)

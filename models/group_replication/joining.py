@@ -163,7 +163,7 @@ class Joining(Entity):
         if donor is None:
             return
         self.forget()
-        if self.member.branches.goes_beyond(self.member.head_now(), donor.head_now()):
+        if self.member.branches.has_extra_records(self.member.head_now(), donor.head_now()):
             # "This member has more executed transactions than those present in the group."
             self.member.record("refused", reason="has transactions that the group lacks")
             self.member.fall_out()

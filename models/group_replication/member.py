@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.process import Process
-from sengu.models.base.stores.agreed_data import AgreedData
+from sengu.models.base.stores.agreed_data import ConsensusData
 from sengu.models.base.stores.branches import Branches
 from sengu.models.group_replication.spec import GroupReplicationSpec
 from sengu.sim.network import Network
@@ -34,7 +34,7 @@ class View(NamedTuple):
     primary: str
 
 
-class GroupMember(AgreedData):
+class GroupMember(ConsensusData):
     """A MySQL server in a replication group.
 
     ``view``: the last one that it received; None outside any group. ``suspects``: the members that
@@ -147,7 +147,7 @@ class GroupMember(AgreedData):
         return not question.endswith(("slave", "replica", "secondary")) or is_secondary
 
     @property
-    def shown_as(self) -> str:
+    def display_state(self) -> str:
         """Its role, or why it has none."""
         if self.phase != "open":
             return self.phase
@@ -215,7 +215,7 @@ class GroupMember(AgreedData):
         self.super_read_only = self.spec.super_read_only
         if not self.super_read_only:
             # Its writes diverge from the group's from now on.
-            self.freeze_own()
+            self.snapshot_position()
             self.head = self.branches.fork(self.head)
         self.record("no-group", super_read_only="ON" if self.super_read_only else "OFF")
         self.announce_role()

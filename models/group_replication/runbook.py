@@ -27,7 +27,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
         super().__init__(store, manager, clusters)
         self.group = store.group
 
-    def stand_bys(self) -> list[GroupMember]:
+    def promotable_replicas(self) -> list[GroupMember]:
         """Return the secondaries that run."""
         return self.store.spares
 
@@ -40,7 +40,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
         for server in self.store.servers.values():
             if server.accepts_writes:
                 refuses = f'{_cli(server)} -e "SET GLOBAL super_read_only = 1"'
-                self.does(partial(_refuse, server, True), refuses)
+                self.execute(partial(_refuse, server, True), refuses)
 
     def resume_writes(self) -> None:
         """Take that back."""
@@ -48,7 +48,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
             leads = server.view is not None and server.is_master and server.view.primary
             if leads and server.super_read_only and self.group.has_quorum(server):
                 accepts = f'{_cli(server)} -e "SET GLOBAL super_read_only = 0"'
-                self.does(partial(_refuse, server, False), accepts)
+                self.execute(partial(_refuse, server, False), accepts)
 
     def promote(self, server: Server) -> None:
         """Have the group make it the primary."""
@@ -56,7 +56,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
 
     # When the group cannot go on by itself -----------------------------------------------------
 
-    def make_serve(self) -> None:
+    def restore_service(self) -> None:
         """Go on with the members that are left, or begin a new group if there is none."""
         if self.group.lives:
             self.resume_writes()
@@ -76,15 +76,15 @@ class GroupRunbook(RunbookOf[GroupStore]):
         listed = ",".join(f"$({_cli(member)} {asks})" for member in reached)
         option = "SET GLOBAL group_replication_force_members"
         forces = f"{_cli(first)} -e \"{option} = '{listed}'; {option} = ''\""
-        self.does(partial(self.group.force, first), forces)
+        self.execute(partial(self.group.force, first), forces)
 
     def _begin_anew(self, first: GroupMember) -> None:
         """Bootstrap the server that has most."""
         option = "SET GLOBAL group_replication_bootstrap_group"
         boots = f"STOP GROUP_REPLICATION; {option} = ON; START GROUP_REPLICATION; {option} = OFF"
-        self.does(partial(self.group.bootstrap, first), f'{_cli(first)} -e "{boots}"')
+        self.execute(partial(self.group.bootstrap, first), f'{_cli(first)} -e "{boots}"')
 
-    def astray(self) -> tuple[str, ...]:
+    def misconfigured(self) -> tuple[str, ...]:
         """Return the servers that run and that nobody but operators will bring back."""
         joining = self.group.joining
         return tuple(
@@ -93,27 +93,27 @@ class GroupRunbook(RunbookOf[GroupStore]):
             if _up(one) and one.view is None and not joining[one.address].automatic
         )
 
-    def put_right(self) -> None:
+    def reconfigure(self) -> None:
         """Have them join; without a group, begin one."""
         if self.group.lives:
             self._let_join()
         else:
-            self.make_serve()
+            self.restore_service()
 
     def _let_join(self) -> None:
         """Have the others join; one that has what the group lacks is cloned before."""
         donor = self.store.servers.get(self.group.agreed.primary)
         if donor is None:
             return
-        for address in self.astray():
+        for address in self.misconfigured():
             server = self.store.servers[address]
-            if self.store.branches.goes_beyond(server.head_now(), donor.head_now()):
+            if self.store.branches.has_extra_records(server.head_now(), donor.head_now()):
                 source = f"'USER'@'{donor.process.host.name}':3306 IDENTIFIED BY 'PASSWORD'"
                 clones = f'{_cli(server)} -e "CLONE INSTANCE FROM {source}"'
                 others = [one for one in self.store.servers.values() if one is not server]
-                self.does(partial(server.copy, donor, others), clones)
+                self.execute(partial(server.copy, donor, others), clones)
             joins = f'{_cli(server)} -e "STOP GROUP_REPLICATION; START GROUP_REPLICATION"'
-            self.does(partial(_join, self.group, server), joins)
+            self.execute(partial(_join, self.group, server), joins)
 
 
 def _cli(server: GroupMember) -> str:

@@ -22,7 +22,7 @@ from sengu.models.base.spec.base import (
     SupervisorDelay,
     YesNo,
 )
-from sengu.models.base.spec.blocks import Place, require_once, require_server
+from sengu.models.base.spec.blocks import Place, require_distinct_hosts, require_server
 from sengu.models.base.system import PlacedProgram
 from sengu.models.group_replication.system import GROUP_REPLICATION
 from sengu.sim.clock import from_seconds
@@ -48,10 +48,10 @@ class GroupReplicationSpec(StrictModel):
 
     kind: ClassVar[str] = "group-replication"
     short_form: ClassVar[tuple[str, ...] | None] = ("members",)
-    worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {
+    tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "group_replication_member_expel_timeout": ("0s", "30s")
     }
-    only_tried: ClassVar[Mapping[str, tuple[str, ...]]] = {
+    tunable_values: ClassVar[Mapping[str, tuple[str, ...]]] = {
         "group-replication-member-expel-timeout": ("0s", "5s", "30s")
     }
     units: ClassVar[Mapping[str, str]] = {
@@ -140,8 +140,8 @@ class GroupReplicationSpec(StrictModel):
                 copies=first if number else "",
             )
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError if two of its servers share a host, or a weight is nobody's."""
-        require_once(self.hosts, (*place, "members"))
+        require_distinct_hosts(self.hosts, (*place, "members"))
         for host in self.member_weights:
             require_server(host, self.members, (*place, "member-weights", host))

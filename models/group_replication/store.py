@@ -34,7 +34,7 @@ class GroupStore(BranchingStore[GroupMember]):
         self.group = Group(ground.kernel, name, servers)
         self.group.settle(f"mysql@{host}" for host in spec.members)
 
-    def in_step(self, master: Server) -> list[GroupMember]:
+    def in_sync(self, master: Server) -> list[GroupMember]:
         """Return the members that get what that primary writes."""
         primary = self.servers[master.address]
         return [one for one in self.spares if self.group.hears(primary, one)]

@@ -9,7 +9,7 @@ from sengu.models.application.call import Addressed
 from sengu.models.application.spec import StoreUseSpec
 from sengu.models.base.hosts.ground import Infrastructure
 from sengu.models.base.network.connection import End, Port
-from sengu.models.base.network.resolution import Resolution, led_on
+from sengu.models.base.network.resolution import Resolution, via_proxy
 from sengu.models.base.stores.fronts import BuildContext
 from sengu.models.base.stores.store import Store
 from sengu.models.base.system import Lane
@@ -82,7 +82,7 @@ def connects_through(
         servers = tuple(store.servers[line.address] for line in lines)
         return Resolution(servers, shares=section.shares, relays=lines, proxy=proxy)
 
-    return led_on(proxy, client, use.connect_timeout, find)
+    return via_proxy(proxy, client, use.connect_timeout, find)
 
 
 def passed_on(

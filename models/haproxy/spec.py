@@ -17,7 +17,7 @@ from sengu.models.base.spec.base import (
     StrictModel,
     SupervisorDelay,
 )
-from sengu.models.base.spec.blocks import Place, had_before, listed, require_server
+from sengu.models.base.spec.blocks import Place, earlier_block_on, listed, require_server
 from sengu.models.base.system import PlacedProgram
 from sengu.models.haproxy.system import HAPROXY
 from sengu.sim.clock import from_seconds
@@ -41,7 +41,7 @@ class ListenSpec(StrictModel):
         ("inter", "fastinter", "downinter", "slowstart"), "ms"
     )
     short_form: ClassVar[tuple[str, ...] | None] = ("of",)
-    worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {
+    tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "inter": ("1s", "10s"),
         "fall": ("1", "5"),
     }
@@ -137,11 +137,13 @@ class HaproxySpec(StrictModel):
             text = f"HAProxy {name}, leads to {behind}"
             yield PlacedProgram(HAPROXY, ("hosts", number), "haproxy", host, text)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless each section leads to something that understands its checks."""
         name, proxies = str(place[-1]), design.haproxy
         for number, host in enumerate(self.hosts):
-            other = had_before(host, number, name, {key: one.hosts for key, one in proxies.items()})
+            other = earlier_block_on(
+                host, number, name, {key: one.hosts for key, one in proxies.items()}
+            )
             if other:
                 raise FieldError(
                     (*place, "hosts", number), f"'{host}' has the HAProxy '{other}' already"

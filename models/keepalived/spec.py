@@ -19,8 +19,8 @@ from sengu.models.base.spec.base import (
     SupervisorDelay,
     YesNo,
 )
-from sengu.models.base.spec.blocks import Place, had_before, listed
-from sengu.models.base.spec.remarks import remark
+from sengu.models.base.spec.blocks import Place, earlier_block_on, listed
+from sengu.models.base.spec.remarks import warn_once
 from sengu.models.base.system import PlacedProgram
 from sengu.models.keepalived.system import KEEPALIVED
 from sengu.sim.clock import NS_PER_S, format_duration, from_seconds
@@ -34,7 +34,7 @@ class TrackScriptSpec(StrictModel):
 
     kind: ClassVar[str] = "track-script"
     units: ClassVar[Mapping[str, str]] = {"interval": "s", "timeout": "s"}
-    worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {
+    tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "interval": ("1s", "10s"),
         "fall": ("1", "5"),
     }
@@ -65,7 +65,7 @@ class VrrpInstanceSpec(StrictModel):
     kind: ClassVar[str] = "keepalived"
     units: ClassVar[Mapping[str, str]] = {"advert-int": "s"}
     short_form: ClassVar[tuple[str, ...] | None] = ("priority",)
-    worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {
+    tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "advert_int": ("1s", "5s"),
     }
     priority: dict[Name, Annotated[int, Field(ge=1, le=254)]] = Field(
@@ -105,7 +105,7 @@ class VrrpInstanceSpec(StrictModel):
                 raise FieldError(("state", host), "nopreempt needs the state BACKUP on every host")
         if self.advert_ns != self.advert_int:
             written, taken = format_duration(self.advert_int), format_duration(self.advert_ns)
-            remark(
+            warn_once(
                 f"advert-int {written}: VRRP version 2 has whole seconds, so keepalived takes "
                 f"{taken}"
             )
@@ -123,11 +123,11 @@ class VrrpInstanceSpec(StrictModel):
                 KEEPALIVED, ("priority", host), "keepalived", host, f"keepalived {name}"
             )
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless what its scripts check runs on each of its hosts."""
         addresses = {name: one.hosts for name, one in design.keepalived.items()}
         for number, host in enumerate(self.hosts):
-            if other := had_before(host, number, str(place[-1]), addresses):
+            if other := earlier_block_on(host, number, str(place[-1]), addresses):
                 here: Place = (*place, "priority", host)
                 raise FieldError(here, f"'{host}' has the keepalived '{other}' already")
         for script, one in self.track_script.items():

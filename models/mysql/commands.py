@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final, TypeAlias
 
-from sengu.models.base.spec.commands import Command, ServerCalled
+from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.mysql.runbook import MySqlRunbook
 from sengu.models.mysql.server import MySqlServer
 
-MySqlCalled: TypeAlias = ServerCalled[MySqlServer, MySqlRunbook]
+MySqlCalled: TypeAlias = ServerTarget[MySqlServer, MySqlRunbook]
 
 
 def _slave_status(at: MySqlCalled) -> dict[str, str] | None:

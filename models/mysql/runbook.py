@@ -34,11 +34,11 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         super().__init__(store, manager, clusters)
         self.consul = clusters.get("consul")
 
-    def in_words(self, command: str) -> str:
+    def for_version(self, command: str) -> str:
         """Return a command as the version of the servers understands it."""
         return in_words_of(command, self.store.spec.version)
 
-    def stand_bys(self) -> list[MySqlServer]:
+    def promotable_replicas(self) -> list[MySqlServer]:
         """Return the slaves that run, without those that are known not to work."""
         return [
             one
@@ -46,9 +46,9 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             if not one.is_master and _up(one) and not one.process.latent_noticed
         ]
 
-    def in_step(self) -> list[MySqlServer]:
+    def in_sync(self) -> list[MySqlServer]:
         """Return those of them that receive the writes of a master."""
-        return [one for one in self.stand_bys() if self.store.group.in_step(one)]
+        return [one for one in self.promotable_replicas() if self.store.group.in_sync(one)]
 
     def caught_up(self, server: Server) -> bool:
         """Whether all that its master has is in its tables (SHOW SLAVE STATUS: the GTID sets)."""
@@ -77,13 +77,13 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
                 if one.process.running:
                     read_only = not one.is_master
                     writes = partial(one.set_read_only, read_only, written=True)
-                    self.does(writes, self._written(one, read_only))
+                    self.execute(writes, self._written(one, read_only))
             return
         read_only = self.store.spec.starts_read_only
-        for slave in self.stand_bys():
+        for slave in self.promotable_replicas():
             if slave.read_only != read_only:
                 sets = f'{_cli(slave)} -e "SET GLOBAL read_only = {int(read_only)}"'
-                self.does(partial(slave.set_read_only, read_only), sets)
+                self.execute(partial(slave.set_read_only, read_only), sets)
 
     def _written(self, server: MySqlServer, read_only: bool) -> str:
         """``SET PERSIST`` came with 8.0; before, that is a file that is read last."""
@@ -98,14 +98,14 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             if server.accepts_writes:
                 self.stopped = server
                 refuses, back = (f'{_cli(server)} -e "SET GLOBAL read_only = {n}"' for n in (1, 0))
-                self.does(partial(server.set_read_only, True), refuses, undo=back)
+                self.execute(partial(server.set_read_only, True), refuses, undo=back)
 
     def resume_writes(self) -> None:
         """Take that back."""
         server, self.stopped = self.stopped, None
         if server is not None and server.is_master and _up(server):
             accepts = f'{_cli(server)} -e "SET GLOBAL read_only = 0"'
-            self.does(partial(server.set_read_only, False), accepts)
+            self.execute(partial(server.set_read_only, False), accepts)
 
     def promote(self, server: Server) -> None:
         """Make it the master and the others that run its slaves, and give them the names.
@@ -117,19 +117,19 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         published, api = self.store.spec.published, self._api(master)
         if published is not None and api is not None:
             takes = partial(deregister_master_db, api, published, lambda code: None)
-            self.does(takes, f"ssh {host} ./deregister-master-db.sh")
+            self.execute(takes, f"ssh {host} ./deregister-master-db.sh")
         promotes = _PROMOTES if self._has_gtids else _PROMOTES_AT
         accepts = (one.format(host) for one in promotes)
-        self.does(partial(_accept, master), *self._catches_up(master), *accepts)
+        self.execute(partial(_accept, master), *self._catches_up(master), *accepts)
         for other in self.store.servers.values():
             if other is not master and _up(other):
                 place = "MASTER_AUTO_POSITION=1" if self._has_gtids else "$AT"
                 follows = _FOLLOWS.format(other.process.host.name, host, place)
-                self.does(partial(_follow, other, master), follows)
+                self.execute(partial(_follow, other, master), follows)
         if published is not None and api is not None:
             named = partial(self._name_slave, master)
             gives = partial(register_master_db, api, published, host, lambda code: named())
-            self.does(gives, f"ssh {host} ./register-master-db.sh {host}")
+            self.execute(gives, f"ssh {host} ./register-master-db.sh {host}")
         self.manager.restart(master)
         self.typed_last = self.manager.restart_commands(master)
 
@@ -156,9 +156,9 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         """KILL the connections of its clients: with read_only alone they stay."""
         server = self.store.servers[old.address]
         lists = f'{_cli(server)} -Ne "{CLIENTS}"'
-        self.does(server.kill_connections, f'{_cli(server)} --force <<< "$({lists})"')
+        self.execute(server.kill_connections, f'{_cli(server)} --force <<< "$({lists})"')
 
-    def misnamed(self) -> bool:
+    def is_name_stale(self) -> bool:
         """Whether the name that the scripts give is not the master's: nothing repairs it by itself.
 
         The talk's scripts use ``curl``. Without a Consul leader a call is lost in silence.
@@ -169,14 +169,14 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         named = dict(self.consul.catalogue.external).get(published.master_name)
         return named != master.process.host.name
 
-    def make_serve(self) -> None:
+    def restore_service(self) -> None:
         """Let the master write, which a failover may not have done, and correct its name."""
         published, master = self.store.spec.published, self.store.line
         if master is None or not _up(master):
             return
         if master.is_master and master.read_only:
             master.set_read_only(False)
-        if self.misnamed() and published and self.consul is not None:
+        if self.is_name_stale() and published and self.consul is not None:
             host = master.process.host.name
             self.consul.http(host).register_node(published.master_name, host, lambda status: None)
 
@@ -192,7 +192,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             and (one.master is not master or one.io_thread.running == "No" or not one.sql_running)
         ]
 
-    def astray(self) -> tuple[str, ...]:
+    def misconfigured(self) -> tuple[str, ...]:
         """Return the servers that do not follow the master, and the monitors that are blind."""
         master = self.store.line
         if master is None or not _up(master):
@@ -200,7 +200,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         servers = [one.address for one in self._strays(master)]
         return (*servers, *self.manager.needs_restart(master))
 
-    def put_right(self) -> None:
+    def reconfigure(self) -> None:
         """Clone the strays from the master, publish the slave's name, start the monitors anew.
 
         Of two masters the one stays to which the clients write, whoever was promoted last:
@@ -222,7 +222,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             if self.store.spec.starts_read_only and not server.read_only:
                 server.set_read_only(True, written=True)
         if strays:
-            self.make_serve()
+            self.restore_service()
             if self.store.spec.read_only == "replicas":
                 master.set_read_only(False, written=True)
             self._name_slave(master)

@@ -87,7 +87,7 @@ class MySqlServer(Transactions):
         return self.listening and not self.is_master and self.is_eligible
 
     @property
-    def shown_as(self) -> str:
+    def display_state(self) -> str:
         """Its role, or that it recovers. A slave is read-only as a rule; a master that is lets
         nobody write.
         """

@@ -20,7 +20,7 @@ from sengu.models.base.spec.base import (
     SupervisorDelay,
     YesNo,
 )
-from sengu.models.base.spec.blocks import Place, require_once
+from sengu.models.base.spec.blocks import Place, require_distinct_hosts
 from sengu.models.base.system import PlacedProgram
 from sengu.models.consul.spec import HooksSpec
 from sengu.models.mysql.system import MYSQL
@@ -219,9 +219,9 @@ class MySqlSpec(StrictModel):
             place = ("slaves", number)
             yield PlacedProgram(MYSQL, place, "mysql", host, copy, copies=self.master)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless its servers have hosts, and its names a Consul."""
-        require_once(self.hosts, (*place, "slaves"))
+        require_distinct_hosts(self.hosts, (*place, "slaves"))
         if self.published is not None and design.consul is None:
             raise FieldError(
                 (*place, "published"), "names are published in Consul, and there is none"

@@ -39,7 +39,7 @@ class MySqlGroup:
                 server.process.start()
         master.semisync.settle()
 
-    def in_step(self, slave: MySqlServer) -> bool:
+    def in_sync(self, slave: MySqlServer) -> bool:
         """Whether the slave receives the writes of a master that accepts writes."""
         master = slave.master
         return slave.io_thread.flows and master is not None and master.accepts_writes
@@ -88,7 +88,7 @@ class MySqlStore(StoreOf[MySqlServer]):
         if people is not None and name in people.promote_by_hand:
             first.read_only = False
         self.line = first
-        self.when_roles_change(self._follow_line)
+        self.on_role_change(self._follow_line)
 
     def follow_by_hand(self, server: MySqlServer) -> None:
         """Go on with that server's transactions: operators send the clients there."""
@@ -104,17 +104,17 @@ class MySqlStore(StoreOf[MySqlServer]):
         """The name that the talk's scripts give the master."""
         return self.spec.published.master_name if self.spec.published is not None else None
 
-    def in_step(self, master: Server) -> list[MySqlServer]:
+    def in_sync(self, master: Server) -> list[MySqlServer]:
         """Return the slaves that receive what that master writes."""
         servers = self.servers.values()
-        return [one for one in servers if one.master is master and self.group.in_step(one)]
+        return [one for one in servers if one.master is master and self.group.in_sync(one)]
 
     @property
     def lost(self) -> float:
         """Acknowledged writes that are absent from what survives, so far."""
         return self.group.acked_writes.lost
 
-    def has_alone(self, server: Server, others: Collection[Server]) -> float:
+    def writes_only_on(self, server: Server, others: Collection[Server]) -> float:
         """Return how many acknowledged writes that server has and none of the others."""
         held = [self.servers[one.address] for one in others]
         return self.group.acked_writes.missing(self.servers[server.address], held)

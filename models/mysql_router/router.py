@@ -13,7 +13,7 @@ from typing import ClassVar, Final, NamedTuple
 from sengu.models.base.hosts.ground import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.fronts import BuildContext
-from sengu.models.base.stores.leading_proxies import LeadingProxies, LeadingProxy
+from sengu.models.base.stores.leading_proxies import RoutingProxies, RoutingProxy
 from sengu.models.group_replication.member import GroupMember
 from sengu.models.group_replication.store import GroupStore
 from sengu.models.mysql_router.spec import MySqlRouterSpec
@@ -38,14 +38,14 @@ class Found(NamedTuple):
     takes_ns: int
 
 
-class Router(LeadingProxy):
+class Router(RoutingProxy):
     """One MySQL Router.
 
     ``routed_to``: the primary that it knows, if any. ``last_primary``: the last one that it knew.
     ``asking``: a refresh waits for a silent member.
     """
 
-    asks_by: ClassVar[str] = "metadata-cache"
+    monitor_name: ClassVar[str] = "metadata-cache"
     spec: Final[MySqlRouterSpec]
     store: Final[GroupStore]
     routed_to: str = state("")
@@ -134,7 +134,7 @@ class Router(LeadingProxy):
         return (self.routed_to,) if self.routed_to else ()
 
     @property
-    def shown_as(self) -> str:
+    def display_state(self) -> str:
         """Whether it leads to the primary."""
         if not self.routed_to:
             return "no primary"
@@ -164,7 +164,7 @@ def _primary_of(member: GroupMember) -> str:
     return "" if primary in member.suspects else primary
 
 
-def start_routers(ground: Infrastructure, behind: BuildContext) -> LeadingProxies[Router]:
+def start_routers(ground: Infrastructure, behind: BuildContext) -> RoutingProxies[Router]:
     """Start those of a design."""
     blocks = ground.design.mysql_router
-    return LeadingProxies(ground, behind, blocks, Router, "mysqlrouter", "mysql-router")
+    return RoutingProxies(ground, behind, blocks, Router, "mysqlrouter", "mysql-router")

@@ -19,7 +19,7 @@ from sengu.models.base.spec.base import (
     SupervisorDelay,
     YesNo,
 )
-from sengu.models.base.spec.blocks import Place, listed, require_alone
+from sengu.models.base.spec.blocks import Place, listed, require_one_per_host
 from sengu.models.base.system import PlacedProgram
 from sengu.models.mysql_router.system import MYSQL_ROUTER
 from sengu.sim.clock import from_seconds
@@ -52,10 +52,10 @@ class MySqlRouterSpec(StrictModel):
             text = f"MySQL Router, leads to {name}"
             yield PlacedProgram(MYSQL_ROUTER, ("hosts", number), "mysqlrouter", host, text)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless it leads to a group, and is alone on its hosts."""
         name = str(place[-1])
         if name not in design.group_replication:
             known = listed(design.group_replication)
             raise FieldError(place, f"no group-replication is called '{name}'; there is {known}")
-        require_alone("MySQL Router of", design.mysql_router, place)
+        require_one_per_host("MySQL Router of", design.mysql_router, place)

@@ -81,7 +81,7 @@ class MysqlFailoverSpec(StrictModel):
     """One mysqlfailover, which names servers by their host."""
 
     kind: ClassVar[str] = "mysqlfailover"
-    worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {
+    tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "interval": ("5s", "1min"),
     }
     version: Version = "1.5.3"
@@ -196,7 +196,7 @@ class MonitorSpec(MysqlFailoverSpec):
         text = f"mysqlfailover of {self.of}"
         yield PlacedProgram(MYSQLFAILOVER, ("host",), name, self.host, text, watches=self.of)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless it can watch its MySQL."""
         watched = design.mysql.get(self.of)
         if watched is None:

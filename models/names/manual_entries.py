@@ -8,7 +8,7 @@ from ipaddress import IPv4Interface
 
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.hosts_file import HostsFile
-from sengu.models.base.stores.fronts import WrittenAddress
+from sengu.models.base.stores.fronts import StaticAddress
 from sengu.models.names.names import Names
 from sengu.models.resolver.spec import HostsFileSpec, ResolverSpec
 from sengu.models.resolver.system_resolver import SystemResolver
@@ -31,7 +31,7 @@ def build_local_resolvers(
 
 
 def write_manual_entries(
-    spec: HostsFileSpec, names: Names, masters: Mapping[str, WrittenAddress]
+    spec: HostsFileSpec, names: Names, masters: Mapping[str, StaticAddress]
 ) -> None:
     """Write the entries to every hosts file, and update them when somebody corrects a master.
 
@@ -44,7 +44,7 @@ def write_manual_entries(
     names.settle()
 
 
-def _render(spec: HostsFileSpec, masters: Mapping[str, WrittenAddress], host: str) -> _Lines:
+def _render(spec: HostsFileSpec, masters: Mapping[str, StaticAddress], host: str) -> _Lines:
     lines: list[tuple[str, tuple[str, ...]]] = []
     for name, addresses in spec.entries.items():
         first = [masters[name].read(host).process.host.name] if name in masters else []

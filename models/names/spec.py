@@ -43,7 +43,7 @@ class NamesSpec(StrictModel):
             yield PlacedProgram(CONSUL_TEMPLATE, place, "consul-template", host)
             yield PlacedProgram(DNSMASQ, place, "dnsmasq", host)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError if there is nobody to get names from."""
         if design.consul is None:
             raise FieldError(place, "names come from Consul, and there is no consul block")

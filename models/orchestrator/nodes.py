@@ -300,7 +300,9 @@ class Orchestrators(ManagerOf[MySqlStore]):
         """Acknowledge the last failover, as whoever has put the servers right does."""
         self.unblocked.arm(0)
 
-    def look_after(self, ground: Infrastructure, on_call: OnCall | None) -> Iterable[Operator]:
+    def assign_operators(
+        self, ground: Infrastructure, on_call: OnCall | None
+    ) -> Iterable[Operator]:
         """Have those on call order the failover that it holds back (``-c recover``)."""
 
         def is_held_back() -> bool:
@@ -315,7 +317,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
             return False
 
         if on_call is not None and not self.by_hand:
-            on_call.see_to(f"{PROMOTE}/{self.store.name}", is_held_back, order)
+            on_call.add_alert(f"{PROMOTE}/{self.store.name}", is_held_back, order)
         return ()
 
 

@@ -20,7 +20,7 @@ from sengu.models.base.spec.base import (
     SupervisorDelay,
     YesNo,
 )
-from sengu.models.base.spec.blocks import Place, listed, require_alone, require_server
+from sengu.models.base.spec.blocks import Place, listed, require_one_per_host, require_server
 from sengu.models.base.system import PlacedProgram
 from sengu.models.orchestrator.system import ORCHESTRATOR
 from sengu.sim.clock import from_seconds
@@ -52,7 +52,7 @@ class OrchestratorSpec(StrictModel):
         "nodes": "hosts",
         "raft": "raft-enabled",
     }
-    worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {
+    tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "instance_poll_seconds": ("1s", "10s"),
     }
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b", "c"]])
@@ -115,7 +115,7 @@ class OrchestratorSpec(StrictModel):
             place, text = ("hosts", number), f"Orchestrator of {name}"
             yield PlacedProgram(ORCHESTRATOR, place, "orchestrator", host, text, watches=name)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless only it watches a MySQL with GTIDs and is alone on its hosts."""
         name = str(place[-1])
         if name not in design.mysql:
@@ -126,6 +126,6 @@ class OrchestratorSpec(StrictModel):
             )
         if not design.mysql[name].gtid_mode:
             raise FieldError(place, f"Orchestrator needs gtid-mode: yes in mysql '{name}'")
-        require_alone("Orchestrator of", design.orchestrator, place)
+        require_one_per_host("Orchestrator of", design.orchestrator, place)
         for host in self.promotion_rules:
             require_server(host, design.mysql[name].hosts, (*place, "promotion_rules", host))

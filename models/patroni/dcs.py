@@ -14,7 +14,7 @@ from typing import Final, TypeVar
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Wait, Work
-from sengu.models.base.network.endless_attempts import EndlessAttempts
+from sengu.models.base.network.endless_attempts import RetrySkipper
 from sengu.models.base.stores.dcs import Items, find
 from sengu.models.base.stores.leased_keys import LeasedKeys
 from sengu.sim.clock import from_seconds
@@ -145,13 +145,13 @@ class Dcs(Entity):
     def connect(self) -> Work[None]:
         """Wait indefinitely until a lease is granted."""
         draws = self.kernel.stream(self.path, "connect")
-        attempts = EndlessAttempts(self.kernel, draws, lambda: self.conditions)
+        attempts = RetrySkipper(self.kernel, draws, lambda: self.conditions)
         while not self.session:
             try:
                 yield from self._refresh()
             except DcsError:
                 yield Wait(self.kernel.now + from_seconds(5))
-                yield from attempts.pass_over()
+                yield from attempts.skip_failures()
 
     def _refresh(self) -> Work[object]:
         """Renew the lease if due, or get a new one if it has expired; raise DcsError on failure."""

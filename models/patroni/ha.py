@@ -16,7 +16,7 @@ from collections.abc import Hashable, Iterable
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.thread import Thread, Wait, Work
-from sengu.models.base.network.endless_attempts import EndlessAttempts
+from sengu.models.base.network.endless_attempts import RetrySkipper
 from sengu.models.patroni.cluster import Cluster, Status, Switchover, read_cluster
 from sengu.models.patroni.dcs import DcsError
 from sengu.models.patroni.versions import (
@@ -54,7 +54,7 @@ class Ha:
         self.race = Race(patroni)
         self.recovery = Recovery(self)
         draws = patroni.kernel.stream(patroni.path, "attempts")
-        self.attempts = EndlessAttempts(patroni.kernel, draws, self._retry_conditions)
+        self.attempts = RetrySkipper(patroni.kernel, draws, self._retry_conditions)
         self.reset()
 
     def reset(self) -> None:
@@ -84,12 +84,12 @@ class Ha:
         patroni.log_outcome(message)
         patroni.executor.release()
 
-    def pass_over(self) -> Work[None]:
+    def skip_failures(self) -> Work[None]:
         """Skip repeated, identical cycles of a non-leader that cannot reach the DCS."""
         patroni = self.patroni
         if patroni.dcs.works or patroni.holds_lock or patroni.executor.action:
             self.attempts.succeeded()
-        elif (yield from self.attempts.pass_over()):
+        elif (yield from self.attempts.skip_failures()):
             patroni.next_run_ns = patroni.kernel.now
 
     def _retry_conditions(self) -> Hashable:

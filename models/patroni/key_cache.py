@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Final
 
 from sengu.models.base.hosts.thread import Thread, Wait, Work
-from sengu.models.base.network.endless_attempts import EndlessAttempts
+from sengu.models.base.network.endless_attempts import RetrySkipper
 from sengu.models.base.stores.dcs import EtcdConnection, Items
 from sengu.models.patroni.dcs import DcsError
 from sengu.models.patroni.etcd_client import EtcdClient, RequestFailed
@@ -30,7 +30,7 @@ class KeyCache(Entity):
     client: Final[EtcdClient]
     ttl_ns: Final[int]
     thread: Final[Thread]
-    attempts: Final[EndlessAttempts]
+    attempts: Final[RetrySkipper]
     watched: EtcdConnection | None = state(None)
     stale_items: Items | None = state(None)
 
@@ -40,7 +40,7 @@ class KeyCache(Entity):
         self.ttl_ns = ttl_ns
         self.thread = Thread(f"{self.path}/thread", client.process, lambda reason: None)
         draws = self.kernel.stream(self.path, "attempts")
-        self.attempts = EndlessAttempts(self.kernel, draws, lambda: client.conditions)
+        self.attempts = RetrySkipper(self.kernel, draws, lambda: client.conditions)
 
     @property
     def items(self) -> Items:
@@ -75,7 +75,7 @@ class KeyCache(Entity):
                 yield from self._read_all()
             except (RequestFailed, DcsError):
                 yield Wait(self.kernel.now + NS_PER_S)
-                yield from self.attempts.pass_over()
+                yield from self.attempts.skip_failures()
             else:
                 self.attempts.succeeded()
                 self._watch(self._make_end_check())

@@ -248,7 +248,7 @@ class Patroni(Entity):
             if self.is_idle:
                 self._sleep()
                 return
-            yield from self.ha.pass_over()
+            yield from self.ha.skip_failures()
 
     def _wait_for_turn(self) -> Work[None]:
         """Wait for the next cycle (``schedule_next_run``)."""

@@ -158,7 +158,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         return any(patroni.requests.under_way for patroni in self.patronis.values())
 
     @property
-    def lists_all_well(self) -> bool:
+    def reports_all_healthy(self) -> bool:
         """Whether ``patronictl list`` shows every member as healthy.
 
         It reads the member keys, which are written at the end of each cycle.
@@ -201,7 +201,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         host, action = self.store.first_master.process.host.name, "pause" if paused else "resume"
         return (f"ssh {host} {PATRONICTL} {action} --wait {self.store.name}",)
 
-    def appoint(self, stand_by: Server | None) -> None:
+    def force_master(self, stand_by: Server | None) -> None:
         """Run ``patronictl failover`` if there is no leader.
 
         Unlike a switchover, a failover may go to an asynchronous standby (``is_failover_possible``

@@ -10,7 +10,7 @@ from collections.abc import Callable, Hashable
 from typing import Final, Literal
 
 from sengu.models.base.hosts.thread import Wait, Work
-from sengu.models.base.network.endless_attempts import EndlessAttempts
+from sengu.models.base.network.endless_attempts import RetrySkipper
 from sengu.models.patroni.server_control import ServerControl
 from sengu.models.patroni.spec import RewindSpec
 from sengu.models.postgresql.server import PostgresqlServer
@@ -31,7 +31,7 @@ class Rewind(Entity):
     spec: Final[RewindSpec]
     control: Final[ServerControl]
     reaches: Final[Callable[[PostgresqlServer], bool]]
-    attempts: Final[EndlessAttempts]
+    attempts: Final[RetrySkipper]
     next_attempt: Final[Alarm]
     status: RewindStatus = state("initial")
     failed_with: Hashable = state(None)
@@ -44,7 +44,7 @@ class Rewind(Entity):
         self.control = control
         self.reaches = reaches
         draws = self.kernel.stream(self.path, "attempts")
-        self.attempts = EndlessAttempts(self.kernel, draws, self._retry_conditions)
+        self.attempts = RetrySkipper(self.kernel, draws, self._retry_conditions)
         self.next_attempt = Alarm(self.kernel, f"{self.path}/next-attempt")
 
     def _retry_conditions(self) -> Hashable:

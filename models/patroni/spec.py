@@ -24,7 +24,7 @@ from sengu.models.base.spec.base import (
 )
 from sengu.models.base.spec.blocks import Place, listed, require_server
 from sengu.models.base.spec.quantities import read_yes_no
-from sengu.models.base.spec.remarks import remark
+from sengu.models.base.spec.remarks import warn_once
 from sengu.models.base.system import PlacedProgram
 from sengu.models.patroni.system import PATRONI
 from sengu.models.patroni.timers import DEFAULTS_S, Timers, effective_timers
@@ -132,7 +132,7 @@ class PatroniSpec(StrictModel):
     safeguards: ClassVar[tuple[Mapping[str, str], ...]] = (
         {"synchronous-mode": "yes", "synchronous-mode-strict": "yes"},
     )
-    worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {
+    tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "ttl": ("20s", "2min"),
         "retry_timeout": ("5s", "30s"),
         "loop_wait": ("5s", "20s"),
@@ -195,7 +195,7 @@ class PatroniSpec(StrictModel):
             )
         if self.timers != written:
             ttl, loop_wait, retry_timeout = (format_duration(time_ns) for time_ns in self.timers)
-            remark(
+            warn_once(
                 "Patroni needs loop-wait + 2 * retry-timeout <= ttl, and at least 1s, 3s and 20s: "
                 f"it uses loop-wait {loop_wait}, retry-timeout {retry_timeout}, ttl {ttl}"
             )
@@ -213,7 +213,7 @@ class PatroniSpec(StrictModel):
             text = f"Patroni of {name}"
             yield PlacedProgram(PATRONI, (), "patroni", host, text, watches=name)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless the design has this PostgreSQL group and a DCS."""
         name = place[-1]
         if name not in design.postgresql:

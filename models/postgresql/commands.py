@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final, TypeAlias
 
-from sengu.models.base.spec.commands import Command, ServerCalled
+from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.postgresql.runbook import PostgresqlRunbook
 from sengu.models.postgresql.server import PostgresqlServer
 
-PostgresqlCalled: TypeAlias = ServerCalled[PostgresqlServer, PostgresqlRunbook]
+PostgresqlCalled: TypeAlias = ServerTarget[PostgresqlServer, PostgresqlRunbook]
 
 
 def _promote(target: PostgresqlCalled) -> bool:

@@ -28,13 +28,13 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
         path = f"{self.path}/old-primary"
         Watch(store.kernel, path, lambda: self._may_promote, self._promote_successor, initial=False)
 
-    def in_step(self) -> list[PostgresqlServer]:
+    def in_sync(self) -> list[PostgresqlServer]:
         """Return the eligible standbys that are streaming from a primary."""
         return [
             standby
             for server in self.store.servers.values()
             if server.ready and not server.in_recovery and server.process.running
-            for standby in self.store.in_step(server)
+            for standby in self.store.in_sync(server)
             if self._is_eligible(standby)
         ]
 
@@ -44,7 +44,7 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
             return super().candidate()
         spec = self.store.first_master.spec
         order = [spec.primary, *spec.replicas]
-        eligible = self.in_step() or self.stand_bys()
+        eligible = self.in_sync() or self.promotable_replicas()
         return min(
             eligible, key=lambda standby: order.index(standby.process.host.name), default=None
         )
@@ -53,7 +53,7 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
         """Return whether the standby could serve, and the manager would accept it."""
         return not standby.process.latent_noticed and self.manager.accepts(standby)
 
-    def stand_bys(self) -> list[PostgresqlServer]:
+    def promotable_replicas(self) -> list[PostgresqlServer]:
         """Return the eligible running standbys."""
         return [standby for standby in self._standbys() if self._is_eligible(standby)]
 
@@ -97,7 +97,7 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
             if other.process.running and not other.in_recovery:
                 ssh = f"ssh {other.process.host.name}"
                 stops, back = f'{ssh} "systemctl stop {STOPS}"', f"{ssh} systemctl start postgresql"
-                self.does(partial(other.stop, "fast"), stops, back=back)
+                self.execute(partial(other.stop, "fast"), stops, undo=back)
         self.successor = self.store.servers[server.address]
 
     @property
@@ -114,19 +114,19 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
             return
         self.successor = None
         host = chosen.process.host.name
-        self.does(chosen.promote, f'{_psql(host)} <<< "SELECT pg_promote()"')
+        self.execute(chosen.promote, f'{_psql(host)} <<< "SELECT pg_promote()"')
         for other in self.store.servers.values():
             if other is not chosen:
-                self.does(partial(_follow, other, chosen), *_follow_commands(other, host))
+                self.execute(partial(_follow, other, chosen), *_follow_commands(other, host))
 
-    def make_serve(self) -> None:
+    def restore_service(self) -> None:
         """Re-enable writes on the primary, or have the manager appoint one if there is none."""
         if self.store.accepting:
             return
         self.resume_writes()
         # A primary in synchronous mode may wait for a standby that cannot follow it.
-        self.put_right()
-        self.manager.appoint(self.candidate() or next(iter(self._standbys()), None))
+        self.reconfigure()
+        self.manager.force_master(self.candidate() or next(iter(self._standbys()), None))
 
     def _surviving_primary(self) -> PostgresqlServer | None:
         """Return the primary to keep: the one that was promoted last.
@@ -142,7 +142,7 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
             return None
         return max(servers, key=lambda server: server.timeline, default=None)
 
-    def astray(self) -> tuple[str, ...]:
+    def misconfigured(self) -> tuple[str, ...]:
         """Return the running servers that cannot follow the primary.
 
         Without a manager that repoints servers, this includes any that follows a different one.
@@ -158,12 +158,12 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
             if server.receiver.refused_by is not None or not (demotes or server.primary is primary)
         )
 
-    def put_right(self) -> None:
+    def reconfigure(self) -> None:
         """Rebuild those servers from the primary, through the manager or manually."""
         primary = self._surviving_primary()
         if primary is None:
             return
-        for address in self.astray():
+        for address in self.misconfigured():
             server = self.store.servers[address]
             if not self.manager.rebuild(server):
                 server.rebuild(primary)

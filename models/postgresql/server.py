@@ -151,7 +151,7 @@ class PostgresqlServer(ReplicatedData):
         return True
 
     @property
-    def shown_as(self) -> str:
+    def display_state(self) -> str:
         """Its phase while it is not open, and its role otherwise."""
         if self.phase != "open":
             return self.phase
@@ -192,7 +192,7 @@ class PostgresqlServer(ReplicatedData):
         """The WAL volume of one write."""
         return float(self.spec.wal_per_write)
 
-    def copied(self) -> PostgresqlServer | None:
+    def replication_source(self) -> PostgresqlServer | None:
         """Return the server that it replicates from."""
         return self.primary
 
@@ -349,7 +349,7 @@ class PostgresqlServer(ReplicatedData):
     def _discard(self, old_head: Head) -> None:
         """Count and trace the writes in ``old_head`` that no server has any more."""
         servers = (self, *(sender.standby for sender in self.senders))
-        if lost := self.lose(old_head, [server.holding() for server in servers]):
+        if lost := self.lose(old_head, [server.recoverable_head() for server in servers]):
             self.record("writes-lost", count=round(lost))
 
     # The data ----------------------------------------------------------------------------------
@@ -361,7 +361,7 @@ class PostgresqlServer(ReplicatedData):
         head = self.head_now()
         return head.offset + head.padding
 
-    def holding(self) -> Head:
+    def recoverable_head(self) -> Head:
         """Return its data, including what is buffered in its socket."""
         return self.socket.head
 
@@ -372,11 +372,11 @@ class PostgresqlServer(ReplicatedData):
         1 before current recovery point" (``rescanLatestTimeLine`` in
         ``access/transam/xlogrecovery.c``).
         """
-        return self.branches.goes_beyond(self.head_now(), primary.head_now())
+        return self.branches.has_extra_records(self.head_now(), primary.head_now())
 
     def add_checkpoint(self) -> None:
         """Write a checkpoint record (``CreateCheckPoint`` in ``access/transam/xlog.c``)."""
-        self.freeze_own()
+        self.snapshot_position()
         self.head = self.head._replace(checkpoints=self.head.checkpoints + 1)
 
     def lose(self, old_head: Head, survivors: list[Head]) -> float:
@@ -420,11 +420,11 @@ class PostgresqlServer(ReplicatedData):
             began_with, lag = self.head.offset, self.spec.write_lag
             # The median lag applied while streaming; the final lag is sampled.
             self.behind_ns = lag.sample_ns(self.kernel.stream(self.path, "write-lag"))
-            self.freeze_own()
+            self.snapshot_position()
             self.head = self.head._replace(offset=max(began_with, self.head.offset))
             self.behind_ns = from_seconds(lag.median_s)
         else:
-            self.freeze_own()
+            self.snapshot_position()
         self.follows = False
 
     # Process lifecycle -------------------------------------------------------------------------

@@ -19,7 +19,7 @@ from sengu.models.base.spec.base import (
     StrictModel,
     SupervisorDelay,
 )
-from sengu.models.base.spec.blocks import Place, require_once
+from sengu.models.base.spec.blocks import Place, require_distinct_hosts
 from sengu.models.base.system import PlacedProgram
 from sengu.models.postgresql.system import POSTGRESQL
 from sengu.sim.clock import from_seconds
@@ -107,6 +107,6 @@ class PostgresqlSpec(StrictModel):
             replica = f"{text}, replica"
             yield PlacedProgram(POSTGRESQL, place, "postgresql", host, replica, copies=self.primary)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError if two of its servers share a host."""
-        require_once(self.hosts, (*place, "replicas"))
+        require_distinct_hosts(self.hosts, (*place, "replicas"))

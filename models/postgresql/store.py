@@ -61,7 +61,7 @@ class PostgresqlStore(BranchingStore[PostgresqlServer]):
         super().__init__(ground.kernel, name, group.servers, first, branches)
         group.settle(first)
 
-    def in_step(self, master: Server) -> list[PostgresqlServer]:
+    def in_sync(self, master: Server) -> list[PostgresqlServer]:
         """Return the standbys that are streaming from this primary."""
         senders = self.servers[master.address].senders
         return [sender.standby for sender in senders if sender.flows]

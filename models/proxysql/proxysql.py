@@ -15,7 +15,7 @@ from sengu.models.base.hosts.ground import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.fronts import BuildContext
-from sengu.models.base.stores.leading_proxies import LeadingProxies, LeadingProxy
+from sengu.models.base.stores.leading_proxies import RoutingProxies, RoutingProxy
 from sengu.models.base.stores.store import Store
 from sengu.models.galera.node import GaleraNode
 from sengu.models.group_replication.member import GroupMember
@@ -67,7 +67,7 @@ def _is_writer(server: Server) -> bool:
     return not server.read_only
 
 
-class ProxySql(LeadingProxy):
+class ProxySql(RoutingProxy):
     """One ProxySQL process and its monitor.
 
     ``writers``: the nodes that it sends clients to. ``offline``: those that it holds for unfit.
@@ -75,7 +75,7 @@ class ProxySql(LeadingProxy):
     ``unanswered`` counts the checks in a row that a node has not answered.
     """
 
-    asks_by: ClassVar[str] = "monitor"
+    monitor_name: ClassVar[str] = "monitor"
     spec: Final[ProxySqlSpec]
     store: Final[Store]
     monitor: Final[Monitor]
@@ -164,7 +164,7 @@ class ProxySql(LeadingProxy):
         return self.writers
 
     @property
-    def shown_as(self) -> str:
+    def display_state(self) -> str:
         """Whether it leads to a node that takes writes."""
         nodes = (self.store.servers[one] for one in self.writers)
         return "knows a writer" if any(one.is_master for one in nodes) else "no writer"
@@ -183,6 +183,6 @@ class ProxySql(LeadingProxy):
         self.patience.clear()
 
 
-def start_proxysql(ground: Infrastructure, behind: BuildContext) -> LeadingProxies[ProxySql]:
+def start_proxysql(ground: Infrastructure, behind: BuildContext) -> RoutingProxies[ProxySql]:
     """Start those of a design."""
-    return LeadingProxies(ground, behind, ground.design.proxysql, ProxySql, "proxysql", "proxysql")
+    return RoutingProxies(ground, behind, ground.design.proxysql, ProxySql, "proxysql", "proxysql")

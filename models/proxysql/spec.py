@@ -17,7 +17,7 @@ from sengu.models.base.spec.base import (
     StrictModel,
     SupervisorDelay,
 )
-from sengu.models.base.spec.blocks import Place, listed, require_alone, require_server
+from sengu.models.base.spec.blocks import Place, listed, require_one_per_host, require_server
 from sengu.models.base.system import PlacedProgram
 from sengu.models.proxysql.system import INTERVALS, PROXYSQL
 from sengu.sim.clock import from_seconds
@@ -95,7 +95,7 @@ class ProxySqlSpec(StrictModel):
         """Return the nodes of Galera in the order in which they get the writes: see ``weights``."""
         return sorted(members, key=lambda host: (self.weights.get(host, 1), host), reverse=True)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless it leads to MySQL or Galera, and is alone on its hosts."""
         name = str(place[-1])
         known = {*design.mysql, *design.group_replication, *design.galera}
@@ -112,6 +112,6 @@ class ProxySqlSpec(StrictModel):
         servers = [
             one.host for one in design.programs() if one.group == name and one.system.stores_data
         ]
-        require_alone("ProxySQL of", design.proxysql, place)
+        require_one_per_host("ProxySQL of", design.proxysql, place)
         for host in self.weights:
             require_server(host, servers, (*place, "weights", host))

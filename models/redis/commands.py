@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final, TypeAlias
 
-from sengu.models.base.spec.commands import Command, ServerCalled
+from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.redis.runbook import RedisRunbook
 from sengu.models.redis.server import RedisServer
 
-RedisCalled: TypeAlias = ServerCalled[RedisServer, RedisRunbook]
+RedisCalled: TypeAlias = ServerTarget[RedisServer, RedisRunbook]
 
 
 def _ready(at: RedisCalled) -> RedisServer:

@@ -380,7 +380,7 @@ class Replication(Entity):
 
     def _missing_writes(self) -> float:
         master = self.server.master or self.server
-        return max(0.0, master.head_now().offset - self.server.holding().offset)
+        return max(0.0, master.head_now().offset - self.server.recoverable_head().offset)
 
     def _next_ack_ns(self) -> int:
         return self.cron.grid.after(self.kernel.now)

@@ -48,7 +48,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
     def _unfence(self, server: RedisServer) -> None:
         ended = self._by_failover and server.role == "slave"
         back = [] if ended else [self._lets_write(server)]
-        self.does(partial(server.fence, False), *back, f"{_cli(server)} CONFIG REWRITE")
+        self.execute(partial(server.fence, False), *back, f"{_cli(server)} CONFIG REWRITE")
 
     def _lets_write(self, server: RedisServer) -> str:
         if self._by_failover:
@@ -61,11 +61,11 @@ class RedisRunbook(RunbookOf[RedisStore]):
         """Whether the master hands over by itself; a manager would not know of that."""
         return not self.manager.programs and HANDS_OVER.holds(self.store.first_master.spec.version)
 
-    def in_words(self, command: str) -> str:
+    def for_version(self, command: str) -> str:
         """Return a command as the version of the servers understands it."""
         return in_words_of(command, self.store.first_master.spec.version)
 
-    def stand_bys(self) -> list[RedisServer]:
+    def promotable_replicas(self) -> list[RedisServer]:
         """Return the replicas that run, without those that are known not to work."""
         return [
             one
@@ -73,9 +73,9 @@ class RedisRunbook(RunbookOf[RedisStore]):
             if one.role == "slave" and one.process.running and not one.process.latent_noticed
         ]
 
-    def in_step(self) -> list[RedisServer]:
+    def in_sync(self) -> list[RedisServer]:
         """Return those of them whose link carries what their master sends."""
-        return [one for one in self.stand_bys() if self.store.links[one.address].flows]
+        return [one for one in self.promotable_replicas() if self.store.links[one.address].flows]
 
     def caught_up(self, server: Server) -> bool:
         """Whether its link still carries what the master sends."""
@@ -94,7 +94,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
                 if heir is not None:
                     order = f"FAILOVER TO {_ADDRESS.format(heir.process.host.name)} 6379"
                 fences = f"{_cli(server)} {order}"
-                self.does(partial(server.fence, True), fences, back=self._lets_write(server))
+                self.execute(partial(server.fence, True), fences, undo=self._lets_write(server))
 
     def resume_writes(self) -> None:
         """Have every fenced server accept writes again."""
@@ -113,12 +113,12 @@ class RedisRunbook(RunbookOf[RedisStore]):
         promotes = f"{_cli(master)} REPLICAOF NO ONE"
         if self._by_failover and any(one.fenced for one in self.store.servers.values()):
             promotes = f"{_cli(master)} ROLE | head -1   # until it prints master"
-        self.does(partial(self.make_master, master), promotes, f"{_cli(master)} CONFIG REWRITE")
+        self.execute(partial(self.make_master, master), promotes, f"{_cli(master)} CONFIG REWRITE")
         for other in self.store.servers.values():
             if other is not master and other.process.running:
                 self._point(other, master)
 
-    def relieve(self, old: Server, new: Server) -> None:
+    def demote_now(self, old: Server, new: Server) -> None:
         """SLAVEOF and CLIENT KILL: a Sentinel does that only 10 s after its failover."""
         left, master = self.store.servers[old.address], self.store.servers[new.address]
         if left.process.running and left.role == "master":
@@ -127,11 +127,11 @@ class RedisRunbook(RunbookOf[RedisStore]):
     def drop_clients(self, old: Server) -> None:
         """CLIENT KILL once more: who came back before the proxies knew found the old master."""
         server = self.store.servers[old.address]
-        self.does(server.kill_clients, f"{_cli(server)} CLIENT KILL TYPE normal")
+        self.execute(server.kill_clients, f"{_cli(server)} CLIENT KILL TYPE normal")
 
     def _point(self, server: RedisServer, master: RedisServer) -> None:
         """REPLICAOF; its manager may have chosen another master than here."""
-        cli, asks = _cli(server), self.manager.asks_for_master
+        cli, asks = _cli(server), self.manager.master_query_command
         to = f"$({asks})" if asks else f"{master.process.host.name} 6379"
         moved = f"until it prints another address than that of {server.process.host.name}"
         waits = [f"{asks}   # {moved}"] if asks else []
@@ -139,7 +139,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
         commands = [*waits, *follows, f"{cli} CLIENT KILL TYPE normal"]
         # A fenced one is saved when its fence is gone.
         saves = [] if server.fenced else [f"{cli} CONFIG REWRITE"]
-        self.does(partial(server.replicaof, master), *commands, *saves)
+        self.execute(partial(server.replicaof, master), *commands, *saves)
 
     def make_master(self, server: RedisServer) -> None:
         """SLAVEOF NO ONE at that server; the others stay as they are."""
@@ -148,7 +148,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
             server.fence(False)
         server.replicaof_no_one()
 
-    def misnamed(self) -> bool:
+    def is_name_stale(self) -> bool:
         """Whether the name that the Sentinels give is not the only master's.
 
         A Sentinel runs its script once. Without a Consul leader that is in vain.
@@ -158,14 +158,14 @@ class RedisRunbook(RunbookOf[RedisStore]):
             return False
         return dict(self.consul.catalogue.external).get(name) != masters[0].process.host.name
 
-    def make_serve(self) -> None:
+    def restore_service(self) -> None:
         """Correct the master's name."""
-        if self.misnamed() and self.store.spec.published and self.consul is not None:
+        if self.is_name_stale() and self.store.spec.published and self.consul is not None:
             host = self.store.accepting[0].process.host.name
             api = self.consul.http(host)
             api.register_node(self.store.spec.published, host, lambda status: None)
 
-    def astray(self) -> tuple[str, ...]:
+    def misconfigured(self) -> tuple[str, ...]:
         """Return the other masters that run, when no manager demotes them.
 
         While the chosen one does not run, another master is all there is, and is left alone.
@@ -178,9 +178,9 @@ class RedisRunbook(RunbookOf[RedisStore]):
             if one.process.running and one.role == "master" and one is not self.chosen
         )
 
-    def put_right(self) -> None:
+    def reconfigure(self) -> None:
         """Make them replicas of the chosen master."""
-        for address in self.astray():
+        for address in self.misconfigured():
             if self.chosen is not None:
                 self._point(self.store.servers[address], self.chosen)
 

@@ -107,7 +107,7 @@ class RedisServer(ReplicatedData):
         return self.role == "slave" and self.spec.replica_priority > 0
 
     @property
-    def shown_as(self) -> str:
+    def display_state(self) -> str:
         """Its role, or that it loads."""
         return "loading" if self.loading else self.role
 
@@ -130,7 +130,7 @@ class RedisServer(ReplicatedData):
         """INFO reports the role at any time; a PING fails while it loads."""
         return super().answer(question) and (question != "" or not self.loading)
 
-    def copied(self) -> RedisServer | None:
+    def replication_source(self) -> RedisServer | None:
         """Return its master."""
         return self.master
 
@@ -185,7 +185,7 @@ class RedisServer(ReplicatedData):
             self.head, self.head_since_ns = self.head_now(), self.kernel.now
             self.follows = False
         else:
-            self.freeze_own()
+            self.snapshot_position()
 
     def receive_the_rest(self) -> None:
         """Stop following a master that falls silent: what it has sent still arrives."""
@@ -206,12 +206,12 @@ class RedisServer(ReplicatedData):
         held = self.head_now()
         self.follows = False
         self.head, self.head_since_ns = kept, self.kernel.now
-        others = [other.holding() for other in self.group if other is not self]
+        others = [other.recoverable_head() for other in self.group if other is not self]
         lost = self.history.discard(held, [*others, kept])
         if lost >= 0.5:
             self.record("writes-lost", count=round(lost))
 
-    def holding(self) -> Head:
+    def recoverable_head(self) -> Head:
         """Return what this server could still contribute: the data in memory, or else on disk."""
         return self.socket.head if self.process.alive else self.saved_head
 

@@ -16,7 +16,7 @@ from sengu.models.base.spec.base import (
     SupervisorDelay,
     YesNo,
 )
-from sengu.models.base.spec.blocks import Place, require_once
+from sengu.models.base.spec.blocks import Place, require_distinct_hosts
 from sengu.models.base.system import PlacedProgram
 from sengu.models.redis.system import REDIS
 from sengu.models.redis.versions import REDIS_RELEASES, SAVES_HOURLY, SYNCS_DISKLESS
@@ -171,7 +171,7 @@ class RedisGroupSpec(RedisSpec):
             place = ("replicas", number)
             yield PlacedProgram(REDIS, place, "redis", host, f"{text}, replica", copies=self.master)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless its servers can do what it says."""
         if self.master in self.replicas:
             raise FieldError((*place, "replicas"), f"'{self.master}' is the master and a replica")
@@ -181,7 +181,7 @@ class RedisGroupSpec(RedisSpec):
                 f"{self.min_replicas_to_write} replicas, and there are {len(self.replicas)}: "
                 "no write could ever be accepted",
             )
-        require_once(self.replicas, (*place, "replicas"))
+        require_distinct_hosts(self.replicas, (*place, "replicas"))
         known = design.consul.external_nodes if design.consul is not None else {}
         if self.published is not None and self.published not in known:
             told = f"consul has no '{self.published}' among its external-nodes"

@@ -23,7 +23,7 @@ class RedisStore(BranchingStore[RedisServer]):
     """A master and its replicas, with the replication link of each."""
 
     server_class: ClassVar[type[RedisServer]] = RedisServer
-    lost_once_left: ClassVar[bool] = False
+    lost_when_master_lacks: ClassVar[bool] = False
     spec: Final[RedisGroupSpec]
     history: Final[History]
     links: Final[Mapping[str, Replication]]
@@ -76,7 +76,7 @@ class RedisStore(BranchingStore[RedisServer]):
         for link in links:
             link.links = links
 
-    def in_step(self, master: Server) -> list[RedisServer]:
+    def in_sync(self, master: Server) -> list[RedisServer]:
         """Return the replicas whose link carries what that master sends."""
         links = self.links.values()
         return [link.server for link in links if link.flows and link.server.master is master]

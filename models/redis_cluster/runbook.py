@@ -24,13 +24,13 @@ class ShardRunbook(RedisRunbook):
         assert isinstance(manager, ShardManager)
         self.nodes = manager
 
-    def astray(self) -> tuple[str, ...]:
+    def misconfigured(self) -> tuple[str, ...]:
         """Return the master if it is beside another one, and the first one could take over."""
         master, first = self.nodes.elected.node.server, self.store.first_master
         away = first is not master and self.store.links[first.address].flows
         return (master.address,) if away and self.nodes.shares_its_host else ()
 
-    def put_right(self) -> None:
+    def reconfigure(self) -> None:
         """Have the first master take over again."""
-        if self.astray():
+        if self.misconfigured():
             self.nodes.hand_over(self.store.first_master)

@@ -43,9 +43,7 @@ class RedisClusterSpec(RedisSpec):
     kind: ClassVar[str] = "redis-cluster"
     units: ClassVar[Mapping[str, str]] = {**RedisSpec.units, "cluster-node-timeout": "ms"}
     short_form: ClassVar[tuple[str, ...] | None] = ("shards",)
-    worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {
-        "cluster_node_timeout": ("1s", "1min")
-    }
+    tunable: ClassVar[Mapping[str, tuple[str, str]]] = {"cluster_node_timeout": ("1s", "1min")}
     other_names: ClassVar[Mapping[str, str]] = {
         "masters": "write shards, each with the hosts of its master and of its replicas",
         "cluster-slave-validity-factor": "cluster-replica-validity-factor",
@@ -96,7 +94,7 @@ class RedisClusterSpec(RedisSpec):
             for place, program in enumerate(group.programs(shard, hosts)):
                 yield program._replace(place=("shards", number, place))
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless each shard can accept writes."""
         fewest = min(len(one) for one in self.shards) - 1
         if self.min_replicas_to_write > fewest:

@@ -61,7 +61,7 @@ class HostsFileSpec(StrictModel):
     """host.conf: return all lines of a name, so that a caller with `tries-next-address` can fail
     over. With `names`, set `names.resolver.multi` instead."""
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless each line points at a host that runs the named service."""
         if self.multi and design.names is not None:
             raise FieldError((*place, "multi"), "with a names block, set names.resolver.multi")

@@ -46,7 +46,7 @@ class AddressSpec(StrictModel):
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b"]])
     """The hosts that may have it. The first one has it at the beginning."""
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError for a host that the design lacks, or names twice."""
         for number, host in enumerate(self.hosts):
             here = (*place, "hosts", number)

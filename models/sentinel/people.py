@@ -145,4 +145,4 @@ def rejoin_second_master(on_call: OnCall, store: RedisStore, group: SentinelGrou
                 server.replicaof(master)
         return False
 
-    on_call.see_to(f"{REJOIN}/{store.name}", two, rejoin, name=f"rejoiner/{store.name}")
+    on_call.add_alert(f"{REJOIN}/{store.name}", two, rejoin, name=f"rejoiner/{store.name}")

@@ -113,7 +113,7 @@ class Sentinels(ManagerOf[RedisStore]):
     def fencing_gap(self) -> str:
         """Redis stops by itself only with ``min-replicas-to-write``."""
         store, needed = self.store, self.store.spec.min_replicas_to_write
-        if needed and all(len(store.in_step(master)) >= needed for master in store.accepting):
+        if needed and all(len(store.in_sync(master)) >= needed for master in store.accepting):
             return f"each master keeps enough replicas for min-replicas-to-write {needed}"
         if needed:
             return "the old master accepts writes until its replicas exceed min-replicas-max-lag"
@@ -166,7 +166,7 @@ class Sentinels(ManagerOf[RedisStore]):
         return True
 
     @property
-    def lists_all_well(self) -> bool:
+    def reports_all_healthy(self) -> bool:
         """Whether no Sentinel holds a server for down.
 
         A failover leaves such a replica with the old master, for ``failover-timeout``.
@@ -191,7 +191,7 @@ class Sentinels(ManagerOf[RedisStore]):
         return (f"{self._cli} SENTINEL FAILOVER {self.store.name}",)
 
     @property
-    def asks_for_master(self) -> str:
+    def master_query_command(self) -> str:
         """SENTINEL get-master-addr-by-name; in a shell its two lines become host and port."""
         return f"{self._cli} SENTINEL get-master-addr-by-name {self.store.name}"
 
@@ -201,7 +201,9 @@ class Sentinels(ManagerOf[RedisStore]):
         host = next(running, self.group.members[0]).process.host.name
         return f"redis-cli -h {host} -p 26379"
 
-    def look_after(self, ground: Infrastructure, on_call: OnCall | None) -> Iterator[Operator]:
+    def assign_operators(
+        self, ground: Infrastructure, on_call: OnCall | None
+    ) -> Iterator[Operator]:
         """Have somebody move them as the design says, and help where they know no way."""
         people = ground.design.operator
         if people is not None and people.move_sentinels is not None:

@@ -37,7 +37,7 @@ class SentinelSpec(StrictModel):
         ("failover-timeout", "master-reboot-down-after-period"), "ms"
     )
     short_form: ClassVar[tuple[str, ...] | None] = ("processes",)
-    worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {
+    tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "down_after_milliseconds": ("1s", "1min"),
         "failover_timeout": ("10s", "3min"),
     }
@@ -85,7 +85,7 @@ class SentinelSpec(StrictModel):
             text = f"Sentinel {process} of {name}"
             yield PlacedProgram(SENTINEL, ("processes", process), process, host, text, watches=name)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless they watch a Redis, and can agree."""
         name = place[-1]
         if name not in design.redis:

@@ -105,7 +105,7 @@ class VipManagerSpec(StrictModel):
             text = f"vip-manager {name}"
             yield PlacedProgram(VIP_MANAGER, ("hosts", number), "vip-manager", host, text)
 
-    def check_beside(self, design: DesignSpec, place: Place) -> None:
+    def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless it can follow the leader of the design's Patroni cluster."""
         if not design.patroni:
             raise FieldError(place, "vip-manager needs a patroni block, whose leader it follows")

@@ -84,7 +84,7 @@ def _group_times(order: TrialConfig, back_s: float) -> Times:
         meter = StateMeter(
             trial.world.kernel,
             "test/recovering",
-            lambda: any(member.shown_as == "recovering" for member in members),
+            lambda: any(member.display_state == "recovering" for member in members),
             initial=False,
         )
         meter.listen(lambda state, from_ns, to_ns: admitted_ns.extend([from_ns] * state))

@@ -117,7 +117,7 @@ class RedisWorld(ServerWorld):
         seen: list[Head] = []
         held = 0.0
         for server in self.servers.values():
-            head = server.holding()
+            head = server.recoverable_head()
             known = max((self.history.common(head, other) for other in seen), default=0.0)
             held += max(0.0, head.offset - known)
             seen.append(head)

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.board.rewriting import Path, Tree, edited, place_in, with_settings
 from sengu.models.base.files.errors import SpecError
-from sengu.models.base.spec.host_ranges import names_of
+from sengu.models.base.spec.host_ranges import expand_range
 from sengu.models.base.spec.quantities import read_name
 
 if TYPE_CHECKING:
@@ -76,7 +76,7 @@ def is_movable(program: PlacedProgram, design: DesignSpec) -> bool:
 
 def _hosts_in(box: str) -> list[str]:
     """Return the hosts that a box of the drawing represents."""
-    return [name for part in box.split(", ") for name in names_of(part)]
+    return [name for part in box.split(", ") for name in expand_range(part)]
 
 
 def _unused_name(stem: str, taken: Container[str]) -> str:

@@ -24,7 +24,12 @@ from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.errors import SpecError
-from sengu.models.base.spec.host_ranges import folded, in_short, is_range, names_of
+from sengu.models.base.spec.host_ranges import (
+    compress_names,
+    compress_table,
+    expand_range,
+    is_range,
+)
 from sengu.models.base.spec.shapes import Shape, known_key, step
 
 Path = tuple[str | int, ...]
@@ -190,7 +195,7 @@ def _merge(node: Any, before: Any, now: Any, shape: Shape) -> Any:
     has_range = any(
         is_range(unmask_ranges(str(item))) for item in (node if isinstance(node, list) else [node])
     )
-    wanted = [mask_ranges(item) for item in in_short(others)] if has_range else others
+    wanted = [mask_ranges(item) for item in compress_names(others)] if has_range else others
     if not isinstance(node, CommentedSeq):
         return wanted[0] if len(wanted) == 1 else _flow_style(wanted)
     # Item by item, as each may have a comment.
@@ -209,11 +214,11 @@ def _merge_mapping(
     node: CommentedMap, before: dict[str, Any], now: dict[str, Any], shape: Shape
 ) -> Any:
     for key in [item for item in node if is_range(unmask_ranges(str(item)))]:
-        names = names_of(unmask_ranges(str(key)))
+        names = expand_range(unmask_ranges(str(key)))
         if any(before.get(name) != now.get(name) for name in names):
             place, comment = [*node].index(key), node.ca.items.pop(key, None)
             del node[key]
-            each = folded({name: _short(now[name]) for name in names if name in now})
+            each = compress_table({name: _short(now[name]) for name in names if name in now})
             for offset, (name, value) in enumerate(each.items()):
                 node.insert(place + offset, mask_ranges(name), value)
             if each and comment:
@@ -254,7 +259,7 @@ def _names(value: Any) -> Iterator[str]:
         for item in value:
             yield from _names(item)
     elif isinstance(value, str):
-        yield from names_of(unmask_ranges(str(value)))
+        yield from expand_range(unmask_ranges(str(value)))
     else:
         yield ""  # a number or null, which a list of names cannot express
 

@@ -176,7 +176,7 @@ def _proposed(design: DesignSpec) -> Iterator[Advice]:
             )  # fmt: skip
     for system in SYSTEMS:
         for path, _, block in groups_of(design, system) if system.name not in _KNOWN else ():
-            for name, (least, _) in block.worth_choosing.items():
+            for name, (least, _) in block.tunable.items():
                 yield Advice(
                     name, system.singular, format_duration(getattr(block, name)), least,
                     "a server counts as gone only after that time",

@@ -1,6 +1,6 @@
 """Runbook steps: commands, conditions to wait for, and the predicted user impact.
 
-The commands at a data store are those that were typed in the simulated round: see ``does`` in
+The commands at a data store are those that were typed in the simulated round: see ``execute`` in
 ``models/base/stores/runbook.py``.
 """
 

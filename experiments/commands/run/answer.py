@@ -49,7 +49,7 @@ from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.execution import Execution, end_study
 from sengu.experiments.study.result import StudyResult, provenance_of
 from sengu.experiments.study.storage import failed_in, read_document, require_complete, stopping_in
-from sengu.models.base.spec.remarks import level_of_user
+from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
@@ -154,7 +154,7 @@ class Results(Answer):
             more_than = read_duration("amount", amount, least_ns=0) / NS_PER_S
         periods = self._by(per)
         if column == DOWNTIME.column and downtime_column(periods) != column:
-            warnings.warn(NOT_STORED, stacklevel=level_of_user())
+            warnings.warn(NOT_STORED, stacklevel=user_stacklevel())
             column = downtime_column(periods)
         return chances(periods, column, more_than, per)
 

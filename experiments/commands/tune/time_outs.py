@@ -1,6 +1,6 @@
 """The time-outs of a design that are worth choosing, and the values to try of each.
 
-Each system's ``spec.py`` names them (``worth_choosing``, and ``worth_choosing_beside`` for those of
+Each system's ``spec.py`` names them (``tunable``, and ``worth_choosing_beside`` for those of
 another block that it waits for), so nothing here names a system. The same option of several blocks
 is one choice: people give all sections of a HAProxy one ``inter``.
 """
@@ -52,14 +52,14 @@ def time_outs_of(design: DesignSpec) -> list[TimeOut]:
     found: dict[tuple[str, str], list[tuple[tuple[str, ...], str]]] = {}
     tried: dict[tuple[str, str], tuple[str, ...]] = {}
     for path, block in blocks_in(design):
-        own = type(block).worth_choosing.items()
+        own = type(block).tunable.items()
         choices = [((*path, file_key(name)), getattr(block, name), ends) for name, ends in own]
         if hasattr(block, "worth_choosing_beside"):
             choices += block.worth_choosing_beside(design, path[-1])
         for one, value, ends in choices:
             place = one[0], one[-1]
             found.setdefault(place, []).append((one, _text(value, ends)))
-            tried[place] = block.only_tried.get(one[-1]) or steps_between(*ends)
+            tried[place] = block.tunable_values.get(one[-1]) or steps_between(*ends)
     return [
         TimeOut(
             system,

@@ -192,7 +192,7 @@ def _process_states(world: World, lanes: Sequence[Lane]) -> Iterator[tuple[str, 
 def _server_state(store: Store, server: Server) -> ProcessState:
     if server in store.accepting:
         return ProcessState(MASTER, "doubled" if len(store.accepting) > 1 else "leading")
-    word = server.shown_as
+    word = server.display_state
     look = STATES[store.lane].get(word, "nominal")
     if look == "leading" and not server.accepts_writes:
         return ProcessState("no writes", "alarmed")
@@ -205,7 +205,7 @@ def _server_state(store: Store, server: Server) -> ProcessState:
 def _replication(world: World, store: Store) -> Iterator[Pair]:
     for source in store.servers.values():
         if source.process.running and source.is_master:
-            for target in store.in_step(source):
+            for target in store.in_sync(source):
                 hosts = source.process.host.name, target.process.host.name
                 # A server notices a dead link only after a timeout; no data flows meanwhile.
                 if target.process.running and world.network.route(*hosts).open:

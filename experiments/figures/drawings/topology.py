@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.application.system import APPLICATION
-from sengu.models.base.spec.host_ranges import together
+from sengu.models.base.spec.host_ranges import format_host_range
 from sengu.models.base.system import PlacedProgram
 from sengu.sim.clock import format_duration
 
@@ -105,7 +105,7 @@ def _boxes(
         identical.setdefault(key, []).append(name)
     for hosts in identical.values():
         if len(hosts) >= MIN_MERGED_HOSTS:
-            yield together(hosts), hosts
+            yield format_host_range(hosts), hosts
         else:
             yield from ((host, [host]) for host in hosts)
 

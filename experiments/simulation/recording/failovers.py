@@ -121,7 +121,7 @@ class _StoreFailovers:
         self._limit_ns = _GRACE_NS + manager.detection_ns
         path = f"meter/{store.name}"
         self._patience = Alarm(kernel, f"{path}/missed")
-        store.when_roles_change(self._role_changed)
+        store.on_role_change(self._role_changed)
         self._masters = store.masters
         Watch(kernel, f"{path}/nobody", self._unserved, self._nobody, initial=False)
         Watch(kernel, f"{path}/too-long", lambda: self._patience.due, self._too_long, initial=False)

@@ -14,7 +14,7 @@ from sengu.experiments.simulation.world.world import World
 from sengu.models.application.application import Application
 from sengu.models.base.hosts.ground import PUBLIC
 from sengu.models.base.hosts.host import Host
-from sengu.models.base.spec.host_ranges import by_number
+from sengu.models.base.spec.host_ranges import natural_key
 from sengu.models.base.system import Lane
 from sengu.models.names.names import Names
 from sengu.models.script.script import Script
@@ -57,7 +57,7 @@ def lower_lanes(world: World) -> list[Lane]:
     instances = [
         instance
         for group in world.applications.values()
-        for instance in sorted(group, key=lambda instance: by_number(instance.process.path))
+        for instance in sorted(group, key=lambda instance: natural_key(instance.process.path))
     ]
     if world.names is not None and (host := names_host(world)):
         lanes.append(Lane(NAMES_PREFIX + host, "names", _names_reader(world.names, host)))

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.states import STATES
-from sengu.models.base.spec.host_ranges import together
+from sengu.models.base.spec.host_ranges import format_host_range
 from sengu.models.base.system import CALM
 from sengu.sim.clock import NS_PER_S
 
@@ -119,7 +119,7 @@ def with_shared_lanes(
     for name, instances in applications.items():
         for group in _group_equal([instance.process.path for instance in instances], rows, labels):
             if len(group) >= MIN_MERGED:
-                hosts = together(lane.partition("@")[2] for lane in group)
+                hosts = format_host_range(lane.partition("@")[2] for lane in group)
                 shared |= dict.fromkeys(group, f"{name} on {hosts}")
     merged: dict[str, list[Row]] = {}
     for lane, lane_rows in rows.items():

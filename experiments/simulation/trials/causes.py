@@ -226,7 +226,7 @@ class CauseRecorder:
     def _is_unreplicated(self) -> bool:
         """Whether an original master accepts writes while no replica receives them."""
         return any(
-            store.first_master in store.accepting and not store.in_step(store.first_master)
+            store.first_master in store.accepting and not store.in_sync(store.first_master)
             for store in self._world.stores.values()
             if len(store.servers) > 1
         )

@@ -88,9 +88,9 @@ def _store_harm(trial: Trial, manager: Manager) -> Harm:
             server for server in running if server.is_master and not manager.superseded(server)
         ]
     survivors = masters or store.spares
-    stranded = rivals or (store.left_on(survivors) if survivors else {})
+    stranded = rivals or (store.stranded_writes(survivors) if survivors else {})
     surviving = (max(rivals.values()), min(rivals.values())) if rivals else (0.0, 0.0)
-    counted = store.lost_once_left or not (store.accepting or masters)
+    counted = store.lost_when_master_lacks or not (store.accepting or masters)
     least, most = (
         store.lost + (0.0 if counted else sum(stranded.values()) - count) for count in surviving
     )
@@ -121,7 +121,7 @@ def _store_harm(trial: Trial, manager: Manager) -> Harm:
 def _divergent_writes(store: Store) -> dict[str, float]:
     """Return the writes that only one master has, for each current or former master."""
     exclusive = {
-        server.address: store.has_alone(
+        server.address: store.writes_only_on(
             server, [other for other in store.servers.values() if other is not server]
         )
         for server in store.servers.values()

@@ -111,7 +111,7 @@ def _connect_store(
         for number, connection in enumerate(connections):
             process, network, place = instance.process, ground.network, (number, len(connections))
             pool = Pool(ground.kernel, process, store.name, pool_spec, network, resolve, place)
-            pool.held_ns, pool.alike = store.held_ns, store.alike
+            pool.held_ns, pool.alike = store.held_ns, store.co_writers
             pool.settle(*connection)
             if pool_spec.reads is not None and not number:
                 pool.reads = _connect_reads(ground, instance, store, spec, directory)

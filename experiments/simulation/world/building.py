@@ -29,9 +29,9 @@ from sengu.models.assembly.design.links import declared_links
 from sengu.models.assembly.faults.targets import LeaderAlias, PodOperations, Targets
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.hosts.ground import PUBLIC, Infrastructure
-from sengu.models.base.people.on_call import ABOUT_THE_MASTER
+from sengu.models.base.people.on_call import FAILOVER_JOBS
 from sengu.models.base.stores.failover import Manager, ManagerOf
-from sengu.models.base.stores.fronts import BuildContext, WrittenAddress
+from sengu.models.base.stores.fronts import BuildContext, StaticAddress
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.base.stores.store import Clusters, Store
 from sengu.models.consul.cluster import ConsulCluster
@@ -157,7 +157,7 @@ def _build_directory(ground: Infrastructure, context: BuildContext) -> Directory
     """Start the name service, proxies and virtual IPs, and return the directory of them."""
     names = _build_names(ground, context.clusters.get("consul"))
     stores = sorted(context.stores.items())
-    written = {name: WrittenAddress(ground.kernel, store) for name, store in stores}
+    written = {name: StaticAddress(ground.kernel, store) for name, store in stores}
     if (manual := ground.design.hosts_file) is not None:
         hosts = ground.design.hosts
         names = names or build_local_resolvers(
@@ -275,7 +275,7 @@ def _build_crews(
         return Crew(kernel, path, people.crew, people.acknowledge, fix, trace, fix_of)
 
     fix_of = {cause: fault.fix for cause, fault in profile.faults.items() if fault.fix is not None}
-    decisions = dict.fromkeys(ABOUT_THE_MASTER, people.manual_failover)
+    decisions = dict.fromkeys(FAILOVER_JOBS, people.manual_failover)
     return crew("crew", people.fix, fix_of), crew("on-call", people.restart, decisions)
 
 

@@ -13,7 +13,7 @@ from sengu.models.base.hosts.ground import PUBLIC
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
-from sengu.models.base.spec.commands import Command, ServerCalled, called
+from sengu.models.base.spec.commands import Command, ServerTarget, parse_command
 from sengu.models.base.stores.fronts import Addresses, Front
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.script.address import MovedAddress
@@ -83,7 +83,7 @@ class Callees:
                 f"{via} about {target}", command_line, self._find(via).host, None, *relayed
             )
         callee = self._find(host if target == LOCALHOST else target)
-        command, arguments = called(command_line, (*callee.table, CONNECT), target)
+        command, arguments = parse_command(command_line, (*callee.table, CONNECT), target)
         process = None if command is CONNECT else callee.process
         answer = partial(callee.answer, command, arguments)
         work_ns = command.takes_ns(callee.subject)
@@ -149,7 +149,7 @@ def _servers(world: World, runbooks: Mapping[str, Runbook]) -> Iterator[tuple[st
                         server.process.host,
                         server.process,
                         kind.commands,
-                        ServerCalled(server, runbooks[name]),
+                        ServerTarget(server, runbooks[name]),
                         partial(getattr, server, "listening"),
                         partial(_check_login, server),
                     ),

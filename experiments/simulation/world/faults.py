@@ -12,7 +12,7 @@ from sengu.models.assembly.faults.kinds import FAULT_KINDS, effect_of, target_ho
 from sengu.models.assembly.faults.targets import Targets
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.hosts.process import Process
-from sengu.models.base.spec.blocks import shortest_time_out_ns
+from sengu.models.base.spec.blocks import shortest_timeout_ns
 from sengu.models.base.system import System
 from sengu.sim.distributions import Distribution
 from sengu.sim.fault_sources import FaultSource, OccasionalSource, source_path
@@ -93,7 +93,7 @@ def _min_effective_ns(spec: FaultSpec, design: DesignSpec) -> int:
     """Return the shortest duration at which a fault can have any effect, ns."""
     if spec.felt_from is None or design.scripts:
         return 0
-    return min(spec.felt_from, shortest_time_out_ns(design) or spec.felt_from)
+    return min(spec.felt_from, shortest_timeout_ns(design) or spec.felt_from)
 
 
 def repeat_faults(

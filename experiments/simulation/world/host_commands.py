@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.spec.commands import Command
-from sengu.models.base.stores.fronts import WrittenAddress
+from sengu.models.base.stores.fronts import StaticAddress
 from sengu.models.base.stores.store import Store
 from sengu.models.consul.dns import DnsAnswer
 from sengu.models.script.address import MovedAddress
@@ -24,7 +24,7 @@ class HostContext(NamedTuple):
     host: Host
     processes: Mapping[str, Process]
     stores: Mapping[str, Store]
-    written: Mapping[str, WrittenAddress]
+    written: Mapping[str, StaticAddress]
     dig: Callable[[str], DnsAnswer] | None
     addresses: Mapping[str, MovedAddress]
 

@@ -19,8 +19,8 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import Address, End
 from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Relay, Server
-from sengu.models.base.stores.fronts import Addresses, BuildContext, VirtualAddress, WrittenAddress
-from sengu.models.base.stores.leading_proxies import LeadingProxies, LeadingProxy
+from sengu.models.base.stores.fronts import Addresses, BuildContext, StaticAddress, VirtualAddress
+from sengu.models.base.stores.leading_proxies import RoutingProxies, RoutingProxy
 from sengu.models.base.stores.store import Store
 from sengu.models.endpoint.endpoints import Endpoints
 from sengu.models.haproxy.proxies import Proxies, connects_through, passed_on
@@ -53,7 +53,7 @@ class Directory:
         ground: Infrastructure,
         context: BuildContext,
         names: Names | None,
-        written: Mapping[str, WrittenAddress],
+        written: Mapping[str, StaticAddress],
     ) -> None:
         self.design = ground.design
         self.network = ground.network
@@ -80,14 +80,14 @@ class Directory:
 
     def _routing_proxy(
         self, store: Store, use: StoreUseSpec, process: Process
-    ) -> LeadingProxy | None:
+    ) -> RoutingProxy | None:
         """Return the MySQL Router or ProxySQL through which an instance connects, if any."""
         block = {"router": "mysql_router", "proxysql": "proxysql"}.get(use.resolver)
         if block is None:
             return None
         proxies = self.fronts[block]
-        assert isinstance(proxies, LeadingProxies)
-        proxy: LeadingProxy = proxies.near(store.name, process.host.name)
+        assert isinstance(proxies, RoutingProxies)
+        proxy: RoutingProxy = proxies.near(store.name, process.host.name)
         return proxy
 
     def name_of(self, target: str, resolver: str, lookup: str | None) -> str:
@@ -277,7 +277,7 @@ class Directory:
         if proxy := self._routing_proxy(store, use, process):
             return [(store.servers[name], proxy.lines[name], None) for name in proxy.leads_to]
         relay, address = self._initial_route(store, use, process)
-        if use.haproxy is None or len(store.alike(store.first_master)) == 1:
+        if use.haproxy is None or len(store.co_writers(store.first_master)) == 1:
             return [(store.first_master, relay, address)]
         lines = self.proxies.near(use.haproxy, process.host.name).used
         return [(store.servers[line.address], line, address) for line in lines]
@@ -363,7 +363,7 @@ def _reachable_masters(store: Store, client: End) -> tuple[Server, ...]:
     """Return the masters. Of several that replicate the same writes, take the first reachable."""
     masters: list[Server] = []
     for master in store.accepting:
-        peers = store.alike(master)
+        peers = store.co_writers(master)
         masters.append(next((peer for peer in peers if client.hears(peer.process)), master))
     return tuple(masters)
 

@@ -17,7 +17,7 @@ from sengu.models.base.people.on_call import (
     settle_two_masters,
     start_dead_programs,
 )
-from sengu.models.base.people.operator import UNSAID, Operator, RestoreSpec
+from sengu.models.base.people.operator import DEFAULT_OPERATOR, Operator, RestoreSpec
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.vip_manager.addresses import find_stale_daemons
 from sengu.sim.distributions import Fixed
@@ -46,7 +46,7 @@ class Restorer:
         self.busy = False
         nothing: tuple[str, ...] = ()
         path = f"{operator.path}/astray"
-        Watch(operator.kernel, path, runbook.astray, self._on_change, initial=nothing)
+        Watch(operator.kernel, path, runbook.misconfigured, self._on_change, initial=nothing)
 
     def _on_change(self, broken: tuple[str, ...]) -> None:
         if not broken:
@@ -61,12 +61,12 @@ class Restorer:
 
     def _restore(self) -> bool:
         self.busy = False
-        broken = self.runbook.astray()
+        broken = self.runbook.misconfigured()
         can_restore = bool(broken) and bool(self.runbook.store.accepting)
         if can_restore:
             self.operator.record("restores", what=" ".join(broken))
-            self.runbook.put_right()
-        if self.runbook.astray():
+            self.runbook.reconfigure()
+        if self.runbook.misconfigured():
             self._schedule()
         return can_restore
 
@@ -75,7 +75,7 @@ def start_operators(
     world: World, ground: Infrastructure, runbooks: dict[str, Runbook], crew: Crew | None
 ) -> None:
     """Start the operators of the design. ``crew`` is the on-call crew of the profile."""
-    spec = ground.design.operator or (UNSAID if crew is not None else None)
+    spec = ground.design.operator or (DEFAULT_OPERATOR if crew is not None else None)
     if spec is None:
         return
     on_call = None
@@ -86,7 +86,7 @@ def start_operators(
             on_call, _sorted_processes(world), partial(_is_user_visible, world.service)
         )
     for _, runbook in sorted(runbooks.items()):
-        world.operators.extend(runbook.manager.look_after(ground, on_call))
+        world.operators.extend(runbook.manager.assign_operators(ground, on_call))
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
             written = world.directory.written[name]

@@ -176,7 +176,7 @@ class OutageStage(Entity):
             return "false-alarm" if is_false_alarm else self.service.managers[store.name].awaits
         # Exactly one: with two masters the class would be split-brain, not down.
         (master,) = store.accepting
-        masters, host = store.alike(master), pool.process.host.name
+        masters, host = store.co_writers(master), pool.process.host.name
         if not any(self._is_reachable(host, server) for server in masters):
             return "path"
         if pool.server is None and all(server.refuses_logins for server in masters):

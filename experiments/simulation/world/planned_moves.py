@@ -99,7 +99,7 @@ class ManualAddressMoves:
             yield
         new = by_host.get(servers.accepting[0].process.host.name, new)
         self._move(store, new)
-        runbook.does(lambda: None, _AWAIT_ADDRESS.format(new.host))
+        runbook.execute(lambda: None, _AWAIT_ADDRESS.format(new.host))
         undo = (_systemctl(previous, "start"), _systemctl(new, "stop"))
         runbook.undoes = "; ".join((runbook.undoes, *undo)).removeprefix("; ")
         while not new.holds:
@@ -108,7 +108,7 @@ class ManualAddressMoves:
             if other.spec.nopreempt or other.priority <= new.priority:
                 self._start(other)
         boots = [_systemctl(other, "disable") for other in new.others if other in self._stopped]
-        runbook.does(lambda: None, *boots, *[_systemctl(new, "enable")] * was_stopped)
+        runbook.execute(lambda: None, *boots, *[_systemctl(new, "enable")] * was_stopped)
 
     def _move(self, store: str, new: VrrpInstance) -> None:
         """Stop every instance that holds the address or outranks ``new``."""
@@ -141,13 +141,15 @@ class ManualAddressMoves:
             store,
             partial(board.end, board.begin(self.cause, "down", path, effect)),
         )
-        self.world.runbooks[store].does(lambda: None, _systemctl(instance, "stop"))
+        self.world.runbooks[store].execute(lambda: None, _systemctl(instance, "stop"))
 
     def _start(self, instance: VrrpInstance) -> None:
         if instance in self._stopped:
             store, end_fault = self._stopped.pop(instance)
             end_fault()
-            self.world.runbooks[store].does(instance.process.start, _systemctl(instance, "start"))
+            self.world.runbooks[store].execute(
+                instance.process.start, _systemctl(instance, "start")
+            )
 
 
 def _systemctl(instance: VrrpInstance, verb: str) -> str:

@@ -273,7 +273,7 @@ class Round:
     def _wait(self, target: str) -> _Activity:
         """Wait until the next step may start, and add the commands typed meanwhile to the step."""
         yield from self._poll(target)
-        typed = (runbook.typed_since() for _, runbook in sorted(self.world.runbooks.items()))
+        typed = (runbook.take_commands() for _, runbook in sorted(self.world.runbooks.items()))
         step = self.steps[-1]
         self.steps[-1] = step._replace(typed=(*step.typed, *itertools.chain(*typed)))
 
@@ -294,8 +294,8 @@ class Round:
 
     def _repair_replicas(self) -> None:
         for _, runbook in sorted(self.world.runbooks.items()):
-            if runbook.astray() and runbook.store.accepting:
-                runbook.put_right()
+            if runbook.misconfigured() and runbook.store.accepting:
+                runbook.reconfigure()
 
     def _may_continue(self, target: str) -> bool:
         if self.manner.waits == "answers":
@@ -333,9 +333,9 @@ class Round:
         if len(store.accepting) != 1 or self.world.runbooks[store.name].planned:
             return False
         (master,) = store.accepting
-        if not self.world.managers[store.name].lists_all_well:
+        if not self.world.managers[store.name].reports_all_healthy:
             return False
-        return len({replica.address for replica in store.in_step(master)}) == len(store.servers) - 1
+        return len({replica.address for replica in store.in_sync(master)}) == len(store.servers) - 1
 
     def _is_all_served(self) -> bool:
         """Return whether each client can write, and would reconnect to the same server."""

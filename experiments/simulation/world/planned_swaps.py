@@ -240,7 +240,7 @@ class Switchovers(Swaps):
 
     def _relieve(self, new: Server | None) -> None:
         if new is not None and self.left is not None:
-            self.runbook.relieve(self.left, new)
+            self.runbook.demote_now(self.left, new)
 
     def hand_over(self, *, fenced: bool) -> None:
         """Switch over if a replica is in sync. If ``fenced``, stop writes first."""
@@ -293,9 +293,9 @@ class Switchovers(Swaps):
             return
         host = old_master.process.host.name
         relays = {
-            relay.process.path: f"{relay.state_command}   # until {host} {relay.when_left}"
+            relay.process.path: f"{relay.state_command}   # until {host} {relay.removed_label}"
             for pool in self.pools
             for relay in pool.resolution.relays
         }
-        self.runbook.does(lambda: None, *(relays[path] for path in sorted(relays)))
+        self.runbook.execute(lambda: None, *(relays[path] for path in sorted(relays)))
         self.runbook.drop_clients(old_master)

@@ -103,7 +103,7 @@ def _is_last_spare_replica(world: World, pod: str, runbook: Runbook) -> bool:
 def _switch_over(runbook: Runbook, pod: str, *, fenced: bool) -> None:
     """Ask the manager to move the master away from the pod, if that is possible now."""
     manager = runbook.manager
-    replica = next(filter(manager.accepts, runbook.in_step()), None)
+    replica = next(filter(manager.accepts, runbook.in_sync()), None)
     if _master_hosts(runbook) != [pod] or replica is None or manager.at_work:
         return
     if manager.hand_over(replica) and fenced:
@@ -154,7 +154,7 @@ class RollingUpdate:
             return _master_hosts(runbook) not in ([], [host.name]) and not runbook.manager.at_work
 
         def is_ready() -> bool:
-            follows = server in runbook.in_step() and runbook.manager.accepts(server)
+            follows = server in runbook.in_sync() and runbook.manager.accepts(server)
             return follows or server in runbook.store.accepting
 
         is_replicated_master = server.is_master and len(runbook.store.servers) > 1

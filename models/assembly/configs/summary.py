@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.models.assembly.configs.programs import MANAGERS, PROGRAMS
 from sengu.models.base.files.groups import Group
 from sengu.models.base.files.sourced import ASSUMED, describe_reading
-from sengu.models.base.spec.host_ranges import MANY, by_number, in_short
+from sengu.models.base.spec.host_ranges import MIN_RANGE_HOSTS, compress_names, natural_key
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.draft import Draft
@@ -145,7 +145,7 @@ class Summary:
             more = ["..."] * (len(files) > _MOST_FILES)
             facts = (_layout(group), self._version(group), *files[:_MOST_FILES], *more)
             details = ", ".join(filter(None, facts))
-            hosts = sorted(group.known, key=by_number) if name == "Redis Cluster" else group.known
+            hosts = sorted(group.known, key=natural_key) if name == "Redis Cluster" else group.known
             line = f"{name} on {_listed(hosts)}" + f" ({details})" * bool(details)
             lines += [line] * bool(group.known)
         return lines
@@ -214,4 +214,4 @@ def _sources(group: Group) -> list[str]:
 
 
 def _listed(hosts: Sequence[str]) -> str:
-    return ", ".join(in_short([*dict.fromkeys(hosts)], min_length=MANY))
+    return ", ".join(compress_names([*dict.fromkeys(hosts)], min_length=MIN_RANGE_HOSTS))

@@ -23,8 +23,8 @@ def check_design(design: DesignSpec) -> None:
     _hosts_are_known(design)
     _require_distinct_names(design)
     for place, _, block in design.blocks():
-        if hasattr(block, "check_beside"):
-            block.check_beside(design, place)
+        if hasattr(block, "check_references"):
+            block.check_references(design, place)
     _people_fit(design)
     _times_are_possible(design)
 

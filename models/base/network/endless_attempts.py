@@ -17,7 +17,7 @@ from sengu.sim.streams import Stream
 _MAX_SIMULATED: Final = 30
 
 
-class EndlessAttempts:
+class RetrySkipper:
     """A program's retry loop; ``read_state`` returns the observable state that it depends on."""
 
     def __init__(self, kernel: Kernel, draws: Stream, read_state: Callable[[], Hashable]) -> None:
@@ -41,7 +41,7 @@ class EndlessAttempts:
             return 0
         return elapsed_ns // 10
 
-    def pass_over(self) -> Work[bool]:
+    def skip_failures(self) -> Work[bool]:
         """Count a failure and wait while retries would fail too. Return whether it waited."""
         wait_ns = self.count()
         if not wait_ns:

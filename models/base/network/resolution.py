@@ -39,7 +39,7 @@ class Resolution(NamedTuple):
     proxy: Process | None = None
     silent_first: int = 0
 
-    def reaches_as(self, later: Resolution) -> bool:
+    def same_destination(self, later: Resolution) -> bool:
         """Return whether packets sent to this destination also reach that of ``later``."""
         if self.relays:
             return self.relays == later.relays
@@ -50,7 +50,7 @@ class Resolution(NamedTuple):
         return not set(self.servers).isdisjoint(later.servers)
 
 
-def led_on(
+def via_proxy(
     proxy: Process, client: End, connect_timeout_ns: int, find: Callable[[], Resolution]
 ) -> Callable[[], Resolution]:
     """Return a lookup function for a client of a proxy; ``find`` resolves the proxy's backend."""

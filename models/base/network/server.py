@@ -81,7 +81,7 @@ class Server(Entity):
         raise NotImplementedError
 
     @property
-    def shown_as(self) -> str:
+    def display_state(self) -> str:
         """Its timeline label while it runs: its role, or the reason why it has none."""
         raise NotImplementedError
 
@@ -127,7 +127,7 @@ class Relay(Entity):
         closed: how often the proxy has closed all these connections.
     """
 
-    when_left: ClassVar[str] = "is DOWN"
+    removed_label: ClassVar[str] = "is DOWN"
     process: Final[Process]
     state_command: Final[str]
     refusal_ns: Final[int]

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.people.operator import Operator, OperatorSpec
-from sengu.models.base.stores.fronts import WrittenAddress
+from sengu.models.base.stores.fronts import StaticAddress
 from sengu.models.base.stores.runbook import Runbook
 from sengu.sim.clock import to_seconds
 from sengu.sim.distributions import Fixed
@@ -24,7 +24,7 @@ PROMOTE: Final = "promote"
 TWO_MASTERS: Final = "two-masters"
 REJOIN: Final = "rejoin"
 
-ABOUT_THE_MASTER: Final = (PROMOTE, TWO_MASTERS, REJOIN)
+FAILOVER_JOBS: Final = (PROMOTE, TWO_MASTERS, REJOIN)
 """The kinds of job that change the master. Each takes as long as a manual failover."""
 
 
@@ -36,7 +36,7 @@ class OnCall(NamedTuple):
     trace: Trace
     board: FaultBoard
 
-    def see_to(
+    def add_alert(
         self,
         job: str,
         is_firing: Callable[[], object],
@@ -147,7 +147,7 @@ def promote_by_hand(on_call: OnCall, runbook: Runbook) -> None:
         # The promoted server may turn out not to work.
         return needs_promotion()
 
-    on_call.see_to(f"{PROMOTE}/{store.name}", needs_promotion, promote, verify_first=False)
+    on_call.add_alert(f"{PROMOTE}/{store.name}", needs_promotion, promote, verify_first=False)
 
 
 def settle_two_masters(on_call: OnCall, runbook: Runbook) -> None:
@@ -162,12 +162,12 @@ def settle_two_masters(on_call: OnCall, runbook: Runbook) -> None:
 
     def resolve(operator: Operator) -> bool:
         if has_two_masters():
-            operator.record("puts-right", what=" ".join(runbook.astray()))
-            runbook.put_right()
+            operator.record("puts-right", what=" ".join(runbook.misconfigured()))
+            runbook.reconfigure()
             return True  # One of the masters may have been unreachable.
         return False
 
-    on_call.see_to(f"{TWO_MASTERS}/{store.name}", has_two_masters, resolve)
+    on_call.add_alert(f"{TWO_MASTERS}/{store.name}", has_two_masters, resolve)
 
 
 def start_dead_programs(
@@ -189,14 +189,14 @@ def start_dead_programs(
                 program.start()
         return False
 
-    on_call.see_to("dead-programs", has_dead_program, start)
+    on_call.add_alert("dead-programs", has_dead_program, start)
 
 
 def reconnect_clients(
     on_call: OnCall,
     pools: tuple[Pool, ...],
     runbook: Runbook,
-    written: WrittenAddress,
+    written: StaticAddress,
     misled: Callable[[], Iterable[Process]],
 ) -> None:
     """Add an alert for clients of a store that keep failing, whatever the cause.
@@ -215,7 +215,7 @@ def reconnect_clients(
     def reconnect(operator: Operator) -> bool:
         if not is_failing():
             return False
-        runbook.make_serve()
+        runbook.restore_service()
         if len(store.accepting) == 1 and written.server not in store.accepting:
             written.correct(*store.accepting)
             operator.record("corrects-settings", store=store.name, server=written.server.address)
@@ -229,7 +229,7 @@ def reconnect_clients(
                 pool.disconnect("operator")
         return True  # This may not have helped, for example during a partition.
 
-    on_call.see_to(f"stuck/{store.name}", is_failing, reconnect, name=f"clients/{store.name}")
+    on_call.add_alert(f"stuck/{store.name}", is_failing, reconnect, name=f"clients/{store.name}")
 
 
 def _is_stuck(pool: Pool, runbook: Runbook) -> bool:
@@ -238,4 +238,4 @@ def _is_stuck(pool: Pool, runbook: Runbook) -> bool:
         return False
     if pool.server is not None and pool.server.process.running:
         return True
-    return bool(runbook.store.accepting) and runbook.misnamed()
+    return bool(runbook.store.accepting) and runbook.is_name_stale()

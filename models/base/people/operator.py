@@ -95,7 +95,7 @@ class OperatorSpec(StrictModel):
     """Switch over between master and replica at regular intervals."""
 
 
-UNSAID: Final = OperatorSpec(restore_redundancy=RestoreSpec(after=Fixed(3600.0)))
+DEFAULT_OPERATOR: Final = OperatorSpec(restore_redundancy=RestoreSpec(after=Fixed(3600.0)))
 """The settings for a design without an `operator` block."""
 
 

@@ -9,7 +9,7 @@ NETWORK: Final = {"within-site": "0.25ms", "between-sites": "5ms"}
 RATE: Final = "50/s"
 TIMEOUTS: Final = {"connect-timeout": "1s", "read-timeout": "1s", "retry-interval": "1s"}
 
-STARTED_AGAIN: Final = "100ms"
+RESTART_DELAY: Final = "100ms"
 """The restart delay of Debian's units for Redis, HAProxy and Patroni. They set ``Restart=always``
 or ``on-failure`` without ``RestartSec``, which defaults to 100 ms (systemd.service(5)).
 """

@@ -27,8 +27,8 @@ from sengu.models.base.spec.quantities import (
     check_positive,
     file_key,
     rate_reader,
+    read_distribution,
     read_duration,
-    read_law,
     read_name,
     read_probability,
     read_yes_no,
@@ -83,12 +83,12 @@ class StrictModel(BaseModel):
     """
     in_place_of: ClassVar[Mapping[str, tuple[str, ...]]] = {}
     """For each key, the alternative keys that are dropped when it is overridden."""
-    worth_choosing: ClassVar[Mapping[str, tuple[str, str]]] = {}
+    tunable: ClassVar[Mapping[str, tuple[str, str]]] = {}
     """The timeouts that `sengu tune` optimises, each with the minimum and maximum to try.
 
     A combination is feasible if the validators accept it without a warning.
     """
-    only_tried: ClassVar[Mapping[str, tuple[str, ...]]] = {}
+    tunable_values: ClassVar[Mapping[str, tuple[str, ...]]] = {}
     """The only values worth trying, for tunable fields whose other values are equivalent to them.
     """
     safeguards: ClassVar[tuple[Mapping[str, str], ...]] = ()
@@ -164,7 +164,7 @@ Name = Annotated[str, BeforeValidator(read_name), _text_schema("name", NAME_PATT
 
 DistributionField = Annotated[
     Distribution,
-    PlainValidator(read_law),
+    PlainValidator(read_distribution),
     # repr() is exact, unlike distribution_to_text. Resolved specs are compared as text.
     PlainSerializer(repr, return_type=str, when_used="json"),
     WithJsonSchema(

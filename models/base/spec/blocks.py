@@ -1,4 +1,4 @@
-"""Traversal of a design's blocks, and helpers for checks across blocks (``check_beside``)."""
+"""Traversal of a design's blocks, and helpers for checks across blocks (``check_references``)."""
 
 from __future__ import annotations
 
@@ -30,12 +30,12 @@ def blocks_in(
 
 
 @cache_per_design
-def shortest_time_out_ns(design: StrictModel) -> int | None:
+def shortest_timeout_ns(design: StrictModel) -> int | None:
     """Return the shortest timeout of a design in ns, or None if it has none."""
-    return min(time_outs_ns(design), default=None)
+    return min(design_timeouts_ns(design), default=None)
 
 
-def time_outs_ns(design: StrictModel) -> list[int]:
+def design_timeouts_ns(design: StrictModel) -> list[int]:
     """Return the distinct timeouts of a design in ascending order, in ns.
 
     A timeout is a field with "timeout" in its name, or a duration that `sengu tune` optimises.
@@ -44,8 +44,7 @@ def time_outs_ns(design: StrictModel) -> list[int]:
         getattr(block, field)
         for _, block in blocks_in(design)
         for field in type(block).model_fields
-        if "timeout" in field.split("_")
-        or not block.worth_choosing.get(field, ("0",))[0].isdecimal()
+        if "timeout" in field.split("_") or not block.tunable.get(field, ("0",))[0].isdecimal()
     )
     # Skip unlimited timeouts, which are usually written as 0.
     return sorted({value for value in values if isinstance(value, int) and value > 0})
@@ -63,23 +62,23 @@ def require_server(host: str, hosts: Iterable[str], place: Place) -> None:
         raise FieldError(place, message)
 
 
-def require_once(hosts: Sequence[str], place: Place) -> None:
+def require_distinct_hosts(hosts: Sequence[str], place: Place) -> None:
     """Raise FieldError if the servers of a data store share a host."""
     if len(set(hosts)) < len(hosts):
         raise FieldError(place, "a host is named twice")
 
 
-def require_alone(program: str, blocks: Mapping[str, Any], place: Place) -> None:
+def require_one_per_host(program: str, blocks: Mapping[str, Any], place: Place) -> None:
     """Raise FieldError if a host of the block at ``place`` already runs such a program."""
     name, hosts = str(place[-1]), {key: block.hosts for key, block in blocks.items()}
     for number, host in enumerate(hosts[name]):
-        if other := had_before(host, number, name, hosts):
+        if other := earlier_block_on(host, number, name, hosts):
             raise FieldError(
                 (*place, "hosts", number), f"'{host}' has the {program} '{other}' already"
             )
 
 
-def had_before(host: str, number: int, name: str, blocks: Mapping[str, Sequence[str]]) -> str:
+def earlier_block_on(host: str, number: int, name: str, blocks: Mapping[str, Sequence[str]]) -> str:
     """Return the name of an earlier block that already uses ``host``, or an empty string.
 
     ``blocks`` maps each block to its hosts. ``host`` is at index ``number`` in the block ``name``,

@@ -31,7 +31,7 @@ class Command(NamedTuple):
     takes_ns: Callable[[Any], int] = lambda target: 0
 
 
-class ServerCalled(NamedTuple, Generic[S, R]):
+class ServerTarget(NamedTuple, Generic[S, R]):
     """The server that a command is sent to, and the runbook that can change its role."""
 
     server: S
@@ -44,19 +44,19 @@ class ServerCalled(NamedTuple, Generic[S, R]):
         return server
 
 
-class Called(NamedTuple):
+class ParsedCommand(NamedTuple):
     """A parsed command with its arguments."""
 
     command: Command
     given: tuple[str, ...]
 
 
-def called(text: str, table: Sequence[Command], program: str) -> Called:
+def parse_command(text: str, table: Sequence[Command], program: str) -> ParsedCommand:
     """Parse a command. Raises ValueError, with the known commands, if it is not in ``table``."""
     typed = " ".join(text.split()).rstrip("; ")
     for command in table:
         if match := _pattern(command.words).fullmatch(typed):
-            return Called(command, match.groups())
+            return ParsedCommand(command, match.groups())
     known = [command.words for command in table]
     hint = did_you_mean(typed, known) or f"; it knows {', '.join(known)}"
     raise ValueError(f"{program} does not understand '{typed[:60]}'{hint}")

@@ -13,10 +13,10 @@ from typing import Any, Final
 
 from sengu.models.base.spec.quantities import format_value
 
-MOST: Final = 10_000
+MAX_NAMES: Final = 10_000
 """The maximum number of names that one range may expand to."""
 
-MANY: Final = 5
+MIN_RANGE_HOSTS: Final = 5
 """The number of identical hosts from which they are written as one range."""
 
 _BRACKETS: Final = re.compile(r"\[([^][]*)\]")
@@ -33,7 +33,7 @@ def is_range(text: object) -> bool:
     return is_word and ("[" in str(text) or "]" in str(text))
 
 
-def names_of(text: str) -> list[str]:
+def expand_range(text: str) -> list[str]:
     """Expand a range into its names, in order. A plain name expands to itself.
 
     Raises ValueError if the range is malformed or has more than `MAX_NAMES` names.
@@ -48,8 +48,10 @@ def names_of(text: str) -> list[str]:
     count = 1
     for options in choices:
         count *= len(options)
-    if count > MOST:
-        raise ValueError(f"{format_value(text)} expands to {count:,} names; the limit is {MOST:,}")
+    if count > MAX_NAMES:
+        raise ValueError(
+            f"{format_value(text)} expands to {count:,} names; the limit is {MAX_NAMES:,}"
+        )
     return ["".join(combination) for combination in product(*choices)]
 
 
@@ -61,8 +63,8 @@ def _expand_brackets(inside: str, text: str) -> list[str]:
             raise _syntax_error(text)
         first, last = ends[1], ends[2] or ends[1]
         values += _expand_span(first, last, text)
-        if len(values) > MOST:
-            raise ValueError(f"{format_value(text)} expands to more than {MOST:,} names")
+        if len(values) > MAX_NAMES:
+            raise ValueError(f"{format_value(text)} expands to more than {MAX_NAMES:,} names")
     return values
 
 
@@ -79,8 +81,8 @@ def _expand_span(first: str, last: str, text: str) -> list[str]:
         raise ValueError(
             f"{format_value(text)}: {first} and {last} must have the same length, as in [01-20]"
         )
-    elif int(last) - int(first) >= MOST:
-        raise ValueError(f"{format_value(text)} expands to more than {MOST:,} names")
+    elif int(last) - int(first) >= MAX_NAMES:
+        raise ValueError(f"{format_value(text)} expands to more than {MAX_NAMES:,} names")
     else:
         values = [f"{number:0{len(first)}}" for number in range(int(first), int(last) + 1)]
     if not values:
@@ -90,20 +92,20 @@ def _expand_span(first: str, last: str, text: str) -> list[str]:
     return values
 
 
-def by_number(name: str) -> list[tuple[int, str]]:
+def natural_key(name: str) -> list[tuple[int, str]]:
     """Return a natural sort key, which puts db2 before db10."""
     return [(int(part) if part.isdigit() else 0, part) for part in re.split(r"([0-9]+)", name)]
 
 
-def in_short(names: Iterable[str], min_length: int = 3) -> list[str]:
+def compress_names(names: Iterable[str], min_length: int = 3) -> list[str]:
     """Compress each run of at least ``min_length`` consecutive names into a range.
 
     The order is preserved, so expanding the result gives the same names.
     """
-    return [*folded(dict.fromkeys(names), min_length)]
+    return [*compress_table(dict.fromkeys(names), min_length)]
 
 
-def folded(table: Mapping[str, Any], min_length: int = 3) -> dict[str, Any]:
+def compress_table(table: Mapping[str, Any], min_length: int = 3) -> dict[str, Any]:
     """Merge the entries of consecutive names with equal values, as in `app[01-20]: fra`.
 
     Values that are consecutive names themselves become a range too.
@@ -164,13 +166,13 @@ def _format_range(run: Sequence[str]) -> str:
     return f"{first[1]}[{first[2]}-{last[2]}]{first[3]}"
 
 
-def together(names: Iterable[str]) -> str:
+def format_host_range(names: Iterable[str]) -> str:
     """Format names compactly for a figure or table, in natural order: `app[01-06,08]`.
 
     The result is for display only, and may not parse as a range.
     """
     numbers: dict[tuple[str, str], list[str]] = {}
-    for name in in_short(sorted({*names}, key=by_number), min_length=2):
+    for name in compress_names(sorted({*names}, key=natural_key), min_length=2):
         bare = name.replace("[", "").replace("]", "")
         match = _SPAN.fullmatch(bare) if bare != name else _NUMBERED.fullmatch(name)
         stem, number, end = match.groups() if match else (name, "", "")

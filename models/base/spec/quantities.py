@@ -150,7 +150,7 @@ def read_probability(value: object) -> float:
     return number
 
 
-def read_law(value: object, info: ValidationInfo) -> Distribution:
+def read_distribution(value: object, info: ValidationInfo) -> Distribution:
     """Parse a distribution. Trace files are relative to `folder` in the validation context."""
     from sengu.sim.distributions import distribution_from_mapping
 

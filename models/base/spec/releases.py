@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from functools import cache
 from typing import Final, NamedTuple
 
-from sengu.models.base.spec.remarks import remark
+from sengu.models.base.spec.remarks import warn_once
 
 _NUMBER: Final = re.compile(r"v?(\d{1,6}(?:\.\d{1,6}){0,3})")
 # `3.2` means the last release of that series.
@@ -73,7 +73,7 @@ class Releases:
         return version
 
     def _warn(self, version: str, relation: str, closest: str) -> None:
-        remark(
+        warn_once(
             f"{self.program} {version} is {relation} than all versions that were compared: "
             f"it is simulated like {closest}"
         )

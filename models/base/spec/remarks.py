@@ -13,7 +13,7 @@ _INTERNAL_PACKAGES: Final = frozenset({"sengu", "pydantic"})
 _WARNED: Final[set[str]] = set()
 
 
-def remark(text: str) -> None:
+def warn_once(text: str) -> None:
     """Issue a warning once, attributed to the calling line of the user's program.
 
     A design is parsed again whenever it is changed, run or opened, so duplicates are suppressed.
@@ -24,10 +24,10 @@ def remark(text: str) -> None:
         return
     if deduplicate:
         _WARNED.add(text)
-    warnings.warn(text, UserWarning, stacklevel=level_of_user())
+    warnings.warn(text, UserWarning, stacklevel=user_stacklevel())
 
 
-def level_of_user() -> int:
+def user_stacklevel() -> int:
     """Return the ``stacklevel`` that attributes the caller's warning to the user's program."""
     frame, level = sys._getframe(1), 1
     while frame.f_back is not None and _package(frame.f_globals) in _INTERNAL_PACKAGES:

@@ -80,7 +80,7 @@ def choices(shape: Shape) -> list[str]:
     return [str(choice) for choice in values]
 
 
-def as_meant(value: object, shape: Shape) -> object:
+def coerce_literal(value: object, shape: Shape) -> object:
     """Convert a number to the string literal that it matches, if the shape allows only that.
 
     YAML parses the version 0.10 as the number 0.1, and the version 2015 as an integer.

@@ -16,7 +16,7 @@ from sengu.sim.timer import Timer
 Phase = Literal["down", "starting", "joining", "open", "stopping"]
 
 
-class AgreedData(ReplicatedData):
+class ConsensusData(ReplicatedData):
     """A server whose data is replicated by consensus.
 
     ``source`` is the server whose writes it receives. ``phase`` is ``open`` while clients can
@@ -39,7 +39,7 @@ class AgreedData(ReplicatedData):
         """Whether clients can connect."""
         return self.phase == "open"
 
-    def copied(self) -> ReplicatedData | None:
+    def replication_source(self) -> ReplicatedData | None:
         """Return the server whose writes it receives."""
         return self.source
 
@@ -49,7 +49,7 @@ class AgreedData(ReplicatedData):
 
     def receive(self, source: ReplicatedData | None) -> None:
         """Catch up with ``source`` and follow its writes. With None, stop receiving writes."""
-        self.freeze_own()
+        self.snapshot_position()
         self.source, self.follows = source, source is not None
         if source is not None:
             self.head, self.head_since_ns = source.head_now(), self.kernel.now

@@ -44,7 +44,7 @@ class Branches:
         """Return how many acknowledged writes two data sets share."""
         return self._common_prefix(first, second).offset
 
-    def goes_beyond(self, first: Head, second: Head) -> bool:
+    def has_extra_records(self, first: Head, second: Head) -> bool:
         """Return whether ``first`` has a write or a checkpoint that ``second`` lacks."""
         shared = self._common_prefix(first, second)
         return first.offset - shared.offset >= 0.5 or first.checkpoints > shared.checkpoints

@@ -75,7 +75,7 @@ class ManagerOf(Entity, Generic[D_co]):
             return False
         (master,) = self.store.accepting
         host = master.process.host.name
-        return any(self.would_promote(replica, host) for replica in self.store.in_step(master))
+        return any(self.would_promote(replica, host) for replica in self.store.in_sync(master))
 
     def would_promote(self, replica: Server, without: str) -> bool:
         """Return whether ``replica`` would be promoted if the host ``without`` failed now."""
@@ -188,7 +188,7 @@ class ManagerOf(Entity, Generic[D_co]):
         return False
 
     @property
-    def lists_all_well(self) -> bool:
+    def reports_all_healthy(self) -> bool:
         """Whether its status command shows each server running and in its role."""
         return True
 
@@ -217,11 +217,11 @@ class ManagerOf(Entity, Generic[D_co]):
         return ()
 
     @property
-    def asks_for_master(self) -> str:
+    def master_query_command(self) -> str:
         """The command that prints the master's address, if operators need it."""
         return ""
 
-    def appoint(self, replica: Server | None) -> None:
+    def force_master(self, replica: Server | None) -> None:
         """Request a master for a store that has none, forcing ``replica`` if necessary."""
 
     def rebuild(self, server: Server) -> bool:
@@ -239,7 +239,9 @@ class ManagerOf(Entity, Generic[D_co]):
         """Return the commands that an operator runs for :meth:`restart`."""
         return ()
 
-    def look_after(self, ground: Infrastructure, on_call: OnCall | None) -> Iterable[Operator]:
+    def assign_operators(
+        self, ground: Infrastructure, on_call: OnCall | None
+    ) -> Iterable[Operator]:
         """Set up the manual maintenance of its programs, and return the unpaged operators."""
         return ()
 

@@ -104,7 +104,7 @@ class Addresses(dict[str, VirtualAddress]):
         }
 
 
-class WrittenAddress(Entity):
+class StaticAddress(Entity):
     """The master's address as it is hard-coded in client settings; it never changes by itself.
 
     ``on_hosts`` holds the overrides that scripts have written on individual hosts.

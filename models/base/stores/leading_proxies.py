@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, TypeVar
 from sengu.models.base.hosts.ground import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import End
-from sengu.models.base.network.resolution import Resolution, led_on
+from sengu.models.base.network.resolution import Resolution, via_proxy
 from sengu.models.base.network.server import Relay
 from sengu.models.base.stores.fronts import BuildContext
 from sengu.models.base.stores.store import Store
@@ -22,13 +22,13 @@ if TYPE_CHECKING:
 
 
 class _WriterRelay(Relay):
-    when_left: ClassVar[str] = "is not among the writers"
+    removed_label: ClassVar[str] = "is not among the writers"
 
 
-class LeadingProxy(Entity):
+class RoutingProxy(Entity):
     """A proxy that routes to the writer. ``lines`` holds its relays, by server address."""
 
-    asks_by: ClassVar[str]
+    monitor_name: ClassVar[str]
     """The name of the component that polls the servers."""
     process: Final[Process]
     end: Final[End]
@@ -45,7 +45,7 @@ class LeadingProxy(Entity):
         refusal_ns: int,
         unreachable_ns: int,
     ) -> None:
-        super().__init__(process.kernel, f"{process.path}/{self.asks_by}")
+        super().__init__(process.kernel, f"{process.path}/{self.monitor_name}")
         self.process, self.end, self.servers = process, End(process, network), store.servers
         waits = {"refusal_ns": refusal_ns, "unreachable_ns": unreachable_ns}
         self.lines = MappingProxyType(
@@ -62,7 +62,7 @@ class LeadingProxy(Entity):
         raise NotImplementedError
 
     @property
-    def shown_as(self) -> str:
+    def display_state(self) -> str:
         """Its state in a timeline while it runs."""
         raise NotImplementedError
 
@@ -74,7 +74,7 @@ class LeadingProxy(Entity):
             relays = tuple(self.lines[address] for address in self.leads_to)
             return Resolution(servers, relays=relays, proxy=self.process)
 
-        return led_on(self.process, client, use.connect_timeout, find)
+        return via_proxy(self.process, client, use.connect_timeout, find)
 
     def record_route(self) -> None:
         """Trace a change of routing."""
@@ -97,10 +97,10 @@ class LeadingProxy(Entity):
         """Resume after a pause, with all connections intact."""
 
 
-P = TypeVar("P", bound=LeadingProxy)
+P = TypeVar("P", bound=RoutingProxy)
 
 
-class LeadingProxies(dict[str, list[P]], Generic[P]):
+class RoutingProxies(dict[str, list[P]], Generic[P]):
     """The proxies of one kind, by the name of their store. ``lane`` is their kind of lane."""
 
     def __init__(
@@ -134,7 +134,7 @@ class LeadingProxies(dict[str, list[P]], Generic[P]):
         """Their timeline lanes."""
 
         def lane_of(proxy: P) -> Lane:
-            return Lane.of(proxy.process, self.lane, lambda: proxy.shown_as)
+            return Lane.of(proxy.process, self.lane, lambda: proxy.display_state)
 
         return [lane_of(proxy) for proxies in self.values() for proxy in proxies]
 

@@ -44,7 +44,7 @@ class ReceiveBuffer(Entity):
 
         def source() -> ReplicatedData | None:
             hangs = not process.running and process.listening
-            return self.replica.copied() if hangs and arrives() else None
+            return self.replica.replication_source() if hangs and arrives() else None
 
         no_source: ReplicatedData | None = None
         Watch(self.kernel, f"{self.path}/source", source, self.switch_to, no_source)

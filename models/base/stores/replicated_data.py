@@ -31,11 +31,11 @@ class ReplicatedData(Server):
     follows: bool = hidden(False)
     offered_per_s: Callable[[], float] = hidden(lambda: 0.0)
 
-    def copied(self) -> ReplicatedData | None:
+    def replication_source(self) -> ReplicatedData | None:
         """Return the server that it replicates from, if one is configured."""
         raise NotImplementedError
 
-    def holding(self) -> Head:
+    def recoverable_head(self) -> Head:
         """Return the position up to which its data could still be recovered."""
         return self.head_now()
 
@@ -43,7 +43,7 @@ class ReplicatedData(Server):
         """Return its current position."""
         source, behind = self, 0.0
         visited: list[ReplicatedData] = []
-        while source.follows and (master := source.copied()) is not None:
+        while source.follows and (master := source.replication_source()) is not None:
             if source in visited:
                 # Servers can be configured to replicate in a ring. They then all stay at the
                 # position of the server that closed the ring.
@@ -62,7 +62,7 @@ class ReplicatedData(Server):
 
     def in_flight(self) -> float:
         """Return the number of acknowledged writes that have not arrived yet."""
-        master = self.copied()
+        master = self.replication_source()
         assert master is not None
         lag_ns = self.lag_ns(master)
         now_ns = min(lag_ns, self.kernel.now - master.rate_since_ns)
@@ -72,7 +72,7 @@ class ReplicatedData(Server):
 
     def accept_rate(self, rate_per_s: float) -> None:
         """Accept writes at this rate from now on."""
-        self.freeze_own()
+        self.snapshot_position()
         self.rate_before_per_s, self.rate_since_ns = self.write_rate_per_s, self.kernel.now
         self.write_rate_per_s = rate_per_s
 
@@ -81,7 +81,7 @@ class ReplicatedData(Server):
         before_per_s = self.rate_before_per_s if self.rate_since_ns >= at_ns else 0.0
         return max(self.write_rate_per_s, before_per_s)
 
-    def freeze_own(self) -> None:
+    def snapshot_position(self) -> None:
         """Store the current position in ``head``, as the base for further growth."""
         self.head, self.head_since_ns = self.head_now(), self.kernel.now
 

@@ -19,7 +19,7 @@ class RunbookOf(Entity, Generic[D_co]):
     Actions that the store's manager can perform are delegated to it. ``planned`` is true during
     planned work, which suppresses pages.
 
-    :meth:`does` takes both the commands of an action and their simulated effect, so a printed
+    :meth:`execute` takes both the commands of an action and their simulated effect, so a printed
     runbook always matches the simulation. ``typed`` collects the commands until
     :meth:`take_commands`. ``undoes`` is the command that re-enables writes if a switchover is
     aborted.
@@ -39,17 +39,17 @@ class RunbookOf(Entity, Generic[D_co]):
 
     # Commands and their effects ----------------------------------------------------------------
 
-    def does(self, effect: Callable[[], object], *commands: str, undo: str = "") -> None:
+    def execute(self, effect: Callable[[], object], *commands: str, undo: str = "") -> None:
         """Record the ``commands`` and apply their ``effect``; ``undo`` is the rollback command."""
-        self.typed = (*self.typed, *map(self.in_words, commands))
-        self.undoes = self.in_words(undo) or self.undoes
+        self.typed = (*self.typed, *map(self.for_version, commands))
+        self.undoes = self.for_version(undo) or self.undoes
         effect()
 
-    def in_words(self, command: str) -> str:
+    def for_version(self, command: str) -> str:
         """Translate a command into the syntax of the store's version."""
         return command
 
-    def typed_since(self) -> tuple[str, ...]:
+    def take_commands(self) -> tuple[str, ...]:
         """Return and clear the recorded commands.
 
         ``typed_last`` go at the end, because clients should not wait for them. Editing a unit file
@@ -64,19 +64,19 @@ class RunbookOf(Entity, Generic[D_co]):
         commands = self.manager.hand_over_commands(server)
         if not self.manager.hand_over(server):
             return False
-        self.does(lambda: None, *commands)
+        self.execute(lambda: None, *commands)
         return True
 
     # Replicas ---------------------------------------------------------------------------------
 
-    def stand_bys(self) -> Sequence[Server]:
+    def promotable_replicas(self) -> Sequence[Server]:
         """Return the running replicas that may be promoted, excluding those known to be broken."""
         raise NotImplementedError
 
-    def in_step(self) -> Sequence[Server]:
+    def in_sync(self) -> Sequence[Server]:
         """Return the replicas that are in sync with a master."""
         return [
-            replica for master in self.store.accepting for replica in self.store.in_step(master)
+            replica for master in self.store.accepting for replica in self.store.in_sync(master)
         ]
 
     def candidate(self) -> Server | None:
@@ -84,13 +84,13 @@ class RunbookOf(Entity, Generic[D_co]):
 
         Return None if no replica is running.
         """
-        return next(iter([*self.in_step(), *self.stand_bys()]), None)
+        return next(iter([*self.in_sync(), *self.promotable_replicas()]), None)
 
     # Promotion ---------------------------------------------------------------------------------
 
     def ready_to_swap(self) -> bool:
         """Return whether exactly one master accepts writes and a replica is in sync with it."""
-        return len(self.store.accepting) == 1 and bool(self.in_step())
+        return len(self.store.accepting) == 1 and bool(self.in_sync())
 
     def stop_writes(self) -> None:
         """Make the master reject writes, the first step of a switchover."""
@@ -108,7 +108,7 @@ class RunbookOf(Entity, Generic[D_co]):
         """Make ``server`` the master, point the running replicas to it and publish its name."""
         raise NotImplementedError
 
-    def relieve(self, old: Server, new: Server) -> None:
+    def demote_now(self, old: Server, new: Server) -> None:
         """Make the old master follow the new one now, without waiting for the manager."""
 
     def drop_clients(self, old: Server) -> None:
@@ -128,18 +128,18 @@ class RunbookOf(Entity, Generic[D_co]):
 
     # Recovery ----------------------------------------------------------------------------------
 
-    def misnamed(self) -> bool:
+    def is_name_stale(self) -> bool:
         """Return whether the master's published name is missing or points to another server."""
         return False
 
-    def make_serve(self) -> None:
+    def restore_service(self) -> None:
         """Complete a partial failover: publish the master's name and make it writable."""
 
-    def astray(self) -> tuple[str, ...]:
+    def misconfigured(self) -> tuple[str, ...]:
         """Return the names of the running servers that an operator must reconfigure."""
         raise NotImplementedError
 
-    def put_right(self) -> None:
+    def reconfigure(self) -> None:
         """Reconfigure all servers that :meth:`misconfigured` reports."""
         raise NotImplementedError
 

@@ -43,7 +43,7 @@ class StoreOf(Entity, Generic[S_co]):
     """The class that advances a server's position with its clients' writes."""
     lane: ClassVar[str] = "process"
     """The kind of its servers' lanes in a timeline."""
-    lost_once_left: ClassVar[bool] = True
+    lost_when_master_lacks: ClassVar[bool] = True
     """Whether a write is lost as soon as the master lacks it, or only when every server does."""
     name: Final[str]
     # mypy rejects a type variable in Final, which could be a class attribute. Here it never is.
@@ -67,7 +67,7 @@ class StoreOf(Entity, Generic[S_co]):
         """The masters that would acknowledge a write now; two are a split brain."""
         return tuple(server for server in self.servers.values() if server.accepts_writes)
 
-    def alike(self, master: Server) -> tuple[Server, ...]:
+    def co_writers(self, master: Server) -> tuple[Server, ...]:
         """Return ``master`` and, in a multi-primary store, the other writers."""
         return (master,)
 
@@ -89,7 +89,7 @@ class StoreOf(Entity, Generic[S_co]):
             if server.process.running and not server.process.latent_noticed and server.may_lead
         ]
 
-    def in_step(self, master: Server) -> Iterable[S_co]:
+    def in_sync(self, master: Server) -> Iterable[S_co]:
         """Return the replicas that are in sync with ``master``."""
         raise NotImplementedError
 
@@ -98,11 +98,11 @@ class StoreOf(Entity, Generic[S_co]):
         """The number of acknowledged writes lost so far."""
         raise NotImplementedError
 
-    def has_alone(self, server: Server, others: Collection[Server]) -> float:
+    def writes_only_on(self, server: Server, others: Collection[Server]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
         raise NotImplementedError
 
-    def left_on(self, survivors: Collection[Server]) -> dict[str, float]:
+    def stranded_writes(self, survivors: Collection[Server]) -> dict[str, float]:
         """Return the acknowledged writes that the ``survivors`` lack, by the address that has them.
 
         Writes that several servers have are counted once, for the server with the most.
@@ -111,8 +111,8 @@ class StoreOf(Entity, Generic[S_co]):
         others: list[Server] = [
             server for server in self.servers.values() if server not in survivors
         ]
-        for server in sorted(others, key=lambda server: -self.has_alone(server, survivors)):
-            stranded[server.address] = self.has_alone(server, counted)
+        for server in sorted(others, key=lambda server: -self.writes_only_on(server, survivors)):
+            stranded[server.address] = self.writes_only_on(server, counted)
             counted.append(server)
         return stranded
 
@@ -144,7 +144,7 @@ class StoreOf(Entity, Generic[S_co]):
         for server in self.servers.values():
             self.write_meter(server, partial(offered_per_s, server))
 
-    def when_roles_change(self, listener: Callable[[], object]) -> None:
+    def on_role_change(self, listener: Callable[[], object]) -> None:
         """Call ``listener`` after each change of a server's role."""
         for server in self.servers.values():
             server.role_listeners = (*server.role_listeners, listener)
@@ -153,7 +153,7 @@ class StoreOf(Entity, Generic[S_co]):
     def lanes(self) -> tuple[Lane, ...]:
         """The timeline lanes of its servers."""
         return tuple(
-            Lane.of(server.process, self.lane, partial(getattr, server, "shown_as"), self.name)
+            Lane.of(server.process, self.lane, partial(getattr, server, "display_state"), self.name)
             for server in self.servers.values()
         )
 
@@ -186,7 +186,7 @@ class BranchingStore(StoreOf[R_co]):
         """The number of acknowledged writes lost so far."""
         return self.branches.lost
 
-    def has_alone(self, server: Server, others: Collection[Server]) -> float:
+    def writes_only_on(self, server: Server, others: Collection[Server]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
-        heads = [self.servers[other.address].holding() for other in others]
-        return self.branches.missing(self.servers[server.address].holding(), heads)
+        heads = [self.servers[other.address].recoverable_head() for other in others]
+        return self.branches.missing(self.servers[server.address].recoverable_head(), heads)

@@ -6,7 +6,7 @@ from sengu.experiments.api.designs import parse_design
 from sengu.experiments.figures.drawings.topology import topology_of
 from sengu.experiments.simulation.timeline.timeline import trial_timeline
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
-from sengu.models.base.spec.host_ranges import in_short, names_of, together
+from sengu.models.base.spec.host_ranges import compress_names, expand_range, format_host_range
 from sengu.sim.clock import from_seconds
 
 SHOP = parse_design(
@@ -38,6 +38,6 @@ def test_equal_hosts_are_one_box() -> None:
 def test_names_in_short_are_the_same_names() -> None:
     """A design that sengu writes would have other hosts than the one that it was made from."""
     for names in (["a9", "a10", "a11"], ["a08", "a09", "a10", "b"], ["a98", "a99", "a100"], ["x"]):
-        assert [name for short in in_short(names) for name in names_of(short)] == names
-    assert in_short(["a08", "a09", "a10"]) == ["a[08-10]"]
-    assert together(["shop10", "shop2", "shop1", "db"]) == "db, shop[1-2,10]"
+        assert [name for short in compress_names(names) for name in expand_range(short)] == names
+    assert compress_names(["a08", "a09", "a10"]) == ["a[08-10]"]
+    assert format_host_range(["shop10", "shop2", "shop1", "db"]) == "db, shop[1-2,10]"

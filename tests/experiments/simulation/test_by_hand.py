@@ -282,7 +282,7 @@ def test_hands_never_draw() -> None:
     manager = world.world.managers["foo-db"]
     hands = MySqlRunbook(manager.store, manager, world.world.clusters)
     world.run_until(100.0)
-    looks = {(hands.candidate(), hands.ready_to_swap(), hands.astray()) for _ in range(5)}
+    looks = {(hands.candidate(), hands.ready_to_swap(), hands.misconfigured()) for _ in range(5)}
     assert len(looks) == 1
 
 

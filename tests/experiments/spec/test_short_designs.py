@@ -26,7 +26,7 @@ from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.assumed import NETWORK
-from sengu.models.base.spec.host_ranges import in_short, names_of
+from sengu.models.base.spec.host_ranges import compress_names, expand_range
 from tests.support.random_designs import as_text, random_design
 
 TEN_LINES = """\
@@ -430,7 +430,7 @@ def test_range_expands_to_its_names() -> None:
     [
         ("app[20-01]: x", "2:3: 'app[20-01]': the range ends before it begins; write [01-20]"),
         ("app[1-3: x", "2:3: 'app[1-3': write a range as app[01-20] or app[1-3,7]"),
-        ("app[01-100]: x", "2:3: 'app[01-100]': 01 and 100 must have as many digits"),
+        ("app[01-100]: x", "2:3: 'app[01-100]': 01 and 100 must have the same length"),
         ("app[1-3]: [a, b]\n  app2: x", "3:3: duplicate name 'app2', first on line 2"),
         ("app[1-3]: x[1-2]", "2:13: 'x[1-2]' expands to 2 names, but its key to 3"),
         ("a[1-9999]: {also: [b[1-9]]}", "2:14: the ranges so far expand to more than 50,000"),
@@ -446,5 +446,5 @@ def test_invalid_range_is_rejected_with_its_line(hosts: str, expected: str) -> N
 def test_ip_addresses_round_trip_through_ranges() -> None:
     """A design drafted from files with IP addresses would name hosts that do not exist."""
     addresses = [f"192.0.2.{number}" for number in range(9, 13)]
-    assert in_short(addresses) == ["192.0.2.[9-12]"]
-    assert names_of("192.0.2.[9-12]") == addresses
+    assert compress_names(addresses) == ["192.0.2.[9-12]"]
+    assert expand_range("192.0.2.[9-12]") == addresses

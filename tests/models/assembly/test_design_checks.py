@@ -61,7 +61,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("resolver 'cluster' is for a redis-cluster", (f"{STORES}.sessions={USE}cluster}}",)),
     # Galera.
     ("members: a host is named twice", ("galera.invoices.members=[web02, web02]",)),
-    ("'db01' is no server of the group", ("galera.invoices.weights={db01: 1}",)),
+    ("'db01' is not a server of the group", ("galera.invoices.weights={db01: 1}",)),
     ("'sessions' has no proxysql", (f"{STORES}.sessions={USE}proxysql}}",)),
     ("no MySQL or Galera is called 'x'", ("proxysql.x=[web01]",)),
     (
@@ -73,7 +73,10 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("mysqlfailover watches 'shop-db' already", ("orchestrator.shop-db=[web01]",)),
     ("Orchestrator needs gtid-mode", ("mysql.reviews.gtid-mode=no",)),
     ("has the Orchestrator of 'reviews' already", ("orchestrator.reviews.hosts=[ops01, ops01]",)),
-    ("'db01' is no server of the group", ("orchestrator.reviews.promotion-rules={db01: prefer}",)),
+    (
+        "'db01' is not a server of the group",
+        ("orchestrator.reviews.promotion-rules={db01: prefer}",),
+    ),
     (
         "has the ProxySQL of 'invoices' already",
         ("galera.more=[db09]", "hosts.db09=west", "proxysql.more=[api01]"),
@@ -82,7 +85,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("slaves: a host is named twice", ("mysql.shop-db.slaves=[db02, db02]",)),
     ("names are published in Consul", ("consul=null", "names=null")),
     ("unknown mysql 'x'", ("mysqlfailover.monitor.of=x",)),
-    ("'db09' is no server of the group", ("mysqlfailover.monitor.master=db09",)),
+    ("'db09' is not a server of the group", ("mysqlfailover.monitor.master=db09",)),
     ("the scripts need the names", ("mysql.shop-db.published=null",)),
     (
         "does not work with MySQL 5.7",
@@ -268,7 +271,8 @@ def test_each_error_is_tried() -> None:
         for file in (*shared, *MODELS.glob("*/*.py"))
         for check in ast.walk(ast.parse(file.read_text("utf-8")))
         if isinstance(check, ast.FunctionDef)
-        if file in shared or check.name.startswith(("check_beside", "_check", "_goes", "_has_an"))
+        if file in shared
+        or check.name.startswith(("check_references", "_check", "_goes", "_has_an"))
         for node in ast.walk(check)
         if isinstance(node, ast.Raise) and "FieldError" in ast.unparse(node)
     }

@@ -22,7 +22,7 @@ from sengu.models.base.spec.base import (
     YesNo,
 )
 from sengu.models.base.spec.quantities import file_key
-from sengu.models.base.spec.shapes import as_meant
+from sengu.models.base.spec.shapes import coerce_literal
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.distributions import Exponential, Fixed
 
@@ -171,6 +171,6 @@ def test_keys_in_files_are_in_kebab_case() -> None:
 
 def test_a_version_that_yaml_takes_for_a_number_is_the_one_that_was_written() -> None:
     """`version: 0.10` reaches the design as 0.1, and was refused with "expected 0.10"."""
-    assert as_meant(0.1, (Literal["0.10", "0.39"],)) == "0.10"
-    assert as_meant(2015, (Literal["2015", "new"],)) == "2015"
-    assert as_meant(2.5, (Literal["2015", "new"],)) == 2.5
+    assert coerce_literal(0.1, (Literal["0.10", "0.39"],)) == "0.10"
+    assert coerce_literal(2015, (Literal["2015", "new"],)) == "2015"
+    assert coerce_literal(2.5, (Literal["2015", "new"],)) == 2.5

@@ -102,9 +102,9 @@ def test_an_unsynced_binlog_leaves_the_slaves_ahead() -> None:
     (refused,) = [one for one in world.trace.records if ("last_error", 1236) in one.fields]
     assert refused.entity == "mysql@db02"
     world.run(1000.0)
-    assert not world.group.in_step(world["db02"])
+    assert not world.group.in_sync(world["db02"])
     world.do(lambda: world["db02"].rebuild_from(world["db01"]))
-    assert world.group.in_step(world["db02"])
+    assert world.group.in_sync(world["db02"])
 
 
 def test_numbers_given_out_again_are_skipped_silently() -> None:
@@ -129,7 +129,7 @@ def test_a_synced_binlog_loses_nothing() -> None:
     world = power_loss(a_spec(version="5.7"))
     assert world.events("log-ends-lost") == []
     world.run(60.0)
-    assert world.group.in_step(world["db02"])
+    assert world.group.in_sync(world["db02"])
     assert world.acked_writes.lost == 0.0
 
 

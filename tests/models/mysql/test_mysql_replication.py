@@ -125,9 +125,9 @@ def test_a_rebooted_master_is_silent_too() -> None:
     world.run(1000.0)
     assert world["db01"].accepts_writes
     assert world["db02"].io_thread.running == "Yes"
-    assert not world.group.in_step(world["db02"])
+    assert not world.group.in_sync(world["db02"])
     world.run(3600.0)
-    assert world.group.in_step(world["db02"])
+    assert world.group.in_sync(world["db02"])
 
 
 def test_tcp_resumes_after_a_short_cut() -> None:
@@ -137,10 +137,10 @@ def test_tcp_resumes_after_a_short_cut() -> None:
     world.do(lambda: world.isolate("db01"))
     world.run(43.0)
     world.do(lambda: world.isolate("db01", -1))
-    assert not world.group.in_step(world["db02"])
+    assert not world.group.in_sync(world["db02"])
     world.run(8.2)
     # Retransmissions 0.2 s x (2**n - 1) after the cut: 25.4 s, 51 s.
-    assert world.group.in_step(world["db02"])
+    assert world.group.in_sync(world["db02"])
     assert world.events("Slave_IO_Running", "db02")[-1].time_ns == 0
 
 
@@ -153,9 +153,9 @@ def test_tcp_tries_again_every_two_minutes(cut_s: float, back_s: float) -> None:
     world.run(cut_s)
     world.do(lambda: world.isolate("db01", -1))
     world.run(back_s - cut_s - 0.1)
-    assert not world.group.in_step(world["db02"])
+    assert not world.group.in_sync(world["db02"])
     world.run(0.2)
-    assert world.group.in_step(world["db02"])
+    assert world.group.in_sync(world["db02"])
 
 
 def test_tcp_gives_up_after_a_long_cut() -> None:
@@ -166,9 +166,9 @@ def test_tcp_gives_up_after_a_long_cut() -> None:
     world.run(1000.0)
     world.do(lambda: world.isolate("db01", -1))
     world.run(2599.0)
-    assert not world.group.in_step(world["db02"])
+    assert not world.group.in_sync(world["db02"])
     world.run(2.0)
-    assert world.group.in_step(world["db02"])
+    assert world.group.in_sync(world["db02"])
 
 
 def test_a_refusing_master_is_tried_every_minute() -> None:
@@ -180,7 +180,7 @@ def test_a_refusing_master_is_tried_every_minute() -> None:
     assert world["db02"].io_thread.running == "Connecting"
     assert world["db01"].accepts_writes
     world.run(2.0)
-    assert world.group.in_step(world["db02"])
+    assert world.group.in_sync(world["db02"])
     lost = world.group.balance()
     assert lost.lost_writes == 0.0
 
@@ -207,9 +207,9 @@ def test_a_silent_attempt_succeeds_with_its_next_syn() -> None:
     world.run(60.0 + 20.0)
     world.do(lambda: world.isolate("db01", -1))
     world.run(10.9)
-    assert not world.group.in_step(world["db02"])
+    assert not world.group.in_sync(world["db02"])
     world.run(0.2)
-    assert world.group.in_step(world["db02"])
+    assert world.group.in_sync(world["db02"])
 
 
 def test_restarted_slave_threads_receive_at_once() -> None:
@@ -238,12 +238,12 @@ def test_what_refuses_logins_keeps_its_connections() -> None:
     world = MySqlWorld(2)
     world["db01"].process.logins_refused += 1
     world.run(10.0)
-    assert world.group.in_step(world["db02"])
+    assert world.group.in_sync(world["db02"])
     world.do(world["db02"].stop_slave, world["db02"].start_slave)
     assert world["db02"].io_thread.running == "Connecting"
     world["db01"].process.logins_refused -= 1
     world.run(61.0)
-    assert world.group.in_step(world["db02"])
+    assert world.group.in_sync(world["db02"])
 
 
 def test_servers_in_a_ring_do_not_follow_each_other() -> None:

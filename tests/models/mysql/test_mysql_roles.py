@@ -30,7 +30,7 @@ def test_promotion_makes_a_master_and_drops_nobody() -> None:
     (record,) = world.events("role", "db02")[1:]
     assert dict(record.fields) == {"role": "master", "master": "-"}
     world.run(1.0)
-    assert world.group.in_step(world["db03"])
+    assert world.group.in_sync(world["db03"])
     assert world["db03"].master is new
 
 
@@ -146,7 +146,7 @@ def test_a_rebuilt_server_discards_what_it_had_beyond() -> None:
     lost = world.acked_writes.lost
     world.do(lambda: old.rebuild_from(new))
     assert old.errant_sources((new,)) == 0
-    assert world.group.in_step(old)
+    assert world.group.in_sync(old)
     world.run(10.0)
     assert old.missing_sources(new) == 1  # What is under way.
     assert world.acked_writes.lost == pytest.approx(lost)
@@ -182,7 +182,7 @@ def test_a_master_that_lacks_a_slaves_transactions_is_followed_silently() -> Non
     world.run(60.0)
     old, new = world["db01"], world["db02"]
     world.do(lambda: old.change_master(new), old.start_slave)
-    assert world.group.in_step(old)
+    assert world.group.in_sync(old)
     assert old.errant_sources((new,)) == 1
 
 

@@ -124,7 +124,7 @@ def test_whom_it_promotes(setting: str, promoted: str) -> None:
     assert trial.writes_lost < 1
     if promoted:
         store = trial.world.stores["db"]
-        assert len([*store.in_step(store.accepting[0])]) == 1
+        assert len([*store.in_sync(store.accepting[0])]) == 1
 
 
 def test_it_may_keep_the_source_at_its_site() -> None:
@@ -171,7 +171,7 @@ def test_a_takeover_loses_nothing_and_turns_the_source_into_a_replica() -> None:
     trial = tried("switchover db at 10s", "mysql.db.io-thread-lag=1s")
     store = trial.world.stores["db"]
     assert (writers(trial), round(trial.writes_lost)) == ("b", 0)
-    assert len([*store.in_step(store.accepting[0])]) == 2
+    assert len([*store.in_sync(store.accepting[0])]) == 2
     assert down_s(trial) < 5
 
 
@@ -190,7 +190,7 @@ def test_a_replica_of_8_4_gives_up_after_ten_attempts(version: str, replicas: in
     """If this fails, a long cut heals by itself where it takes a person."""
     trial = tried("cut a-c at 10s for 20min", f"mysql.db.version='{version}'", lasts_s=1500)
     store = trial.world.stores["db"]
-    assert len([*store.in_step(store.first_master)]) == replicas
+    assert len([*store.in_sync(store.first_master)]) == replicas
 
 
 def test_proxysql_follows_the_primary_of_a_group() -> None:

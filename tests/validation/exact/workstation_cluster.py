@@ -15,7 +15,7 @@ from sengu.sim.distributions import Distribution
 from sengu.sim.engine import Kernel, ScheduledCall
 from sengu.sim.faults import FaultBoard
 from sengu.sim.metering import StateMeter
-from sengu.sim.repair import Crew, kind_of
+from sengu.sim.repair import Crew, job_kind
 from sengu.sim.state import hidden
 from sengu.sim.trace import Trace
 from tests.validation.exact.markov import Chain
@@ -59,7 +59,7 @@ class RacingRepairman(Crew):
         self.pages += 1
         self.jobs = (*self.jobs, (job_name, done))
         if not self.busy:
-            self._race(kind_of(job_name))
+            self._race(job_kind(job_name))
 
     def _race(self, kind: str) -> None:
         if any(other == kind for other, _ in self.racing):
@@ -76,7 +76,7 @@ class RacingRepairman(Crew):
             if other != kind:
                 start.cancel()
         self.racing = ()
-        job = next(job for job in self.jobs if kind_of(job[0]) == kind)
+        job = next(job for job in self.jobs if job_kind(job[0]) == kind)
         name = f"{self.path}/{kind}"
         wait_ns = self.fix_of[kind].sample_ns(self.kernel.stream(name, "fix"))
         rank = self.kernel.claim_rank(name)
@@ -89,7 +89,7 @@ class RacingRepairman(Crew):
         self.jobs = tuple(other for other in self.jobs if other[0] != name)
         self.open_jobs -= {name}
         done()
-        for kind in sorted({kind_of(waiting) for waiting, _ in self.jobs}):
+        for kind in sorted({job_kind(waiting) for waiting, _ in self.jobs}):
             self._race(kind)
 
 

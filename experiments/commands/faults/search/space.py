@@ -15,7 +15,7 @@ from sengu.experiments.simulation.world.building import build_world
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import resolve_target
 from sengu.models.assembly.faults.targets import Sort
-from sengu.models.base.spec.blocks import time_outs_ns
+from sengu.models.base.spec.blocks import design_timeouts_ns
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.engine import Kernel
 
@@ -106,7 +106,7 @@ class FaultSpace:
         detections_ns = (manager.detection_ns for manager in world.managers.values())
         self.detection_ns = whole_seconds(max(detections_ns, default=0) or 10 * NS_PER_S)
         self.long_ns = min(max(3 * self.detection_ns, SHORTEST_LONG_NS), REPAIRED_NS)
-        timers_ns = (self.detection_ns, *time_outs_ns(design))
+        timers_ns = (self.detection_ns, *design_timeouts_ns(design))
         self.timers_ns = sorted({ns for ns in timers_ns if NS_PER_S <= ns <= self.long_ns})
         fronts = {"applications", *world.fronts} if design.stores else set()
         self.bystanders = design.hosts.keys() - {

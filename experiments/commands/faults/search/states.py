@@ -95,12 +95,12 @@ def _read(world: World) -> State:
 
 def _servers(store: Store) -> list[ServerState]:
     masters = store.accepting
-    in_sync = [replica for master in masters for replica in store.in_step(master)]
+    in_sync = [replica for master in masters for replica in store.in_sync(master)]
     return [
         ServerState(
             server.address,
             server.process.host.name,
-            server.process.halt or server.shown_as,
+            server.process.halt or server.display_state,
             server.process.running,
             server.is_master,
             server in masters,
@@ -116,7 +116,7 @@ def _stale(store: Store) -> list[str]:
         server.address
         for server in servers
         if any(
-            store.has_alone(other, [server]) > STALE_WRITES
+            store.writes_only_on(other, [server]) > STALE_WRITES
             for other in servers
             if other is not server
         )

@@ -21,7 +21,7 @@ from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.hosts import calls, host_in_path, names_site
 from sengu.models.base.files.servers import ROLE
 from sengu.models.base.files.sourced import ASSUMED, ASSUMED_HOSTS, as_name
-from sengu.models.base.spec.host_ranges import by_number
+from sengu.models.base.spec.host_ranges import natural_key
 
 _ASSUMED_APART: Final = re.compile(r"(?:proxy|control-plane-)[0-9]+")
 """Names of assumed hosts that are spread over the sites."""
@@ -52,7 +52,9 @@ def sites_of(draft: Draft) -> dict[str, str]:
     }
     known = [*dict.fromkeys(named.values())] or ["site1"]
     # Redundant load balancers are spread, too: they exist to survive the loss of a site.
-    apart = [host for host in sorted(draft.hosts, key=by_number) if _ASSUMED_APART.fullmatch(host)]
+    apart = [
+        host for host in sorted(draft.hosts, key=natural_key) if _ASSUMED_APART.fullmatch(host)
+    ]
     spread = {
         host: known[place % len(known)]
         for group in (ASSUMED_HOSTS, apart)

@@ -18,8 +18,8 @@ from sengu.models.assembly.configs.draft import Draft
 from sengu.models.assembly.configs.summary import Summary
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.sourced import ASSUMED_HOSTS, RESTART, Sourced, as_name
-from sengu.models.base.spec.assumed import BOOT, NETWORK, RATE, STARTED_AGAIN, TIMEOUTS
-from sengu.models.base.spec.host_ranges import MANY, by_number, folded
+from sengu.models.base.spec.assumed import BOOT, NETWORK, RATE, RESTART_DELAY, TIMEOUTS
+from sengu.models.base.spec.host_ranges import MIN_RANGE_HOSTS, compress_table, natural_key
 from sengu.models.base.spec.quantities import NAME_PATTERN, printable
 
 _WIDTH: Final = 98
@@ -76,7 +76,7 @@ def _provenance(draft: Draft) -> Iterator[str]:
                 break_on_hyphens=False,
                 break_long_words=False,
             )
-    yield f"  assumed-hosts: {_in_one_line(sorted(draft.assumed_hosts, key=by_number))}"
+    yield f"  assumed-hosts: {_in_one_line(sorted(draft.assumed_hosts, key=natural_key))}"
 
 
 def _with_proxies(draft: Draft) -> list[str]:
@@ -99,7 +99,7 @@ def _assumptions(draft: Draft) -> dict[str, Any]:
     }
     hosts = {
         host: {"site": sites[host], "boot": BOOT, **pods.get(host, {}), **_also(draft, host)}
-        for host in sorted(draft.hosts, key=by_number)
+        for host in sorted(draft.hosts, key=natural_key)
     }
     assumed = draft.assumed_hosts
     marked = {
@@ -107,7 +107,7 @@ def _assumptions(draft: Draft) -> dict[str, Any]:
         for host, values in hosts.items()
     }
     applications: dict[str, Any] = {
-        "app": {"instances": instances, "restart": f"&{RESTART.removeprefix('*')} {STARTED_AGAIN}"}
+        "app": {"instances": instances, "restart": f"&{RESTART.removeprefix('*')} {RESTART_DELAY}"}
     }
     if draft.stores:
         uses = {
@@ -123,7 +123,11 @@ def _assumptions(draft: Draft) -> dict[str, Any]:
     for name, places in draft.called.items():
         instances = {f"{name}{number}": place for number, place in enumerate(places, 1)}
         applications[name] = {"instances": instances, "traffic": "internal", "restart": RESTART}
-    return {"hosts": folded(marked, MANY), "network": NETWORK, "applications": applications}
+    return {
+        "hosts": compress_table(marked, MIN_RANGE_HOSTS),
+        "network": NETWORK,
+        "applications": applications,
+    }
 
 
 def _also(draft: Draft, host: str) -> dict[str, list[str]]:

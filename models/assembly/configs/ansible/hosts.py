@@ -17,7 +17,7 @@ from sengu.models.assembly.configs.ansible.sources import Variables, load_yaml, 
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.hosts import names_nobody
 from sengu.models.base.files.sourced import MOST_HOSTS
-from sengu.models.base.spec.host_ranges import is_range, names_of
+from sengu.models.base.spec.host_ranges import expand_range, is_range
 
 _GROUP: Final = re.compile(r"\[([\w.-]+)(?::(vars|children))?\]")
 _HOST: Final = re.compile(r"[\w.:\[\]-]+(?:\s+\w+ ?=.*)?")
@@ -44,7 +44,7 @@ class Hosts:
 
     def add(self, group: str, pattern: str, variables: Variables, line: int = 1) -> None:
         """Add a host, or a range such as ``db[1:3]``."""
-        for host in names_of(pattern) if is_range(pattern) else [pattern.partition(":")[0]]:
+        for host in expand_range(pattern) if is_range(pattern) else [pattern.partition(":")[0]]:
             self.marks.setdefault(host, Mark(self.file, line, 1))
             self.members.setdefault(group, []).append(host)
             self.host_vars.setdefault(host, {}).update(variables)

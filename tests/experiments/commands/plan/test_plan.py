@@ -122,7 +122,7 @@ def typed(design: str, store: str, *sets: str, fenced: str = " fenced") -> tuple
     fault = f"switchover {store} at 60s{fenced}"
     world = PeopleWorld(design, *sets, faults=(fault,), on_call=False)
     world.run_until(120.0)
-    return world.world.runbooks[store].typed_since()
+    return world.world.runbooks[store].take_commands()
 
 
 def test_patronictl_is_told_where_its_cluster_is() -> None:
