@@ -1,4 +1,4 @@
-"""Curves of a sweep: a metric against one varied value, with confidence intervals."""
+"""Curves of a sweep: a metric against one parameter, with confidence intervals."""
 
 from __future__ import annotations
 
@@ -13,12 +13,10 @@ from sengu.experiments.figures.labels import (
     set_heading,
     tick_text,
 )
-from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.figures.size import SMALL, em
-from sengu.experiments.figures.style import house_style, series
-from sengu.experiments.results.estimates import FEW_YEARS
+from sengu.experiments.figures.picture import NotDrawable, add_panel_below
+from sengu.experiments.figures.size import em
+from sengu.experiments.figures.style import harm_colour, house_style, series
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep import as_numbers, lines_along, swept_values
 from sengu.experiments.study.analysis.sweep_metrics import shown_label, shown_value
 
@@ -32,14 +30,14 @@ if TYPE_CHECKING:
 MARKERS: Final = "osD^vPX*"
 """One for each line; more lines could not be distinguished."""
 
-_LOGARITHMIC_FROM: Final = 10.0
-"""Chosen: the ratio of the greatest to the least value from which the x-axis is logarithmic."""
+_LOG_FROM_RATIO: Final = 10.0
+"""Chosen: the x-axis is logarithmic if its values span more than this ratio."""
 
-_HIGHEST: Final = 3.0
-"""Chosen: the y-axis ends at so many times the greatest mean, however wide an interval is."""
+_MAX_HEADROOM: Final = 2.0
+"""Chosen: the y-axis ends at this multiple of the largest mean, however wide an interval is."""
 
 _SHIFT_EMS: Final = 0.45
-"""Lines are drawn so far apart, so that their error bars do not cover each other."""
+"""The horizontal offset between lines, which keeps their error bars apart."""
 
 
 def plot_curve(
@@ -48,143 +46,135 @@ def plot_curve(
     metrics: Sequence[Metric],
     along: str,
     *,
-    title: str = "",
+    title: str,
+    x_label: str = "",
     seed: int | None = None,
 ) -> Axes:
-    """Draws a metric against a varied value, a line for each value of the other varied ones.
+    """Draw a metric against a parameter, with one line for each value of the other parameters.
 
-    Numbers and durations are placed by size and joined; other values stand side by side.
+    Numbers and durations are placed to scale and joined; other values are spaced evenly.
 
     Args:
         summaries: the points of a sweep.
-        ax: where to draw; returned.
-        metrics: one, or two for a trade-off: the second has its axis on the right.
-        along: the varied value on the x-axis.
-        title: the finding; default: that there is no significant effect.
-        seed: of the study, for the words under the title.
+        ax: the axes to draw on; returned.
+        metrics: one, or two for a trade-off; the second gets its own panel below the first.
+        along: the parameter on the x-axis.
+        title: the finding.
+        x_label: the label of the x-axis; by default ``along``.
+        seed: the seed of the study, for the subtitle.
 
     Raises:
         NotDrawable: if no point has a metric, or there are too many lines.
     """
     lines = lines_along(summaries, along)
-    if len(lines) * len(metrics) > len(MARKERS):
+    if len(lines) > len(MARKERS):
         raise NotDrawable(
-            f"{len(lines) * len(metrics)} lines are too many for a curve, which has room for "
+            f"{len(lines)} lines are too many for a curve, which has room for "
             f"{len(MARKERS)}; choose points with --design, or another axis with --by"
         )
+    for metric in metrics:
+        if not any(shown_value(point, metric) for point in summaries):
+            raise NotDrawable(f"no point has {metric.word}")
     with house_style(em(ax)):
+        panels = [ax, add_panel_below(ax)] if len(metrics) > 1 else [ax]
         texts = [*dict.fromkeys(swept_values(point.design)[along] for point in summaries)]
-        places, is_ordered = _x_axis(ax, texts, along)
-        handles: list[Artist] = []
+        positions, is_numeric = _set_x_axis(panels, texts, x_label or along)
         values: list[Interval] = []
-        for side, metric in enumerate(metrics):
-            axes = _right_axes(ax) if side else ax
+        for panel, metric in zip(panels, metrics, strict=True):
             curves = [
                 {
-                    places[swept_values(point.design)[along]]: value
+                    positions[swept_values(point.design)[along]]: value
                     for point in line
                     if (value := shown_value(point, metric)) is not None
                 }
                 for line in lines
             ]
-            drawn = [value for points in curves for value in points.values()]
-            if not drawn:
-                raise NotDrawable(f"no point has {metric.word}")
-            colour = series(side)[0] if len(metrics) > len(lines) else "black"
-            _y_axis(axes, drawn, shown_label(summaries[0], metric), colour)
-            values += drawn
-            for number, (line, points) in enumerate(zip(lines, curves, strict=True), len(handles)):
-                shift = number - (len(lines) * len(metrics) - 1) / 2
-                handles.append(_draw_line(axes, points, number, shift, joined=is_ordered))
-                handles[-1].set_label(_line_name(line[0], along, metric, side, len(metrics)))
+            panel_values = [value for curve in curves for value in curve.values()]
+            _set_y_axis(panel, panel_values, shown_label(summaries[0], metric))
+            handles = _draw_lines(panel, curves, metric, is_joined=is_numeric)
+            for handle, line in zip(handles, lines, strict=True):
+                handle.set_label(_line_name(line[0], along))
+            values += panel_values
         if len(handles) > 1:
-            legend_below(ax, handles)
-        set_heading(
-            ax, title or _no_effect(values, metrics, along), sample_of_summaries(summaries, seed)
-        )
-        set_footnote(ax, _note(values, ax))
+            legend_below(panels[-1], handles)
+        set_heading(ax, title, sample_of_summaries(summaries, seed))
+        set_footnote(panels[-1], _note(values, panels))
     return ax
 
 
-def _x_axis(ax: Axes, texts: Sequence[str], label: str) -> tuple[dict[str, float], bool]:
-    """Set the x-axis; return the place of each value, and whether they are numbers."""
+def _set_x_axis(
+    panels: Sequence[Axes], texts: Sequence[str], label: str
+) -> tuple[dict[str, float], bool]:
+    """Set up the shared x-axis; return each value's position, and whether all are numbers."""
+    ax = panels[-1]
     numbers = as_numbers(texts)
-    is_ordered = numbers is not None and len({*numbers}) == len(texts)
-    places = [*map(float, numbers if numbers and is_ordered else range(len(texts)))]
-    if is_ordered and 0 < _LOGARITHMIC_FROM * min(places) < max(places):
+    is_numeric = numbers is not None and len({*numbers}) == len(texts)
+    positions = [*map(float, numbers if numbers and is_numeric else range(len(texts)))]
+    if is_numeric and 0 < _LOG_FROM_RATIO * min(positions) < max(positions):
         ax.set_xscale("log")
         ax.minorticks_off()
         label += " (log scale)"
-    ax.set_xticks(places, [text.replace(", ", ",\n") for text in texts])
-    ax.update_datalim([(place, 0) for place in places])
-    ax.margins(x=0.06 if is_ordered else 0.5 / max(1, len(texts) - 1))
+    ax.set_xticks(positions, [text.replace(", ", ",\n") for text in texts])
     ax.tick_params(axis="x", labelsize=em(ax))
     ax.set_xlabel(label)
+    for panel in panels:
+        panel.update_datalim([(position, 0) for position in positions])
+        panel.margins(x=0.06 if is_numeric else 0.5 / max(1, len(texts) - 1))
+    return dict(zip(texts, positions, strict=True)), is_numeric
+
+
+def _set_y_axis(ax: Axes, values: Sequence[Interval], label: str) -> None:
+    largest = max(value.estimate for value in values)
+    highest = max(largest, *(value.high or 0.0 for value in values))
+    ax.set_ylim(0, 1.06 * min(highest, _MAX_HEADROOM * largest or highest) or 1.0)
+    ax.yaxis.set_major_formatter(tick_text)
+    ax.set_ylabel(label)
     ax.grid(True, axis="y")
-    return dict(zip(texts, places, strict=True)), is_ordered
 
 
-def _right_axes(ax: Axes) -> Axes:
-    right = ax.twinx()
-    right.spines["right"].set_visible(True)
-    right.tick_params(labelsize=SMALL * em(ax))
-    return right
-
-
-def _draw_line(
-    ax: Axes, points: dict[float, Interval], number: int, shift: float, *, joined: bool
-) -> Artist:
-    """Draw one line with its error bars; return the handle for the legend."""
+def _draw_lines(
+    ax: Axes, curves: Sequence[dict[float, Interval]], metric: Metric, *, is_joined: bool
+) -> list[Artist]:
+    """Draw each curve with its error bars, and return the handles for the legend."""
     from matplotlib.transforms import offset_copy
 
-    colour, dashes = series(number)
-    figure = ax.get_figure(root=True)
-    moved = offset_copy(ax.transData, figure, shift * _SHIFT_EMS * em(ax), 0, "points")
-    places = sorted(points)
+    handles: list[Artist] = []
     size = 0.6 * em(ax)
-    look = {"color": colour, "transform": moved, "marker": MARKERS[number], "markersize": size}
-    (line,) = ax.plot(places, [points[place].estimate for place in places], linewidth=size / 4,
-                      linestyle=dashes if joined else "none", clip_on=False, gid="curve",
-                      **look)  # type: ignore[arg-type]  # fmt: skip
-    for place, value in points.items():
-        if value.low is not None and value.high is not None:
-            ax.plot([place, place], [value.low, value.high], color=colour, transform=moved,
-                    marker="_", markersize=size, linewidth=size / 6, gid="interval")  # fmt: skip
-            mark_clipped(ax, place, value.high, colour, transform=moved)
-        if _is_thin(value):
-            ax.plot([place], [value.estimate], markerfacecolor="white", clip_on=False,
-                    zorder=3, **look)  # type: ignore[arg-type]  # fmt: skip
-    return line
+    for number, curve in enumerate(curves):
+        colour, dashes = series(number) if len(curves) > 1 else (harm_colour(metric.number), "-")
+        shift = (number - (len(curves) - 1) / 2) * _SHIFT_EMS * em(ax)
+        moved = offset_copy(ax.transData, ax.get_figure(root=True), shift, 0, "points")
+        style = {"color": colour, "transform": moved, "marker": MARKERS[number], "markersize": size}
+        xs = sorted(curve)
+        handles += ax.plot(xs, [curve[x].estimate for x in xs], linewidth=size / 4,
+                           linestyle=dashes if is_joined else "none", clip_on=False, gid="curve",
+                           **style)  # type: ignore[arg-type]  # fmt: skip
+        for x, value in curve.items():
+            if value.low is not None and value.high is not None:
+                ax.plot([x, x], [value.low, value.high], color=colour, transform=moved,
+                        marker="_", markersize=size, linewidth=size / 6,
+                        gid="interval")  # fmt: skip
+                mark_clipped(ax, x, value.high, colour, transform=moved)
+            if _is_rough(value):
+                ax.plot([x], [value.estimate], markerfacecolor="white", clip_on=False,
+                        zorder=3, **style)  # type: ignore[arg-type]  # fmt: skip
+    return handles
 
 
-def _y_axis(ax: Axes, values: Sequence[Interval], label: str, colour: str) -> None:
-    greatest = max(value.estimate for value in values)
-    highest = max(greatest, *(value.high or 0.0 for value in values))
-    ax.set_ylim(0, 1.06 * min(highest, _HIGHEST * greatest or highest) or 1.0)
-    ax.yaxis.set_major_formatter(tick_text)
-    ax.set_ylabel(label.replace(", ", ",\n") if len(label) > 40 else label, color=colour)
+def _line_name(point: DesignSummary, along: str) -> str:
+    values = swept_values(point.design)
+    return ", ".join(f"{key}={text}" for key, text in values.items() if key != along)
 
 
-def _line_name(point: DesignSummary, along: str, metric: Metric, side: int, sides: int) -> str:
-    others = [f"{key}={text}" for key, text in swept_values(point.design).items() if key != along]
-    axis = [f"{metric.name} ({('left', 'right')[side]})"] if sides > 1 else []
-    return ", ".join([*axis, *others])
-
-
-def _is_thin(value: Interval) -> bool:
+def _is_rough(value: Interval) -> bool:
     return not value.has_mean or value.p_any_high is not None
 
 
-def _no_effect(values: Sequence[Interval], metrics: Sequence[Metric], along: str) -> str:
-    are_few = min(value.n for value in values) < FEW_YEARS
-    verdict = "Too few years to show an effect" if are_few else "No significant effect"
-    return f"{verdict} of {along} on {join_words([metric.name for metric in metrics], 'or')}"
-
-
-def _note(values: Sequence[Interval], ax: Axes) -> str:
+def _note(values: Sequence[Interval], panels: Sequence[Axes]) -> str:
+    is_clipped = any(line.get_gid() == "clipped" for panel in panels for line in panel.lines)
     notes = {
         "Bars: 95 % CI.": True,
-        "Arrow: the interval goes on.": ax.figure.findobj(lambda art: art.get_gid() == "clipped"),
-        "Hollow: a rough estimate, from few events.": any(map(_is_thin, values)),
+        "Arrow: the interval extends beyond the axis.": is_clipped,
+        "Hollow: a rough estimate, from few events.": any(map(_is_rough, values)),
     }
     return " ".join(note for note, applies in notes.items() if applies)

@@ -18,8 +18,8 @@ from sengu.experiments.figures.palette import PALE, WHITE, text_colour
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import harm_colour, house_style
-from sengu.experiments.results.wording import formatter_of, metric_name
-from sengu.experiments.spec.phrases import capital, join_words
+from sengu.experiments.results.wording import formatter_of
+from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.sweep import swept_values
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
 
-_MOST_WITH_BOUNDS: Final = 6
+_MAX_WITH_BOUNDS: Final = 6
 """With more rows or columns than this, a cell has no room for its interval."""
 
 
@@ -46,6 +46,7 @@ def plot_heat(
     summaries: Sequence[DesignSummary],
     ax: Axes,
     *,
+    title: str,
     metric: str = "unserved_minutes_per_year",
     seed: int | None = None,
 ) -> Axes:
@@ -55,9 +56,10 @@ def plot_heat(
 
     Args:
         summaries: the points of the sweep, named ``name=value, name=value``.
-        ax: where to draw; returned.
+        ax: the axes to draw on; returned.
+        title: the finding.
         metric: a key of `DesignSummary.numbers`.
-        seed: of the study, for the subtitle.
+        seed: the seed of the study, for the subtitle.
 
     Raises:
         NotDrawable: if the points do not vary two parameters, or lack the metric.
@@ -71,7 +73,7 @@ def plot_heat(
         ax.set_xlabel(grid.x)
         ax.set_ylabel(grid.y)
         ax.spines[:].set_visible(False)
-        set_heading(ax, _title(grid, metric), sample_of_summaries(summaries, seed))
+        set_heading(ax, title, sample_of_summaries(summaries, seed))
         note = interval_note("Below each estimate", grid.cells.values())
         set_footnote(ax, f"Darker is worse. All cells have the same faults. {note}")
     return ax
@@ -83,8 +85,8 @@ def _grid_of(summaries: Sequence[DesignSummary], metric: str) -> _Grid:
     varied = [swept_values(summary.design) for summary in summaries]
     names = sorted({tuple(values) for values in varied})
     if len(names) != 1 or len(names[0]) != 2:
-        found = join_words(list(names[0])) if len(names) == 1 and names[0] else "none"
-        raise NotDrawable(f"a map needs a sweep over two values; varied here: {found}")
+        present = join_words(list(names[0])) if len(names) == 1 and names[0] else "none"
+        raise NotDrawable(f"a map needs a sweep over two values; varied here: {present}")
     x, y = names[0]
     columns, rows = ([*dict.fromkeys(values[name] for values in varied)] for name in (x, y))
     places = [(values[y], values[x]) for values in varied]
@@ -95,26 +97,26 @@ def _grid_of(summaries: Sequence[DesignSummary], metric: str) -> _Grid:
 def _draw_cells(ax: Axes, grid: _Grid, metric: str) -> None:
     from matplotlib.colors import LinearSegmentedColormap, LogNorm, Normalize, to_hex
 
-    found = np.zeros((len(grid.rows), len(grid.columns)))
+    estimates = np.zeros((len(grid.rows), len(grid.columns)))
     for (row, column), value in grid.cells.items():
-        # Without a valid estimate, a colour would show luck.
-        found[grid.rows.index(row), grid.columns.index(column)] = value.estimate * (
+        # Without a valid estimate, a colour would only show noise.
+        estimates[grid.rows.index(row), grid.columns.index(column)] = value.estimate * (
             not value.needed
         )
-    seen = found[found > 0]
+    seen = estimates[estimates > 0]
     low, high = (float(seen.min()), float(seen.max())) if seen.size else (0.1, 1.0)
     norm = LogNorm(low / 2, high) if high > 10 * low else Normalize(0, high)
     shades = LinearSegmentedColormap.from_list("", [WHITE, harm_colour(metric)])
     colours = shades.with_extremes(bad=PALE)
-    ax.imshow(np.ma.masked_equal(found, 0), cmap=colours, norm=norm, aspect="auto")
+    ax.imshow(np.ma.masked_equal(estimates, 0), cmap=colours, norm=norm, aspect="auto")
     ax.hlines(np.arange(len(grid.rows)) - 0.5, *ax.get_xlim(), color=WHITE, linewidth=3)
     ax.vlines(np.arange(len(grid.columns)) - 0.5, *ax.get_ylim(), color=WHITE, linewidth=3)
     for (row, column), value in grid.cells.items():
         x, y = grid.columns.index(column), grid.rows.index(row)
-        fill = to_hex(colours(float(norm(found[y, x])))) if found[y, x] else PALE
+        fill = to_hex(colours(float(norm(estimates[y, x])))) if estimates[y, x] else PALE
         text: dict[str, Any] = {"ha": "center", "color": text_colour(fill)}
         estimate, bounds = value.text_parts(formatter_of(metric), brief=True)
-        if max(found.shape) > _MOST_WITH_BOUNDS:
+        if max(estimates.shape) > _MAX_WITH_BOUNDS:
             brief = "?" if value.needed else "~" * value.thin + estimate
             ax.text(x, y, brief if value.estimate else "none", va="center", size="small", **text)
             continue
@@ -122,20 +124,3 @@ def _draw_cells(ax: Axes, grid: _Grid, metric: str) -> None:
                     size="large", weight="bold", **text)  # fmt: skip
         ax.annotate(bounds, (x, y), (0, -2), textcoords="offset points", va="top", size="small",
                     **text)  # fmt: skip
-
-
-def _title(grid: _Grid, metric: str) -> str:
-    """The best and the worst cell, if their intervals are apart."""
-    name, number = capital(metric_name(metric)), formatter_of(metric)
-    known = [cell for cell in grid.cells.items() if not cell[1].needed]
-    if len(known) < 2:
-        return f"{name}: too few years to compare the settings"
-    best, *_, worst = sorted(known, key=lambda cell: cell[1].estimate)
-    if best[1].high is None or best[1].high >= (worst[1].low or 0.0):
-        return f"{name}: the intervals overlap for all values of {grid.x} and {grid.y}"
-    least, most = (
-        f"{number(value.estimate) if value.estimate else 'none seen'} with "
-        f"{grid.x}={column}, {grid.y}={row}"
-        for (row, column), value in (best, worst)
-    )
-    return f"{name}: from {least}\nto {most}"

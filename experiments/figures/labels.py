@@ -34,7 +34,7 @@ TITLE_LINES = 3
 
 LINE = 1.45
 
-_NUMBER_AND_UNIT = re.compile(r"(?<=\d) (?=(%|ms|s|min|h|days?|million)\b|%)")
+_NUMBER_AND_UNIT = re.compile(r"(?<=\d) (?=(ms|s|min|h|days?|million)\b|%)|(?<=\d h) (?=\d+ min)")
 """Matches the space between a number and its unit, where a line must not break."""
 
 _DURATIONS_S = (0.01, 0.1, 1, 3, 10, 30, 60, 180, 600, 1800, 3600, 10_800, 36_000, 86_400, 864_000)
@@ -59,13 +59,33 @@ def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
     lines = wrap_text(subtitle, room_px, ax)
     base = _height_above(ax) + 0.8 * points
     wrapped = wrap_title(title, count_fitting_letters(title, room_px, ax, LARGE, "bold"))
-    heading = ax.set_title(wrapped, pad=base + len(lines) * points * LINE)
+    heading = ax.set_title(wrapped, pad=base + len(lines) * points * LINE, gid="title")
     figure = ax.get_figure(root=True)
     heading.set_transform(offset_copy(heading.get_transform(), figure, left, units="points"))
     if lines:
         ax.annotate("\n".join(lines), (0, 1), xycoords="axes fraction", xytext=(left, base),
                     textcoords="offset points", ha="left", va="bottom", color=QUIET,
                     annotation_clip=False, gid="sample")  # fmt: skip
+
+
+def relabel(panels: Sequence[Axes], title: str, x_label: str, y_labels: Sequence[str]) -> None:
+    """Replace the title and axis labels of a finished figure; empty texts change nothing.
+
+    ``panels`` are its axes from top to bottom, and ``y_labels`` has at most one text for each.
+    """
+    from matplotlib.text import Text
+
+    top = panels[0]
+    with house_style(em(top)):
+        for heading in top.findobj(Text) if title else ():
+            if heading.get_gid() == "title":
+                letters = count_fitting_letters(title, _text_column(top)[1], top, LARGE, "bold")
+                heading.set_text(wrap_title(title, letters))
+        if x_label:
+            panels[-1].xaxis.label.set_text(x_label)
+        for panel, y_label in zip(panels, y_labels, strict=False):
+            panel.yaxis.label.set_text(y_label or panel.get_ylabel())
+        apply_layout(top)
 
 
 def _text_column(ax: Axes) -> tuple[float, float]:
@@ -106,10 +126,14 @@ def count_fitting_letters(
     return max(12, int(0.92 * room_px / letter_px)) if letter_px else 80
 
 
+def join_units(text: str) -> str:
+    """Join each number to its unit with a no-break space."""
+    return _NUMBER_AND_UNIT.sub("\N{NO-BREAK SPACE}", text)
+
+
 def _wrap(text: str, letters: int, *, break_on_hyphens: bool = True) -> list[str]:
     """Wrap the text, keeping each number with its unit."""
-    whole = _NUMBER_AND_UNIT.sub("\N{NO-BREAK SPACE}", text)
-    lines = wrap(whole, letters, break_on_hyphens=break_on_hyphens)
+    lines = wrap(join_units(text), letters, break_on_hyphens=break_on_hyphens)
     return [line.replace("\N{NO-BREAK SPACE}", " ") for line in lines]
 
 
@@ -216,9 +240,9 @@ def sample(
     number = format_range(min(counts), largest, "{:,}".format)
     each = " each" if len(counts) > 1 else ""
     names = list(dict.fromkeys(str(name) for name in profiles))
-    text = (
-        f"{number} simulated {period}{'s' if largest != 1 else ''}{each} under {join_words(names)}"
-    )
+    # A profile that was passed as a dict is called "profile", which tells the reader nothing.
+    under = f" under {join_words(names)}" * (names != ["profile"])
+    text = f"{number} simulated {period}{'s' if largest != 1 else ''}{each}{under}"
     return text if seed is None else f"{text}, seed {seed}"
 
 

@@ -123,11 +123,15 @@ def _draw_group(
         overloaded_s = float(backend["overloaded_s"])
         overload = f", overloaded {format_seconds(overloaded_s)} a run" if overloaded_s > 0 else ""
         inside = most > 72
-        ax.annotate(f"{short_number(share)} %{overload}", (least if inside else most, row),
+        ax.annotate(_format_share(share) + overload, (least if inside else most, row),
                     xytext=(-9 if inside else 9, 0), textcoords="offset points", va="center",
                     ha="right" if inside else "left", fontsize="small", zorder=6,
                     bbox={"facecolor": "white", "edgecolor": "none", "alpha": 0.8, "pad": 1.5}
                     )  # fmt: skip
+
+
+def _format_share(percent: float) -> str:
+    return "under 0.1 %" if 0 < percent < 0.1 else f"{short_number(percent)} %"
 
 
 def load_title(table: pd.DataFrame) -> str:
@@ -145,5 +149,5 @@ def load_title(table: pd.DataFrame) -> str:
 
 def _note(table: pd.DataFrame) -> str:
     is_overloaded = bool(np.any(table["overloaded_s"] > 0))
-    tail = "" if is_overloaded else " No instance ever got more than it can serve."
-    return f"Bars: mean share. Lines: least and most in any run. Dotted: an even share.{tail}"
+    tail = "" if is_overloaded else " No instance was ever overloaded."
+    return f"Bars: mean share. Lines: the range over all runs. Dotted: an even share.{tail}"

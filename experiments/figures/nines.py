@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
 
 _SIDE_BY_SIDE: Final = 3
-"""Up to so many designs are columns; more are rows."""
+"""Up to this many designs are shown as columns; more are shown as rows."""
 
 _HEADINGS: Final = {
     "uptime": "availability\n(of time)",
@@ -40,14 +40,20 @@ _HEADINGS: Final = {
 
 
 def plot_nines(
-    summaries: Sequence[DesignSummary], ax: Axes, *, seed: int | None = None, grow: bool = False
+    summaries: Sequence[DesignSummary],
+    ax: Axes,
+    *,
+    title: str = "",
+    seed: int | None = None,
+    grow: bool = False,
 ) -> Axes:
-    """Write the table, with the confidence interval below each estimate.
+    """Draw the table, with the confidence interval below each estimate.
 
     Args:
         summaries: one for each design and profile.
-        ax: where to draw; returned. Its axes are switched off.
-        seed: of the study, for the subtitle.
+        ax: the axes to draw on, which are hidden; returned.
+        title: the finding; by default the range of the downtime.
+        seed: the seed of the study, for the subtitle.
         grow: fit the figure to the table.
 
     Raises:
@@ -66,27 +72,27 @@ def plot_nines(
     columns = [Column(*column) for column in zip(headings, cells, strict=True)]
     with house_style(em(ax)):
         ax.set_axis_off()
-        set_heading(ax, _title(summaries), sample_of_summaries(summaries, seed))
+        set_heading(
+            ax, title or _describe_downtime(summaries), sample_of_summaries(summaries, seed)
+        )
         every = [value for column in values.values() for value in column]
         set_footnote(ax, interval_note("Below each estimate", every))
         write_table(ax, names, columns, grow=grow)
     return ax
 
 
-def _title(summaries: Sequence[DesignSummary]) -> str:
-    """The design with the least downtime if its interval is below all others, else the range."""
+def _describe_downtime(summaries: Sequence[DesignSummary]) -> str:
+    """Describe the downtime of the only design, or the range over all of them."""
     downtimes = intervals_of(summaries, DOWNTIME.number)
     if any(value.needed for value in downtimes):
         return f"Too few {summaries[0].period}s to estimate the downtime"
-    named = zip(downtimes, summaries, strict=True)
-    (least, best), *others = sorted(named, key=lambda pair: pair[0].estimate)
+    estimates = [value.estimate for value in downtimes]
+    if not any(estimates):
+        return "No downtime was seen"
     roughly = "roughly " * any(value.thin for value in downtimes)
-    amount = f"{roughly}{format_minutes(least.estimate)} a year"
-    if not others:
-        return f"{best.design} is down {amount}" if least.estimate else "No downtime was seen"
-    span = format_range(least.estimate, others[-1][0].estimate, format_minutes)
+    amount = f"{roughly}{format_range(min(estimates), max(estimates), format_minutes)} a year"
+    if len(summaries) == 1:
+        return f"{summaries[0].design} is down {amount}"
     if len({summary.profile for summary in summaries}) > 1:
-        return f"Downtime is {roughly}{span} a year, depending on design and profile"
-    if least.high is not None and all(least.high < (value.low or 0.0) for value, _ in others):
-        return f"{best.design} has the least downtime: {amount}"
-    return f"The designs are down {roughly}{span} a year, and their intervals overlap"
+        return f"Downtime is {amount}, depending on design and profile"
+    return f"The designs are down {amount}; none is significantly best"

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import (
     apply_layout,
     legend_below,
-    log_ticks,
+    log_tick_values,
     mark_clipped,
     sample_of_summaries,
     set_footnote,
@@ -21,13 +21,13 @@ from sengu.experiments.figures.palette import MUTED, WHITE
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em, is_narrow
 from sengu.experiments.figures.style import house_style, series
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, Metric
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.pareto import TRADED, KnownTrades
-from sengu.experiments.study.analysis.verdict import describe_minima
+from sengu.experiments.study.analysis.pareto import TRADED
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
+    from matplotlib.axis import Axis
     from matplotlib.transforms import Bbox
 
     from sengu.experiments.results.summary import DesignSummary
@@ -35,6 +35,10 @@ if TYPE_CHECKING:
 CLIP_FACTOR: Final = 30.0
 """A bound beyond this multiple of the largest estimate is clipped, or it would dominate the axis.
 """
+
+_GAP: Final = 6.0
+_ZERO_POSITION: Final = 1.35
+"""The lowest value, and the position of zero estimates, as multiples of the lower axis limit."""
 
 MARKERS: Final = "osD^vPX*"
 MAX_NAMED: Final = 6
@@ -59,8 +63,9 @@ def plot_pareto(
     summaries: Sequence[DesignSummary],
     hosts: Mapping[str, int],
     ax: Axes,
-    known: KnownTrades,
+    dominated: Collection[tuple[str, str]],
     *,
+    title: str = "",
     seed: int | None = None,
 ) -> Axes:
     """Draw each design as a point with error bars; significantly dominated designs are hollow.
@@ -71,13 +76,14 @@ def plot_pareto(
         summaries: one for each point.
         hosts: the number of hosts, by design name.
         ax: the axes to draw on; returned.
-        known: the significant differences between the designs.
+        dominated: the (design, profile) pairs that another design significantly dominates.
+        title: the finding; by default that no design is best.
         seed: the seed of the study, for the subtitle.
 
     Raises:
         NotDrawable: if a design is missing from ``hosts``.
     """
-    trades = trades_of(summaries, hosts, known)
+    trades = trades_of(summaries, hosts, dominated)
     with house_style(em(ax)):
         ax.set_xscale("log")
         ax.set_yscale("log")
@@ -94,16 +100,26 @@ def plot_pareto(
             )
         ax.set_xlabel("downtime a year")
         ax.set_ylabel("split brain a year")
-        log_ticks(ax.xaxis, DOWNTIME.unit_s)
-        log_ticks(ax.yaxis, SPLIT_BRAIN.unit_s)
+        for axis, name, metric in zip((ax.xaxis, ax.yaxis), AXES, TRADED, strict=True):
+            _set_ticks(axis, metric, any(getattr(trade, name)[0] == 0 for trade in trades))
         ax.grid(True)
-        set_heading(ax, pareto_title(trades, known), sample_of_summaries(summaries, seed))
+        set_heading(ax, title or _default_title(trades), sample_of_summaries(summaries, seed))
         set_footnote(ax, _notes(trades, ax))
         if is_narrow(ax):
             legend_below(ax, ax.get_legend_handles_labels()[0])
         else:
             _label_markers(ax, trades, limits)
     return ax
+
+
+def _set_ticks(axis: Axis, metric: Metric, has_unseen: bool) -> None:
+    """Label a logarithmic axis; the position of zero estimates gets the tick "none"."""
+    low, high = axis.get_view_interval()
+    ticks = log_tick_values(low * (_GAP / 2 if has_unseen else 1), high, metric.unit_s)
+    labels = {tick: metric.format(tick) for tick in ticks}
+    labels |= {low * _ZERO_POSITION: "none"} if has_unseen else {}
+    axis.set_ticks([], minor=True)
+    axis.set_ticks([*labels], [*labels.values()])
 
 
 def is_numbered(trades: Sequence[Trade], ax: Axes) -> bool:
@@ -115,7 +131,9 @@ AXES: Final = ("downtime", "split_brain")
 
 
 def trades_of(
-    summaries: Sequence[DesignSummary], hosts: Mapping[str, int], known: KnownTrades
+    summaries: Sequence[DesignSummary],
+    hosts: Mapping[str, int],
+    dominated: Collection[tuple[str, str]],
 ) -> list[Trade]:
     """Return each design's host count and metrics, and whether it is dominated."""
     if unknown := sorted({point.design for point in summaries} - set(hosts)):
@@ -127,7 +145,7 @@ def trades_of(
             for metric in TRADED
             for mean in intervals_of([point], metric.number)
         )
-        beaten = (point.design, point.profile) in known.beaten
+        beaten = (point.design, point.profile) in dominated
         trades.append(Trade(name, hosts[point.design], downtime, split_brain, beaten))
     return trades
 
@@ -138,11 +156,11 @@ def _limits(harms: Sequence[tuple[float, float | None, float | None]]) -> tuple[
     if not seen:
         return 0.01, 100.0
     lows = [low for estimate, low, _ in harms if estimate > 0 and low]
-    highs = [min(high, CLIP_FACTOR * max(seen)) for estimate, _, high in harms if high]
+    highs = [min(high, CLIP_FACTOR * max(seen)) for estimate, _, high in harms if estimate and high]
     smallest, largest = min([*seen, *lows]), max([*seen, *highs])
     smallest = max(smallest, min(seen) / CLIP_FACTOR)
     unseen = any(estimate == 0 for estimate, _, _ in harms)
-    return smallest / (6 if unseen else 1.6), largest * 2.2
+    return smallest / (_GAP if unseen else 1.6), largest * 2.2
 
 
 def _draw_error_bars(
@@ -153,7 +171,7 @@ def _draw_error_bars(
         estimate, low, high = getattr(trade, axis)
         ends = [low or limits[number][0] / 2, high or 2 * limits[number][1]]
         if estimate == 0:
-            ends[0] = position[number]
+            continue
         line = [tuple(end if n == number else position[n] for n in (0, 1)) for end in ends]
         ax.plot([x for x, _ in line], [y for _, y in line], color=colour, linewidth=1.6,
                 linestyle="--" if trade.beaten else "-", alpha=0.8, zorder=2,
@@ -167,7 +185,10 @@ def _draw_error_bars(
 
 def marker_position(trade: Trade, limits: Sequence[tuple[float, float]]) -> tuple[float, float]:
     """Return the position of a design's marker; a zero estimate is placed just inside the edge."""
-    x, y = (getattr(trade, axis)[0] or limits[number][0] * 1.35 for number, axis in enumerate(AXES))
+    x, y = (
+        getattr(trade, axis)[0] or limits[number][0] * _ZERO_POSITION
+        for number, axis in enumerate(AXES)
+    )
     return x, y
 
 
@@ -245,38 +266,23 @@ def _marker_box(ax: Axes, position: tuple[float, float]) -> Bbox:
     return Bbox([[x - 12, y - 12], [x + 12, y + 12]])
 
 
-def pareto_title(trades: Sequence[Trade], known: KnownTrades) -> str:
-    """Return a title that names the significantly best design in each metric, if there is one."""
-    if len(trades) == 1:
-        downtime, split_brain = trades[0].downtime[0], trades[0].split_brain[0]
-        harms = f"{DOWNTIME.format(downtime)} of downtime and {SPLIT_BRAIN.format(split_brain)}"
-        return f"{trades[0].name} has {harms} of split brain a year"
-    if not known.least:
-        return "Downtime and split brain"
-    clauses = [f"{design} has {least}" for design, least in describe_minima(known.least).items()]
-    undecided = [f"the {metric.least}" for metric, design in known.least.items() if design is None]
-    if undecided:
-        which = "which" if clauses else "Which"
-        clauses.append(f"{which} design has {join_words(undecided, 'or')} is not decided")
-    return "; ".join(clauses)
+def _default_title(trades: Sequence[Trade]) -> str:
+    if len(trades) > 1:
+        return "No design is significantly best in downtime or split brain"
+    downtime, split_brain = trades[0].downtime[0], trades[0].split_brain[0]
+    harms = f"{DOWNTIME.format(downtime)} of downtime and {SPLIT_BRAIN.format(split_brain)}"
+    return f"{trades[0].name} has {harms} of split brain a year"
 
 
 def _notes(trades: Sequence[Trade], ax: Axes) -> str:
-    words = ["Better is left and down. Lines: 95 % CI. Log scales."]
-    if any(trade.beaten for trade in trades):
-        words.append("Hollow: another design is significantly better.")
-    if len(trades) == 1:
-        words.append("Simulate a second design with it to see what less of one costs of the other.")
-    harms = [[getattr(trade, axis) for trade in trades] for axis in AXES]
-    unseen = [
-        axis.replace("_", " ")
-        for axis, of_axis in zip(AXES, harms, strict=True)
-        if any(estimate == 0 for estimate, _, _ in of_axis)
-    ]
-    if unseen:
-        words.append(
-            f"At the edge: no {join_words(unseen)} seen; the line says how much it may be."
-        )
-    if ax.findobj(lambda artist: artist.get_gid() == "clipped"):
-        words.append("Arrow: the interval goes on.")
-    return " ".join(words)
+    notes = {
+        "Better is left and down. Lines: 95 % CI. Log scales.": True,
+        "Hollow: another design is significantly better.": any(trade.beaten for trade in trades),
+        "None: not seen in the simulated years, which does not rule it out.": any(
+            0 in (trade.downtime[0], trade.split_brain[0]) for trade in trades
+        ),
+        "Arrow: the interval extends beyond the axis.": any(
+            line.get_gid() == "clipped" for line in ax.lines
+        ),
+    }
+    return " ".join(note for note, applies in notes.items() if applies)

@@ -28,6 +28,8 @@ MARGIN: Final = 0.8
 SHOWN_DOTS_PER_EM: Final = 16.0
 """The resolution in Jupyter: a slide is then 1,060 pixels wide, which fits a notebook."""
 
+_LOWER_PANEL: Final = "lower-panel"
+
 COLOURS: Final = 64
 """The size of the PNG palette: ten colours plus antialiasing. It cuts the file to a third."""
 
@@ -86,6 +88,30 @@ class Place:
             _set_ticks(self.ax)
             self.ax.spines[["top", "right"]].set_visible(False)
         return self.ax
+
+
+def add_panel_below(ax: Axes) -> Axes:
+    """Give the lower half of the axes' space to new axes that share the x-axis, and return them."""
+    figure, slot = ax.get_figure(root=False), ax.get_subplotspec()
+    assert figure is not None
+    if slot is None:
+        left, bottom, width, height = ax.get_position().bounds
+        ax.set_position((left, bottom + 0.53 * height, width, 0.47 * height))
+        lower = figure.add_axes((left, bottom, width, 0.47 * height), sharex=ax)
+    else:
+        grid = slot.subgridspec(2, 1, hspace=0)
+        ax.set_subplotspec(grid[0])
+        lower = figure.add_subplot(grid[1], sharex=ax)
+    ax.tick_params(labelbottom=False)
+    lower.set_gid(_LOWER_PANEL)
+    _set_ticks(lower)
+    return lower
+
+
+def added_panels(ax: Axes) -> list[Axes]:
+    """Return the axes that `add_panel_below` has split off these."""
+    siblings = ax.get_shared_x_axes().get_siblings(ax)
+    return [panel for panel in siblings if panel is not ax and panel.get_gid() == _LOWER_PANEL]
 
 
 def save(fig: Figure, path: Path | str) -> Path:
@@ -149,7 +175,13 @@ class Picture(Exclusive):
         with _style_of(self.figure):
             self.figure.savefig(original, format="png", dpi=dpi, metadata={"Software": None})
         with Image.open(original) as image:
-            image.convert("RGB").quantize(COLOURS).save(reduced, format="png", optimize=True)
+            # Median cut would merge a colour that covers few pixels into its neighbour.
+            indexed = image.convert("RGB").quantize(COLOURS, Image.Quantize.FASTOCTREE)
+            # The octree averages each colour, which would tint the white background.
+            colours, start = indexed.getpalette() or [], 3 * cast("int", indexed.getpixel((0, 0)))
+            colours[start : start + 3] = image.convert("RGB").crop((0, 0, 1, 1)).tobytes()
+            indexed.putpalette(colours)
+            indexed.save(reduced, format="png", optimize=True)
         return reduced.getvalue()
 
     def _repr_png_(self) -> tuple[bytes, dict[str, str]] | None:

@@ -97,6 +97,7 @@ def cell_of(ax: Axes) -> Bbox:
     whole, place = ax.get_figure(root=False).bbox, ax.get_subplotspec()  # type: ignore[union-attr]
     if place is None:
         return Bbox(whole.get_points())
+    place = place.get_topmost_subplotspec()
     share = whole.width / place.get_gridspec().ncols
     left, right = place.colspan.start * share, place.colspan.stop * share
     return Bbox([[whole.x0 + left, whole.y0], [whole.x0 + right, whole.y1]])

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
@@ -31,6 +31,7 @@ class Choice:
         incident: the incident id for a timeline; None selects the worst.
         long_split_brain_s: the threshold of the split-brain risk.
         rows: the maximum number of rows of a timeline; None means eight.
+        title, x_label, y_labels: replacements for the generated texts; one y label for each panel.
     """
 
     designs: tuple[str, ...] = ()
@@ -40,6 +41,9 @@ class Choice:
     incident: str | None = None
     long_split_brain_s: float = LONG_SPLIT_BRAIN_S
     rows: int | None = None
+    title: str = ""
+    x_label: str = ""
+    y_labels: tuple[str, ...] = ()
 
 
 class StoredStudy:
@@ -164,6 +168,24 @@ def parts_of(study: StoredStudy) -> tuple[By, pd.DataFrame]:
         return by, study.select(measure(study.directory, study.summaries))
     except ResultsError as error:
         raise NotDrawable(str(error)) from None
+
+
+def full_path(document: Mapping[str, Any], name: str) -> str:
+    """Return the design key that a sweep's parameter abbreviates; ``name`` if it is ambiguous."""
+    first, *others = (dict(_flatten(spec)) for spec in document["designs"].values())
+    varied = [
+        path
+        for path, value in first.items()
+        if f".{path}".endswith(f".{name}") and any(other.get(path) != value for other in others)
+    ]
+    return varied[0] if len(varied) == 1 else name
+
+
+def _flatten(tree: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, object]]:
+    for key, value in tree.items():
+        yield prefix + key, value
+        if isinstance(value, dict):
+            yield from _flatten(value, f"{prefix}{key}.")
 
 
 def hosts_of(document: Mapping[str, Any]) -> dict[str, int]:

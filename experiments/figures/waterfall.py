@@ -1,19 +1,28 @@
-"""Waterfall chart: yearly downtime by stage of the outage, or by cause."""
+"""Yearly downtime by stage or cause: a waterfall for one design, stacked bars for several."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, Literal
 
-from sengu.experiments.figures.bars import Bar, draw_bars, frame_bars
-from sengu.experiments.figures.labels import point_names, set_footnote, set_heading
-from sengu.experiments.figures.palette import DOWN, INK, MUTED
+from sengu.experiments.figures.bars import Bar, Rows, draw_bars, frame_bars, hatch_of
+from sengu.experiments.figures.labels import (
+    SPACE,
+    apply_layout,
+    ensure_height,
+    legend_below,
+    point_names,
+    room_for_labels,
+    set_heading,
+    space_px,
+    text_width_px,
+)
+from sengu.experiments.figures.palette import DESIGNS, DOWN, INK, MUTED, text_colour
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import house_style
 from sengu.experiments.results import wording
 from sengu.experiments.results.formatting import format_minutes, format_percent
-from sengu.experiments.results.metrics import DOWNTIME
-from sengu.experiments.spec.phrases import join_words, pluralise
+from sengu.experiments.spec.phrases import pluralise
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -21,29 +30,39 @@ if TYPE_CHECKING:
 
 By = Literal["stage", "cause"]
 
+_Styles = dict[str, tuple[str, str | None]]
+"""The colour and hatch of each part."""
+
 TOTAL: Final = "total"
+_X_LABEL: Final = "mean downtime, min a year"
 _MINUTES: Final = "downtime_min_per_year"
-_MOST_PARTS: Final = 6
-_MOST_PARTS_OF_MANY: Final = 3
-"""The parts that have a row of their own, with up to two designs and with more."""
+_MAX_PARTS: Final = 6
+"""Smaller parts are merged into one."""
+
+_PART_COLOURS: Final = [colour for colour in DESIGNS if colour not in (INK, MUTED)] + [INK]
+_MIN_STACKED_SHARE: Final = 0.01
+"""A smaller part would be invisible in a stacked bar."""
+
+_ROW_EMS: Final = 3.0
+"""The height of a design's stacked bar and its gap."""
 
 
 def plot_waterfall(
     parts: pd.DataFrame, ax: Axes, *, by: By = "stage", sample: str = "", grow: bool = False
 ) -> Axes:
-    """Draw yearly downtime as steps that add up to the total, a bar for each design in each row.
+    """Draw the parts of the yearly downtime, which add up to each design's total.
 
-    Stages are in the order of an outage, causes by size. The smallest parts share one row.
+    Stages are in the order of an outage, and causes in order of size.
 
     Args:
-        parts: from `downtime_by_stage` or `downtime_by_cause`.
-        ax: where to draw; returned.
+        parts: the result of `downtime_by_stage` or `downtime_by_cause`.
+        ax: the axes to draw on; returned.
         by: the column that names the parts.
-        sample: the subtitle: what was simulated.
+        sample: the subtitle, which describes the sample.
         grow: enlarge the figure if the bars need it.
 
     Raises:
-        NotDrawable: without rows.
+        NotDrawable: if there are no rows.
     """
     if parts.empty:
         raise NotDrawable(f"no downtime by {by} to draw")
@@ -51,15 +70,58 @@ def plot_waterfall(
     points = {str(name): rows for name, rows in parts.groupby("point", sort=False)}
     shown = _shown_parts(parts, by)
     others = pluralise(parts["part"].nunique() - len(shown), f"other {by}")
-    names = [*shown, *[others] * (len(shown) < parts["part"].nunique()), TOTAL]
-    steps = [_steps(rows, names, is_alone=len(points) == 1) for rows in points.values()]
-    rows = dict(zip(names, zip(*steps, strict=True), strict=True))
+    names = [*shown, *[others] * (len(shown) < parts["part"].nunique())]
+    steps = {point: _steps(rows, names, others) for point, rows in points.items()}
     with house_style(em(ax)):
-        frame_bars(ax, rows, [*points], DOWNTIME.title)
-        set_heading(ax, _title(points), sample)
-        set_footnote(ax, "Yearly means; the bars of a design add up to its total.")
-        draw_bars(ax, rows, grow=grow)
+        if len(points) == 1:
+            (bars,) = steps.values()
+            rows = {name: [bar] for name, bar in zip([*names, TOTAL], bars, strict=True)}
+            frame_bars(ax, rows, (), _X_LABEL)
+            set_heading(ax, _title(points), sample)
+            draw_bars(ax, rows, grow=grow)
+        else:
+            colours = dict(zip(shown, _PART_COLOURS, strict=False)) | {others: MUTED}
+            styles = {name: (colours[name], hatch_of(ax, n)) for n, name in enumerate(names)}
+            frame_bars(ax, steps, (), _X_LABEL)
+            _add_legend(ax, styles)
+            set_heading(ax, _title(points), sample)
+            _draw_stacks(ax, steps, styles, grow=grow)
     return ax
+
+
+def _add_legend(ax: Axes, styles: _Styles) -> None:
+    from matplotlib.patches import Patch
+
+    handles = [
+        Patch(facecolor=colour, hatch=hatch, edgecolor="white", label=name)
+        for name, (colour, hatch) in styles.items()
+    ]
+    legend_below(ax, handles, columns=4)
+
+
+def _draw_stacks(ax: Axes, steps: Rows, styles: _Styles, *, grow: bool) -> None:
+    """Draw one stacked bar for each design, labelled with its total and with the parts that fit."""
+    if grow:
+        ensure_height(ax, _ROW_EMS * len(steps))
+    apply_layout(ax)
+    totals = [bars[-1] for bars in steps.values()]
+    labels = [total.label.replace(" (", "\n(") for total in totals]
+    ends, widest = [total.length for total in totals], [max(t.split("\n"), key=len) for t in labels]
+    ax.set_xlim(0, room_for_labels(ends, widest, max(ends), ax))
+    px_per_minute = ax.bbox.width / ax.get_xlim()[1]
+    for row, (point, bars) in enumerate(steps.items()):
+        for (name, (colour, hatch)), bar in zip(styles.items(), bars[:-1], strict=True):
+            ax.barh(row, bar.length, 0.6, left=bar.start, color=colour, hatch=hatch, linewidth=0,
+                    edgecolor="white", gid=f"{name}/{point}")  # fmt: skip
+            text = format_minutes(bar.length)
+            if (
+                not hatch
+                and text_width_px(text, ax) + 2 * space_px(ax) < bar.length * px_per_minute
+            ):
+                ax.text(bar.start + bar.length / 2, row, text, ha="center", va="center",
+                        fontsize="small", color=text_colour(colour))  # fmt: skip
+        ax.annotate(labels[row], (ends[row], row), xytext=(SPACE * em(ax), 0), va="center",
+                    textcoords="offset points", fontsize="small", in_layout=False)  # fmt: skip
 
 
 def _part_name(part: str) -> str:
@@ -67,44 +129,46 @@ def _part_name(part: str) -> str:
 
 
 def _shown_parts(parts: pd.DataFrame, by: By) -> list[str]:
-    """The parts with the largest share of any design's downtime, in drawing order."""
+    """Return the parts with the largest share of any design's downtime, in drawing order."""
     shares = parts[_MINUTES] / parts.groupby("point")[_MINUTES].transform("sum")
     largest = shares.groupby(parts["part"]).max().sort_values(ascending=False, kind="stable")
-    most = _MOST_PARTS if parts["point"].nunique() <= 2 else _MOST_PARTS_OF_MANY
+    if parts["point"].nunique() > 1:
+        largest = largest[largest >= _MIN_STACKED_SHARE]
     # A single remaining part needs no "other" row.
-    shown = [*map(str, largest.index[: most + (len(largest) == most + 1)])]
+    shown = [*map(str, largest.index[: _MAX_PARTS + (len(largest) == _MAX_PARTS + 1)])]
     if by == "cause":
         return shown
     order = [*wording.STAGES.values(), *shown]
     return sorted(shown, key=order.index)
 
 
-def _steps(rows: pd.DataFrame, names: list[str], *, is_alone: bool) -> list[Bar]:
-    """The bars of one design: each starts where the previous one ends, and the total is last."""
+def _steps(rows: pd.DataFrame, names: list[str], others: str) -> list[Bar]:
+    """Return one design's bars: each starts where the previous one ends, and the total is last."""
     bars, start = [], 0.0
-    for name in names[:-1]:
-        is_rest = name not in {*rows["part"]} and name == names[-2]
-        own = rows[~rows["part"].isin(names)] if is_rest else rows[rows["part"] == name]
+    for name in names:
+        own = rows[~rows["part"].isin(names)] if name == others else rows[rows["part"] == name]
         minutes = float(own[_MINUTES].sum())
         label = format_minutes(minutes) + " (rough)" * bool(own["thin"].all())
-        if is_alone and not is_rest:
+        if name != others and not own.empty:
             label = str(own["said"].iloc[0]) or label
         colour = DOWN if minutes == rows[_MINUTES].max() else MUTED
-        bars.append(Bar(start, minutes, label if minutes else "none seen", colour))
+        bars.append(Bar(start, minutes, label, colour))
         start += minutes
     return [*bars, Bar(0.0, start, str(rows["whole"].iloc[0]), INK)]
 
 
 def _title(points: dict[str, pd.DataFrame]) -> str:
-    """The largest part of each design's downtime; "so far" unless its lead is significant."""
-    designs_by_part: dict[str, list[str]] = {}
-    for name, rows in points.items():
-        largest = rows.sort_values(_MINUTES).iloc[-1]
-        share = format_percent(largest[_MINUTES] / rows[_MINUTES].sum())
-        designs_by_part.setdefault(largest["part"], []).append(f"{share} with {name}")
-    is_significant = all(rows["leads"].any() for rows in points.values())
-    lead = f"Largest part of the downtime{'' if is_significant else ' so far'}"
-    if len(points) > 2:
-        return f"{lead}: {join_words([*designs_by_part], 'or')}"
-    parts = (f"{part} ({', '.join(shares)})" for part, shares in designs_by_part.items())
-    return f"{lead}: {'; '.join(parts)}"
+    """Name the largest part of each design's downtime, or of the worst one if there are many."""
+    totals = {name: rows[_MINUTES].sum() for name, rows in points.items()}
+    names = [*points] if len(points) <= 2 else [max(totals, key=totals.__getitem__)]
+    shares_by_part: dict[str, list[str]] = {}
+    for name in names:
+        largest = points[name].sort_values(_MINUTES).iloc[-1]
+        ratio = largest[_MINUTES] / totals[name]
+        share = "over 99 %" if 0.99 < ratio < 1 else format_percent(ratio)
+        share += f" with {name}" * (len(points) > 1)
+        shares_by_part.setdefault(largest["part"], []).append(share)
+    is_significant = all(points[name]["leads"].any() for name in names)
+    parts = (f"{part} ({', '.join(shares)})" for part, shares in shares_by_part.items())
+    scope = "" if is_significant else " in this sample"
+    return f"Largest part of the downtime{scope}: {'; '.join(parts)}"

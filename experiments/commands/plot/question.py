@@ -31,6 +31,9 @@ if TYPE_CHECKING:
         "by": "--by NAME",
         "metric": "--metric NAME",
         "rows": "--rows N",
+        "title": "--title TEXT",
+        "xlabel": "--xlabel TEXT",
+        "ylabel": "--ylabel TEXT",
     },
 )
 def plot(
@@ -46,42 +49,48 @@ def plot(
     metric: str | None = None,
     long_split_brain: str = "60s",
     rows: int | None = None,
+    title: str = "",
+    xlabel: str = "",
+    ylabel: Sequence[str] = (),
 ) -> Plotted:
     """Draw a figure of a study.
 
     KIND is one of:
 
     * `nines`: availability, downtime and harm of each design
-    * `ccdf`: how bad a year can get
-    * `waterfall`: where the downtime comes from, by stage or by cause
+    * `ccdf`: the distribution of yearly downtime
+    * `waterfall`: downtime by stage or by cause
     * `timeline`: one incident, second by second; by default the worst
-    * `tornado`: which value matters most; needs a sensitivity study
-    * `curve`: a metric against a varied value of a sweep, with intervals
-    * `heat`: a metric over the two values of a sweep
+    * `tornado`: the effect of each parameter; needs a sensitivity study
+    * `curve`: a metric against a parameter of a sweep, with intervals
+    * `heat`: a metric over two parameters of a sweep
     * `pareto`: downtime against split brain, with the number of hosts
-    * `paired`: how two designs differ, year by year
-    * `convergence`: how the mean settles as years are added
-    * `names`: how long names had no address, a wrong one, or two
-    * `load`: how requests are spread over the instances of an application
+    * `paired`: one design against another, year by year
+    * `convergence`: the running mean as years are added
+    * `names`: the time in which names had no address, a wrong one, or two
+    * `load`: the share of requests that each instance receives
 
     For example:
 
     Args:
         kind: one of the figures above.
-        directory: a study: the --out of sengu run, compare or sweep.
-        incident: an incident, for timeline and names.
-        out: where to write it: .png, .svg or .pdf. By default KIND.png.
-        size: one of slide, document (160 mm wide, with small letters), or another such as 120x80mm.
-        designs: only this design.
-        profile: only this profile.
-        by: for waterfall, its parts: stage or cause. For curve, the varied value on the x-axis; by
-            default the first, with a line for each value of the others.
-        metric: of what: downtime, split-brain or writes-lost. For heat also worst-year,
+        directory: a results directory, written by --out of sengu run, compare or sweep.
+        incident: the id of an incident, for timeline and names.
+        out: the file to write: .png, .svg or .pdf. Default: KIND.png.
+        size: slide, document (160 mm wide, with a small font), or a size such as 120x80mm.
+        designs: draw only this design.
+        profile: draw only this profile.
+        by: for waterfall, stage or cause. For curve, the parameter on the x-axis; by default the
+            first, with a line for each value of the others.
+        metric: downtime, split-brain or writes-lost. For heat also worst-year,
             false-failovers, missed-failovers, needless-failovers and pages; for convergence also
             availability and recovery-debt. For curve those of heat, split-brain-risk,
             true-failovers, detection-time, busiest-share, peak-load, overload, or any number of
-            the sweep's JSON; two, with a comma between them, show a trade-off.
-        rows: for timeline, the most rows to show; by default eight.
+            the sweep's JSON; two, separated by a comma, are drawn in two panels.
+        rows: for timeline, the maximum number of rows. Default: 8.
+        title: replace the generated title.
+        xlabel: replace the label of the x-axis.
+        ylabel: replace the label of the y-axis; repeat it for a second panel.
     """
     from sengu.experiments.api.arguments import read_integer, read_long_split_brain
     from sengu.experiments.commands.plot.answer import plot_study
@@ -89,5 +98,6 @@ def plot(
 
     threshold_s = read_long_split_brain(long_split_brain)
     rows = None if rows is None else read_integer("rows", rows, 1, 1000)
-    choice = Choice(tuple(designs), profile, by, metric, incident, threshold_s, rows)
+    labels = title, xlabel, tuple(ylabel)
+    choice = Choice(tuple(designs), profile, by, metric, incident, threshold_s, rows, *labels)
     return plot_study(kind, directory, choice, size, [*map(Path, out or [f"{kind}.png"])])

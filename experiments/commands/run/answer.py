@@ -326,6 +326,9 @@ class Results(Answer):
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
         rows: int | None = None,
+        title: str = "",
+        xlabel: str = "",
+        ylabel: str | Sequence[str] = (),
     ) -> Picture:
         """A figure of the study, as ``sengu plot KIND`` draws it.
 
@@ -344,6 +347,9 @@ class Results(Answer):
                 "120x80mm", or (width, height) in inches. A figure grows if its rows need it; a
                 slide stays 16:9.
             rows: of timeline: the most rows; by default eight.
+            title: replaces the generated title.
+            xlabel: replaces the label of the x-axis.
+            ylabel: replaces the label of the y-axis; a list has one for each panel.
 
         Raises ValueError for an unknown kind, and NotDrawable (a ValueError) if the study lacks
         what the figure needs.
@@ -356,7 +362,8 @@ class Results(Answer):
         identity = None if incident is None else self._identity(incident)
         threshold_s = self._stored.long_split_brain_s
         rows = None if rows is None else read_integer("rows", rows, 1, 1000)
-        choice = Choice(tuple(as_list(designs)), profile, by, metric, identity, threshold_s, rows)
+        selection = tuple(as_list(designs)), profile, by, metric, identity, threshold_s, rows
+        choice = Choice(*selection, title, xlabel, tuple(as_list(ylabel)))
         place = place_of(ax, size)
         return Picture(figure_of(kind, self.directory, choice, place), KINDS[kind].line)
 

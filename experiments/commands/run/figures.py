@@ -1,17 +1,17 @@
-"""Every kind of figure by its name, drawn from the directory of a study: what `sengu plot` calls.
+"""The figures of `sengu plot` by name, drawn from a study's directory.
 
-Each reads of the study what it needs, and leaves the drawing to the function of its own module.
+Each function reads the data that its figure needs, and delegates the drawing to `figures`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from sengu.experiments.api.arguments import read_choice
 from sengu.experiments.commands.incidents.figure import incident_timeline, names_timeline
-from sengu.experiments.figures.picture import NotDrawable, Place
+from sengu.experiments.figures.picture import NotDrawable, Place, added_panels
 from sengu.experiments.figures.stored_study import Choice, StoredStudy
 from sengu.experiments.results.metrics import (
     FAILOVERS_FALSE,
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 METRICS: Final[Mapping[str, Mapping[str, str]]] = {
     "curve": {metric.word: metric.number for metric in SWEPT},
     "heat": {
-        **{one.word: one.number for one in (*HARM, PAGES)},
+        **{metric.word: metric.number for metric in (*HARM, PAGES)},
         "worst-year": "unserved_minutes_p95",
         "false-failovers": FAILOVERS_FALSE.number,
         "missed-failovers": FAILOVERS_MISSED.number,
@@ -43,11 +43,11 @@ METRICS: Final[Mapping[str, Mapping[str, str]]] = {
     "paired": HARM_COLUMNS,
     "convergence": {word: word for word in STOPPABLE},
 }
-"""What ``metric`` may say, by kind of figure, and the column or metric that it means."""
+"""The accepted values of ``metric`` for each figure, and the column or metric behind each."""
 
 
 class Kind(NamedTuple):
-    """A kind of figure: what it shows, in a line, and how to draw it."""
+    """A kind of figure: its one-line description, and the function that draws it."""
 
     line: str
     draw: Callable[[StoredStudy, Place], Axes]
@@ -56,19 +56,29 @@ class Kind(NamedTuple):
 def figure_of(
     kind: str, directory: Path | str, choice: Choice | None = None, place: Place | None = None
 ) -> Figure:
-    """The figure of a study.
+    """Draw a figure of a study.
 
     Args:
         kind: a key of `KINDS`.
-        directory: of a complete study.
-        choice: what of it to draw; by default all.
-        place: where; by default on a slide.
+        directory: the directory of a complete study.
+        choice: the selection to draw; by default everything.
+        place: the target; by default a new slide.
 
     Raises:
         KeyError: for an unknown kind.
         NotDrawable: if the study lacks what the figure needs; the message says what.
     """
-    ax = KINDS[kind].draw(StoredStudy(Path(directory), choice or Choice()), place or Place())
+    from sengu.experiments.figures.labels import relabel
+
+    choice = choice or Choice()
+    if kind == "nines" and (choice.x_label or choice.y_labels):
+        raise NotDrawable("nines is a table, and has no axes to label")
+    ax = KINDS[kind].draw(StoredStudy(Path(directory), choice), place or Place())
+    panels = [ax, *added_panels(ax)]
+    if len(choice.y_labels) > len(panels):
+        raise NotDrawable(f"more y labels than panels; this figure has {len(panels)}")
+    if choice.title or choice.x_label or choice.y_labels:
+        relabel(panels, choice.title, choice.x_label, choice.y_labels)
     return cast("Figure", ax.get_figure(root=True))
 
 
@@ -78,10 +88,22 @@ def _metric(study: StoredStudy, kind: str) -> str:
     return known[read_choice("metric", word, [*known])]
 
 
+def _describe_leaders(study: StoredStudy, metrics: Sequence[Metric]) -> str:
+    """Describe the best designs by their paired years; empty for one design or several profiles."""
+    from sengu.experiments.study.analysis.recommendation import describe_leaders, recommend_by_years
+
+    summaries = study.finished_summaries
+    if len(summaries) < 2 or len({summary.profile for summary in summaries}) > 1:
+        return ""
+    advice = recommend_by_years(study.runs(*(metric.column for metric in HARM)), summaries)
+    return describe_leaders(advice, summaries, metrics)
+
+
 def _nines(study: StoredStudy, place: Place) -> Axes:
     from sengu.experiments.figures.nines import plot_nines
 
-    return plot_nines(study.finished_summaries, place.axes(), seed=study.seed, grow=place.grows)
+    summaries, title = study.finished_summaries, _describe_leaders(study, HARM)
+    return plot_nines(summaries, place.axes(), title=title, seed=study.seed, grow=place.grows)
 
 
 def _ccdf(study: StoredStudy, place: Place) -> Axes:
@@ -104,8 +126,9 @@ def _waterfall(study: StoredStudy, place: Place) -> Axes:
 
 def _curve(study: StoredStudy, place: Place) -> Axes:
     from sengu.experiments.figures.curve import plot_curve
+    from sengu.experiments.figures.stored_study import full_path
     from sengu.experiments.study.analysis.sweep import swept_values
-    from sengu.experiments.study.analysis.sweep_conclusion import conclude
+    from sengu.experiments.study.analysis.sweep_conclusion import finding_title
     from sengu.experiments.study.analysis.sweep_metrics import with_sweep_numbers
 
     summaries = with_sweep_numbers(study.directory, study.chosen_summaries)
@@ -119,12 +142,17 @@ def _curve(study: StoredStudy, place: Place) -> Axes:
         raise NotDrawable("a curve has one metric, or two for a trade-off")
     metrics = [_swept_metric(word, numbers) for word in words]
     runs = study.runs(*(metric.column for metric in metrics if metric.column))
-    title = conclude(runs, summaries, metrics, [along]).removesuffix(".")
-    return plot_curve(summaries, place.axes(), metrics, along, title=title, seed=study.seed)
+    title, label = (
+        finding_title(runs, summaries, metrics, [along]),
+        full_path(study.document, along),
+    )
+    return plot_curve(
+        summaries, place.axes(), metrics, along, title=title, x_label=label, seed=study.seed
+    )
 
 
 def _swept_metric(word: str, numbers: Collection[str]) -> Metric:
-    """The metric of a word, or of the name that a number has in JSON and in summaries."""
+    """Look up a metric by its command-line word, or by its name in JSON and summaries."""
     known = {metric.word: metric for metric in SWEPT}
     if word in numbers:
         other = Metric("", word, number=word, word=word, name=word)
@@ -134,21 +162,27 @@ def _swept_metric(word: str, numbers: Collection[str]) -> Metric:
 
 def _heat(study: StoredStudy, place: Place) -> Axes:
     from sengu.experiments.figures.heat import plot_heat
+    from sengu.experiments.study.analysis.sweep_conclusion import finding_title
 
-    return plot_heat(
-        study.finished_summaries, place.axes(), metric=_metric(study, "heat"), seed=study.seed
-    )
+    summaries, number = study.finished_summaries, _metric(study, "heat")
+    metric = _swept_metric(number, [number])
+    runs = study.runs(*filter(None, [metric.column]))
+    title = finding_title(runs, summaries, [metric])
+    return plot_heat(summaries, place.axes(), title=title, metric=number, seed=study.seed)
 
 
 def _pareto(study: StoredStudy, place: Place) -> Axes:
     from sengu.experiments.figures.pareto import plot_pareto
     from sengu.experiments.figures.stored_study import hosts_of
-    from sengu.experiments.study.analysis.pareto import TRADED, compare_trade_offs
+    from sengu.experiments.study.analysis.pareto import TRADED, dominated_designs
 
     hosts = hosts_of(study.document)
     runs = study.runs(*(metric.column for metric in TRADED))
-    known = compare_trade_offs(runs, study.chosen_summaries, hosts)
-    return plot_pareto(study.finished_summaries, hosts, place.axes(), known, seed=study.seed)
+    summaries = study.finished_summaries
+    dominated, title = dominated_designs(runs, summaries, hosts), _describe_leaders(study, TRADED)
+    if len({summary.profile for summary in summaries}) > 1:
+        title = "Downtime and split brain by design and profile"
+    return plot_pareto(summaries, hosts, place.axes(), dominated, title=title, seed=study.seed)
 
 
 def _paired(study: StoredStudy, place: Place) -> Axes:
@@ -157,21 +191,18 @@ def _paired(study: StoredStudy, place: Place) -> Axes:
     from sengu.experiments.study.analysis.paired_comparison import ranking_by
     from sengu.experiments.study.analysis.verdict import verdicts
 
-    metric = next(one for one in HARM if one.column == _metric(study, "paired"))
+    metric = next(harm for harm in HARM if harm.column == _metric(study, "paired"))
     study.one_profile()
     runs = study.runs(metric.column)
     names = list(dict.fromkeys(runs["design"]))
     if len(names) != 2:
-        raise NotDrawable(
-            f"a difference is of two designs, and here {'is' if len(names) == 1 else 'are'} "
-            f"{', '.join(names)}: choose two"
-        )
+        raise NotDrawable(f"paired needs two designs, got {', '.join(names)}; use --design")
     confidence = confidences_of(study.stopping).get(metric, 0.95)
     ranking = ranking_by(runs, study.chosen_summaries, metric, confidence)
     if ranking is None:
         raise NotDrawable(f"no year that both {' and '.join(names)} have finished")
-    (found,) = verdicts(ranking)
-    return plot_paired(runs, place.axes(), found, first=names[0], seed=study.seed)
+    (verdict,) = verdicts(ranking)
+    return plot_paired(runs, place.axes(), verdict, first=names[0], seed=study.seed)
 
 
 def _convergence(study: StoredStudy, place: Place) -> Axes:
@@ -198,13 +229,13 @@ def _convergence(study: StoredStudy, place: Place) -> Axes:
 
 
 def _period(study: StoredStudy) -> str:
-    """The word for a run: "year" or "run"."""
+    """Return the word for one run: "year" or "run"."""
     return "run" if any(point.period == "run" for point in study.finished_summaries) else "year"
 
 
 def _years_needed(study: StoredStudy, word: str) -> dict[tuple[str, str], int]:
-    """The years that each design and profile needs, if its mean is not yet known."""
-    number = {"availability": "availability"} | {one.word: one.number for one in HARM}
+    """Return the years required by each design and profile whose sample is too small."""
+    number = {"availability": "availability"} | {metric.word: metric.number for metric in HARM}
     means = {
         (point.design, point.profile): point.told(number.get(word, ""))
         for point in study.finished_summaries
@@ -244,16 +275,16 @@ def _tornado(study: StoredStudy, place: Place) -> Axes:
 
 KINDS: Final[Mapping[str, Kind]] = {
     "nines": Kind("availability, downtime and harm of each design", _nines),
-    "ccdf": Kind("how bad a year can get", _ccdf),
-    "waterfall": Kind("where the downtime comes from, by stage or by cause", _waterfall),
+    "ccdf": Kind("the distribution of yearly downtime", _ccdf),
+    "waterfall": Kind("downtime by stage or by cause", _waterfall),
     "timeline": Kind("one incident, second by second; by default the worst", incident_timeline),
-    "tornado": Kind("which value matters most; needs a sensitivity study", _tornado),
-    "curve": Kind("a metric against a varied value of a sweep, with intervals", _curve),
-    "heat": Kind("a metric over the two values of a sweep", _heat),
+    "tornado": Kind("the effect of each parameter; needs a sensitivity study", _tornado),
+    "curve": Kind("a metric against a parameter of a sweep, with intervals", _curve),
+    "heat": Kind("a metric over two parameters of a sweep", _heat),
     "pareto": Kind("downtime against split brain, with the number of hosts", _pareto),
-    "paired": Kind("how two designs differ, year by year", _paired),
-    "convergence": Kind("how the mean settles as years are added", _convergence),
-    "names": Kind("how long names had no address, a wrong one, or two", _names),
-    "load": Kind("how requests are spread over the instances of an application", _load),
+    "paired": Kind("one design against another, year by year", _paired),
+    "convergence": Kind("the running mean as years are added", _convergence),
+    "names": Kind("the time in which names had no address, a wrong one, or two", _names),
+    "load": Kind("the share of requests that each instance receives", _load),
 }
 """The figures by name."""

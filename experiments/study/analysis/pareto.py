@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Mapping, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Final, TypeVar
 
 from sengu.experiments.results.metrics import DOWNTIME, HARM, SPLIT_BRAIN, Metric
 from sengu.experiments.study.analysis.paired_comparison import (
     Ranking,
     difference_between,
-    ranking_by,
 )
-from sengu.experiments.study.analysis.verdict import least_of
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -38,44 +36,22 @@ TRADED: Final = (DOWNTIME, SPLIT_BRAIN)
 """The metrics of the Pareto plot, in the order of its axes."""
 
 
-class KnownTrades(NamedTuple):
-    """The significant differences between designs in the metrics of `TRADED`.
-
-    Attributes:
-        least: for each observed metric, the significantly best design or None. Empty if there are
-            several profiles, since a profile is not a choice.
-        beaten: the (design, profile) pairs that are significantly dominated: another design has
-            no more hosts, is worse in no metric, and is better in at least one respect.
-    """
-
-    least: Mapping[Metric, str | None]
-    beaten: frozenset[tuple[str, str]]
-
-
-def compare_trade_offs(
+def dominated_designs(
     runs: pd.DataFrame, summaries: Sequence[DesignSummary], hosts: Mapping[str, int]
-) -> KnownTrades:
-    """Compare all pairs of designs year by year, under each profile.
+) -> frozenset[tuple[str, str]]:
+    """Return the (design, profile) pairs that another design significantly dominates.
 
-    ``runs`` needs design, profile, replication, status, horizon_s and the columns of `TRADED`.
+    The other design has no more hosts, is worse in no metric of `TRADED`, and is better in at least
+    one respect. ``runs`` needs design, profile, replication, status, horizon_s and those metrics.
     """
-    profiles = dict.fromkeys(summary.profile for summary in summaries if summary.runs)
-    by_profile = {
-        profile: _ProfileComparison(
-            runs[runs["profile"] == profile],
-            [summary for summary in summaries if summary.profile == profile and summary.runs],
-            hosts,
-        )
-        for profile in profiles
-    }
-    beaten = {
-        (design, profile)
-        for profile, compared in by_profile.items()
-        for design in compared.means
-        if compared.is_beaten(design)
-    }
-    least = next(iter(by_profile.values())).least() if len(by_profile) == 1 else {}
-    return KnownTrades(least, frozenset(beaten))
+    dominated = set()
+    for profile in dict.fromkeys(summary.profile for summary in summaries if summary.runs):
+        finished = [summary for summary in summaries if summary.profile == profile and summary.runs]
+        comparison = _ProfileComparison(runs[runs["profile"] == profile], finished, hosts)
+        dominated |= {
+            (design, profile) for design in filter(comparison.is_beaten, comparison.means)
+        }
+    return frozenset(dominated)
 
 
 class _ProfileComparison:
@@ -100,12 +76,6 @@ class _ProfileComparison:
         if difference.p_any_high is not None:
             return 0
         return 1 if difference.surely_more else -1
-
-    def least(self) -> dict[Metric, str | None]:
-        """Return the significantly best design for each observed metric, or None if undecided."""
-        runs = self.runs[self.runs["design"].isin(self.means)]
-        rankings = (ranking_by(runs, self.summaries, metric) for metric in TRADED)
-        return least_of(filter(None, rankings))
 
     def is_beaten(self, design: str) -> bool:
         """Return whether a design on the front significantly dominates this one."""

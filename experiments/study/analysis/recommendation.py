@@ -19,7 +19,7 @@ from dataclasses import dataclass, field
 from itertools import permutations, product
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.results.formatting import format_percent, short_number
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     LONG_SPLIT_BRAIN_S,
@@ -266,6 +266,36 @@ class _Evidence:
             return ""
         needed, name, period = max(needs)
         return f"too few {period}s to compare the {name} (about {needed:,} needed)"
+
+
+def describe_leaders(
+    advice: Recommendation, summaries: Sequence[DesignSummary], metrics: Sequence[Metric]
+) -> str:
+    """Describe the two largest leads that a design has over all others; empty if there is none.
+
+    For example: ``a has 12 times less split brain than b``. ``summaries`` belong to one profile.
+    """
+    leads = []
+    for metric in metrics:
+        means = sorted((each.numbers[metric.number].estimate, each.design) for each in summaries)
+        (low, leader), (high, runner_up), *_ = means
+        if all(metric in advice.decisive[leader, other] for _, other in means[1:]):
+            leads.append((low / high, leader, runner_up, _describe_lead(metric, low, high)))
+    by_pair: dict[_Pair, list[str]] = {}
+    for _, leader, runner_up, lead in sorted(leads)[:2]:
+        by_pair.setdefault((leader, runner_up), []).append(lead)
+    return "; ".join(
+        f"{leader} has {join_words(phrases)} than {runner_up}"
+        for (leader, runner_up), phrases in by_pair.items()
+    )
+
+
+def _describe_lead(metric: Metric, low: float, high: float) -> str:
+    if high > 1000 * low:
+        return f"far {metric.less}"
+    if high >= 2 * low:
+        return f"{short_number(round(high / low))} times {metric.less}"
+    return f"{format_percent(1 - low / high)} {metric.less}"
 
 
 def recommend_by_years(

@@ -40,6 +40,12 @@ WORST_YEAR: Final = DOWNTIME._replace(
     column="", number="unserved_minutes_p95", word="worst-year", name="the downtime of a bad year"
 )
 
+_AXIS_NAMES: Final = {
+    BUSIEST_SHARE: "busiest instance's share",
+    PEAK_LOAD: "peak load after a crash",
+    WORST_YEAR: "downtime in a p95 year",
+}
+
 SWEPT: Final = (
     *ESTIMATED,
     *(SPLIT_BRAIN_RISK, WORST_YEAR, DETECTION_TIME, BUSIEST_SHARE, PEAK_LOAD, OVERLOAD),
@@ -80,7 +86,12 @@ def shown_value(summary: DesignSummary, metric: Metric) -> Interval | None:
 
 
 def shown_label(summary: DesignSummary, metric: Metric) -> str:
-    """Return the name and unit of a metric, for an axis."""
+    """Return the name and unit of a metric in two lines, for an axis."""
     if metric == SPLIT_BRAIN_RISK:
-        return f"{risk_label(summary.long_split_brain_s, summary.period)}, %"
-    return metric.title
+        risk = risk_label(summary.long_split_brain_s, summary.period)
+        return risk.replace(" >", "\n>") + ", %"
+    if metric.name == metric.number:
+        return metric.title.replace(", ", ",\n")
+    name = _AXIS_NAMES.get(metric) or metric.name or metric.word
+    unit = f"{metric.unit}{' a year' * metric.number.endswith('_per_year')}".strip()
+    return f"{name}{',' * bool(metric.unit)}\n{unit}"

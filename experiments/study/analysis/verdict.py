@@ -7,12 +7,11 @@ show which design is better in a typical year. A verdict reports both.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
     from sengu.experiments.study.analysis.paired_comparison import Ranking
@@ -153,23 +152,3 @@ def unsure(rankings: Iterable[Ranking], name: str = "{}") -> list[Verdict]:
         for verdict in verdicts(ranking, name)
         if not verdict.more.surely_more
     ]
-
-
-def least_of(rankings: Iterable[Ranking]) -> dict[Metric, str | None]:
-    """Return the significantly best design for each observed metric, or None if there is none."""
-    return {
-        ranking.metric: ranking.standings[0].design
-        if all(standing.sure for standing in ranking.standings[1:])
-        else None
-        for ranking in rankings
-        if any(standing.value.p_any_high is None for standing in ranking.standings)
-    }
-
-
-def describe_minima(least: Mapping[Metric, str | None]) -> dict[str, str]:
-    """Describe each design's significant minima, such as ``the least downtime``."""
-    minima: dict[str, list[str]] = {}
-    for metric, design in least.items():
-        if design is not None:
-            minima.setdefault(design, []).append(f"the {metric.least}")
-    return {design: join_words(phrases) for design, phrases in minima.items()}

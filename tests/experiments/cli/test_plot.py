@@ -106,7 +106,7 @@ def test_without_out_the_file_has_the_name_of_the_kind(
     [
         (["ccfd", "STUDY"], "there is no figure 'ccfd'; did you mean 'ccdf'?"),
         (["ccdf", "EMPTY"], "holds no study"),
-        (["paired", "STUDY", "--design", "deck-full"], "a difference is of two designs"),
+        (["paired", "STUDY", "--design", "deck-full"], "paired needs two designs"),
         (["heat", "STUDY"], "a map needs a sweep over two values"),
         (["tornado", "STUDY"], "holds no sensitivities"),
         (

@@ -23,7 +23,7 @@ from sengu.experiments.figures.labels import TITLE_LINES, wrap_title
 from sengu.experiments.figures.load import plot_loads
 from sengu.experiments.figures.metrics_table import METRICS, metrics_table
 from sengu.experiments.figures.nines import plot_nines
-from sengu.experiments.figures.paired import differences, plot_paired
+from sengu.experiments.figures.paired import paired_values, plot_paired
 from sengu.experiments.figures.pareto import plot_pareto, trades_of
 from sengu.experiments.figures.picture import NotDrawable, new_figure
 from sengu.experiments.figures.size import size_of
@@ -36,7 +36,6 @@ from sengu.experiments.results.schema import INCIDENTS, RUNS
 from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.tables import table_from_rows
-from sengu.experiments.study.analysis.pareto import KnownTrades
 from sengu.experiments.study.analysis.sweep import swept_values
 from sengu.experiments.study.analysis.verdict import Verdict, YearsApart
 from tests.support.parameters import slow_unless
@@ -113,10 +112,9 @@ def minutes_of(
     )
 
 
-def known(least: str | None, *beaten: str) -> KnownTrades:
-    """One design has the least of both harms, or nobody knows."""
-    found = frozenset((design, "cloud") for design in beaten)
-    return KnownTrades({DOWNTIME: least, SPLIT_BRAIN: least}, found)
+def dominated(*designs: str) -> frozenset[tuple[str, str]]:
+    """Return the given designs as dominated points."""
+    return frozenset((design, "cloud") for design in designs)
 
 
 def difference(estimate: float, low: float, high: float, events: int = 40) -> Interval:
@@ -262,19 +260,19 @@ FIGURES: dict[str, Callable[[Axes], Axes]] = {
     "waterfall": lambda ax: plot_waterfall(stages(), ax, sample="100 years, seed 7"),
     "steps": lambda ax: plot_waterfall(stages().query("design == 'auto'"), ax, sample="seed 7"),
     "tornado": lambda ax: plot_tornado(sensitivity(), ax, sample="seed 7"),
-    "heat": lambda ax: plot_heat(sweep(), ax, seed=7),
+    "heat": lambda ax: plot_heat(sweep(), ax, title="Downtime falls", seed=7),
     "pareto": lambda ax: plot_pareto(
         metrics(*both_harms("a", 10, 100), *both_harms("b", 11, 90), *both_harms("c", 12, 0)),
         {"a": 3, "b": 3, "c": 5},
         ax,
-        known(None, "a"),
+        dominated("a"),
         seed=7,
     ),
     "pareto of many": lambda ax: plot_pareto(
         metrics(*(one for n in range(9) for one in both_harms(f"design-{n}", 10 + n / 9, 100))),
         {f"design-{n}": 3 for n in range(9)},
         ax,
-        known("design-0", "design-8"),
+        dominated("design-8"),
         seed=7,
     ),
     "paired": lambda ax: plot_paired(
@@ -324,7 +322,7 @@ LARGE: dict[str, Callable[[Axes, int], Axes]] = {
     "pareto": lambda ax, number: plot_pareto(
         metrics(*(one for at, name in enumerate(names(number))
                   for one in both_harms(name, 10.0 * 2**at, 100.0 / 2**at))),
-        dict.fromkeys(names(number), 3), ax, known(None), seed=7,
+        dict.fromkeys(names(number), 3), ax, dominated(), seed=7,
     ),
 }  # fmt: skip
 """Pictures of so many designs, on figures that may grow."""
@@ -398,11 +396,10 @@ def test_the_stages_of_a_bar_add_up_and_stand_in_their_order() -> None:
     """The minutes of a stage would be drawn under the name of another."""
     found = drawn(lambda ax: plot_waterfall(stages(), ax))
     bars = {p.get_gid(): (p.get_x(), p.get_width()) for p in found.ax.patches}  # type: ignore[attr-defined]
-    assert [bars[f"{row.get_text()}/0"] for row in found.ax.get_yticklabels()] == [
-        (0.0, 6.0), (6.0, 3.0), (9.0, 1.0), (0.0, 10.0),
-    ]  # fmt: skip
-    assert bars["waiting for repair/1"] == (2.0, 38.0)
-    assert {"10 min (95 % CI 1 to 99 min)", "38 min", "none seen"} <= set(found.words)
+    parts = [text.get_text() for text in found.ax.get_legend().get_texts()]  # type: ignore[union-attr]
+    assert [bars[f"{part}/auto"] for part in parts] == [(0.0, 6.0), (6.0, 3.0), (9.0, 1.0)]
+    assert bars["waiting for repair/hand"] == (2.0, 38.0)
+    assert {"10 min\n(95 % CI 1 to 99 min)", "38 min"} <= set(found.words)
     assert found.title == (
         "Largest part of the downtime: detecting the failure (60 % with auto); waiting for repair "
         "(95 % with hand)"
@@ -411,9 +408,9 @@ def test_the_stages_of_a_bar_add_up_and_stand_in_their_order() -> None:
 
 def test_a_part_seen_in_few_years_is_marked_rough() -> None:
     """One outage of a day in three years would be quoted as eight hours a year."""
-    found = drawn(lambda ax: plot_waterfall(stages(thin=True), ax))
-    assert "38 min (rough)" in found.words
-    assert found.title.startswith("Largest part of the downtime so far:")
+    found = drawn(lambda ax: plot_waterfall(stages(thin=True).query("design == 'hand'"), ax))
+    assert "19 to 76 min" in found.words
+    assert found.title.startswith("Largest part of the downtime in this sample:")
 
 
 def test_too_many_causes_become_one_and_the_sum_stays() -> None:
@@ -448,7 +445,7 @@ def test_the_map_has_a_field_a_point_and_never_seen_is_not_zero() -> None:
     assert (found.ax.get_xlabel(), found.ax.get_ylabel()) == ("down-after", "quorum")
     assert "none seen" in found.words and "at most 3.3 min" in found.words
     with pytest.raises(NotDrawable, match="two values"):
-        drawn(lambda ax: plot_heat(metrics(*both_harms("deck", 1.0, 1.0)), ax))
+        drawn(lambda ax: plot_heat(metrics(*both_harms("deck", 1.0, 1.0)), ax, title=""))
 
 
 def test_what_was_varied_is_read_from_the_name_of_a_point() -> None:
@@ -481,34 +478,24 @@ def test_a_value_matters_most_if_that_is_more_than_chance(
     assert "matters" not in drawn(lambda ax: plot_tornado(chance, ax)).title
 
 
-def test_a_design_is_called_best_only_if_that_is_more_than_chance() -> None:
-    """The title of a slide would decide what thirty years have left open."""
+def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
+    """If this fails, "none seen" is drawn at a number, or a dominated design is not marked."""
     table = metrics(*both_harms("good", 10, 100), *both_harms("calm", 40, 0))
     hosts = {"good": 3, "calm": 5}
-    sure = drawn(lambda ax: plot_pareto(table, hosts, ax, known("good", "calm")))
-    assert sure.title == "good has the least downtime and the least split brain"
-    assert {
-        trade.name for trade in trades_of(table, hosts, known("good", "calm")) if trade.beaten
-    } == {"calm"}
-    open_ = drawn(lambda ax: plot_pareto(table, hosts, ax, known(None)))
-    assert (
-        open_.title == "Which design has the least downtime or the least split brain is not decided"
-    )
-    half = KnownTrades({DOWNTIME: None, SPLIT_BRAIN: "calm"}, frozenset())
-    assert drawn(lambda ax: plot_pareto(table, hosts, ax, half)).title == (
-        "calm has the least split brain; which design has the least downtime is not decided"
-    )
-    crosses = sure.lines()
+    plot = drawn(lambda ax: plot_pareto(table, hosts, ax, dominated("calm")))
+    assert plot.title == "No design is significantly best in downtime or split brain"
+    assert [trade.beaten for trade in trades_of(table, hosts, dominated("calm"))] == [False, True]
+    crosses = plot.lines()
     assert crosses["good/downtime"] == ([5.0, 20.0], [100.0, 100.0])
     assert crosses["good/split_brain"] == ([10.0, 10.0], [50.0, 200.0])
-    assert crosses["calm/split_brain"][1][1] == 9.0
-    assert "clipped" not in crosses
+    assert not {"calm/split_brain", "clipped"} & {*crosses}
+    ticks = {label.get_text(): label.get_position()[1] for label in plot.ax.get_yticklabels()}
+    assert crosses["calm"][1] == [ticks["none"]] == [min(ticks.values())]
     wide = metrics(*both_harms("good", 10, 100), *both_harms("calm", 40, 0)[:1],
                    ("calm", SPLIT_BRAIN.number, 5.0, 1.0, 1e6, 3))  # fmt: skip
-    assert "clipped" in drawn(lambda ax: plot_pareto(wide, hosts, ax, known(None))).lines()
-    assert "the line says how much it may be" in " ".join(" ".join(sure.words).split())
+    assert "clipped" in drawn(lambda ax: plot_pareto(wide, hosts, ax, dominated())).lines()
     with pytest.raises(NotDrawable, match="calm"):
-        trades_of(table, {"good": 3}, known(None))
+        trades_of(table, {"good": 3}, dominated())
 
 
 def test_differences_are_of_the_same_year() -> None:
@@ -516,22 +503,23 @@ def test_differences_are_of_the_same_year() -> None:
     first = runs_of("a", [3.0, 0.5, 10.0, 0.0])
     other = runs_of("b", [4.0, 70.0, 0.5, 1.0]).iloc[::-1].assign(replication=[0, 1, 2, 3])
     unfinished = other.assign(status=["ok", "ok", "ok", "failed"])
-    found = differences(pd.concat([first, unfinished]), "a", "b", DOWNTIME)
-    assert found.tolist() == pytest.approx([2.0, 0.0, -60.0])
+    a, b = paired_values(pd.concat([first, unfinished]), "a", "b", DOWNTIME)
+    assert (a - b).tolist() == pytest.approx([2.0, 0.0, -60.0])
     with pytest.raises(NotDrawable, match="no year"):
-        differences(first, "a", "b", DOWNTIME)
+        paired_values(first, "a", "b", DOWNTIME)
 
 
-def test_each_year_is_a_bar_on_the_side_of_the_worse_design() -> None:
-    """A design would be blamed for the other one's bad years."""
-    found = drawn(FIGURES["paired"])
-    sides = {patch.get_gid(): list(patch.get_data().values) for patch in found.ax.patches}  # type: ignore[attr-defined]
-    assert sides == {"a": pytest.approx([2, 0, 0, 0]), "b": pytest.approx([0, 0, -4, -60])}
-    assert found.lines()["mean"][1][0] == -15.5
-    assert [text.get_text() for text in found.ax.get_legend().get_texts()] == [  # type: ignore[union-attr]
+def test_each_year_is_a_point_on_the_side_of_the_worse_design() -> None:
+    """If this fails, a design is blamed for the other one's bad years."""
+    plot = drawn(FIGURES["paired"])
+    points = plot.lines()
+    assert points["a"] == ([1.0], [3.0])
+    assert points["b"] == ([70.0, 4.0], [10.0, 0.0])
+    assert plot.ax.get_xlim() == plot.ax.get_ylim() and plot.ax.get_xlim()[0] == 0
+    assert [text.get_text() for text in plot.ax.get_legend().get_texts()] == [  # type: ignore[union-attr]
         "a has more: 1 of 4 years",
         "b has more: 2 of 4 years",
-        "mean difference: -16 min (rough, 95 % CI -40 to 9 min)",
+        "equal: 1 of 4 years",
     ]
     assert verdict(15.5, 11.0, 20.0).text() == (
         "a has less downtime than b, by 16 min a year (95 % CI 11 to 20 min)"
@@ -607,9 +595,7 @@ def test_the_table_of_nines_says_what_it_knows() -> None:
     found = drawn(FIGURES["nines"])
     for cell in ("none seen", "at most 12 s", "50", "rough, 0 to 7.7 million", "99.96 to 99.98 %"):
         assert found.words.count(cell) == 2, cell
-    assert found.title == "sentinel-3-hosts has the least downtime: 1 h a year"
-    close = metrics(*all_numbers("a", 60.0), *all_numbers("b", 61.0))
-    assert drawn(lambda ax: plot_nines(close, ax)).title.endswith("their intervals overlap")
+    assert found.title.startswith("The designs are down 1 h to 1 h 30 min a year")
 
 
 def test_the_table_of_numbers_keeps_bounds_and_their_absence() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import warnings
+from io import BytesIO
 from pathlib import Path
 
 import numpy as np
@@ -10,6 +11,7 @@ import pandas as pd
 import pytest
 from matplotlib.colors import to_rgb
 from matplotlib.figure import Figure
+from matplotlib.image import imread
 
 from sengu.experiments.figures import fonts, palette
 from sengu.experiments.figures.ccdf import plot_downtime_distribution
@@ -71,6 +73,17 @@ def test_no_two_states_of_a_lane_look_the_same_in_grey() -> None:
                     assert gap > 0.1, f"{kind}: {state} and {other}"
     classes = [lightness(look.face) for look in LOOKS["class"].values()]
     assert classes == sorted(classes, reverse=True)
+
+
+def test_a_thin_bar_keeps_its_colour_in_a_notebook() -> None:
+    """If this fails, the reduced PNG palette shows "degraded" in the colour of "down"."""
+    _, ax = new_figure()
+    plot_downtime_distribution(runs_of("deck", [1.0, 2.0]), ax)
+    ax.axvline(1.5, color=palette.DEGRADED, linewidth=3, ymax=0.02)
+    ax.axvspan(1.0, 1.2, color=palette.DOWN)
+    pixels = imread(BytesIO(picture_on(ax, "bars").png()))[..., :3]
+    for colour in (palette.DEGRADED, palette.DOWN):
+        assert np.abs(pixels - to_rgb(colour)).max(axis=-1).min() < 0.08, colour
 
 
 def test_a_colour_has_one_meaning() -> None:

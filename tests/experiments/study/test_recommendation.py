@@ -9,7 +9,12 @@ import pytest
 
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST, Metric
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
+from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.study.analysis.recommendation import (
+    Recommendation,
+    describe_leaders,
+    recommend,
+)
 
 METRICS = (DOWNTIME, SPLIT_BRAIN, WRITES_LOST)
 MARGIN = 5.0
@@ -99,6 +104,21 @@ def test_a_tiny_relative_difference_decides_nothing() -> None:
     advice = judged({"a": (1000, 0, 0), "b": (1010, 0, 0)})
     assert not advice.design
     assert "b has 10 min more downtime a year than a" in advice.text
+
+
+def test_a_title_names_the_largest_decisive_lead() -> None:
+    """If this fails, a figure's title misses its news, or calls a design best by chance."""
+    means = {"a": (10.0, 1200.0, 0.0), "b": (11.0, 100.0, 0.0)}
+    summaries = [
+        DesignSummary(design, "p", 40, 0, 40.0, "year", 9, {
+            metric.number: Interval(value, None, None, "", 40, 40)
+            for metric, value in zip(METRICS, values, strict=True)
+        })
+        for design, values in means.items()
+    ]  # fmt: skip
+    title = describe_leaders(judged(means), summaries, METRICS)
+    assert title == "b has 12 times less split brain than a"
+    assert not describe_leaders(judged(means), summaries, [DOWNTIME])
 
 
 def test_decide_follows_its_metric_and_names_the_cost() -> None:

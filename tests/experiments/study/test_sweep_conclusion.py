@@ -139,7 +139,17 @@ def test_a_curve_has_a_line_for_each_second_value(pings: sengu.Results) -> None:
     bars = [[*line.get_ydata()] for line in ax.lines if line.get_gid() == "interval"]
     assert bars[3:] == slow[["low", "high"]].to_numpy().tolist()
     turned = pings.figure("curve", metric="pages_per_year,downtime", by="ping-wait").figure
-    assert (len(turned.axes), turned.axes[0].get_xlabel()) == (2, "ping-wait")
+    upper, lower = turned.axes
+    assert lower.get_xlabel() == "mysqlfailover.monitor.ping-wait"
+    assert upper.get_position().y0 > lower.get_position().y1
+
+
+def test_title_and_axis_labels_can_be_replaced(pings: sengu.Results) -> None:
+    """If this fails, a figure must be edited by hand before it goes into a review."""
+    labels: dict[str, Any] = {"title": "Pings", "xlabel": "pings", "ylabel": ["up", "down"]}
+    upper, lower = pings.figure("curve", metric="downtime,pages", **labels).figure.axes
+    assert (upper.get_title("left"), lower.get_xlabel()) == ("Pings", "pings")
+    assert (upper.get_ylabel(), lower.get_ylabel()) == ("up", "down")
 
 
 @pytest.mark.parametrize(

@@ -97,7 +97,7 @@ def test_the_difference_of_two_designs_has_one_interval(study: sengu.Results) ->
     # Taken the other way round, a difference may be another number in its last digit.
     assert ends == pytest.approx([more.low, more.high], rel=1e-12)
     picture = study.figure("paired", designs=[other.design, best.design])
-    assert more.text(format_minutes) in words_of(picture)
+    assert (more.text(format_minutes, " a year") in words_of(picture)) == other.sure
 
 
 @pytest.mark.slow
