@@ -106,9 +106,8 @@ def deployment_of(
     """Read files into one deployment; raises as :func:`draft` does."""
     read = read_files(files).require_readable()
     for word in read.designs:
-        read_bytes(Path(word), MAX_BYTES)  # raises if there is no such file
+        is_empty = not read_bytes(Path(word), MAX_BYTES).strip()  # raises if there is no such file
         told = "is a design or a profile, or of a program that sengu does not know"
-        is_empty = not Path(word).read_bytes().strip()
         read.skipped.append(ForeignFileError(word, 0, 0, "the file is empty" if is_empty else told))
     read.designs.clear()
     read.require_readable()

@@ -18,6 +18,7 @@ from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.analysis.assumed_rates import sites_of
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import read_configs
+from sengu.models.base.files.contents import is_stream
 
 
 class DesignInput:
@@ -71,7 +72,8 @@ def is_design(files: Sequence[DesignLike]) -> bool:
     (source,) = files
     if not isinstance(source, (str, Path)) or str(source) in shipped("design"):
         return True
-    return "\n" in str(source) or not Path(source).is_file() or not read_configs(str(source))
+    is_file = "\n" not in str(source) and (Path(source).is_file() or is_stream(source))
+    return not is_file or not read_configs(str(source))
 
 
 def choose_profile_name(designs: DesignLike | Sequence[DesignLike], settings: Sequence[str]) -> str:

@@ -27,6 +27,7 @@ from sengu.experiments.spec.positions import Place, locate, root_place
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import Kind, shipped
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import printable
@@ -363,7 +364,8 @@ def _refuse_configuration(source: object) -> None:
     from sengu.models.assembly.configs.reading import read_configs
 
     try:
-        configs = read_configs(str(source)) if Path(str(source)).is_file() else []
+        is_file = Path(str(source)).is_file() or is_stream(str(source))
+        configs = read_configs(str(source)) if is_file else []
     except (SpecError, OSError, ValueError):
         return
     if any(config.pod_set for config in configs):

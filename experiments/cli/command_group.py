@@ -168,8 +168,12 @@ def _is_known(word: str) -> bool:
     """Return whether the word is a file, or the name of a shipped design or profile."""
     if Path(word).is_file():
         return True
+    from sengu.experiments.spec.draft_location import find_moved_draft
     from sengu.experiments.spec.shipped import shipped
+    from sengu.models.base.files.contents import is_stream
 
+    if is_stream(word) or find_moved_draft(word):
+        return True
     return word in {*shipped("design"), *shipped("profile")}
 
 

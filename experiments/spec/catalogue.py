@@ -7,11 +7,13 @@ is a name. Errors show a shipped file as ``designs/deck-redis.yaml:14:7: ...``.
 from __future__ import annotations
 
 import os
+import warnings
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final, TypeVar
 
+from sengu.experiments.spec.draft_location import find_moved_draft
 from sengu.experiments.spec.load import read_spec
 from sengu.experiments.spec.nodes import Entry, MappingNode, ScalarNode, plain, with_mark
 from sengu.experiments.spec.profile import ProfileSpec
@@ -104,12 +106,19 @@ def _merge(base: MappingNode, own: MappingNode) -> MappingNode:
 
 def is_path(word: str) -> bool:
     """Return whether ``word`` is a file path rather than the name of a shipped spec."""
-    return word.endswith(_SUFFIXES) or any(separator in word for separator in {"/", os.sep})
+    return (
+        word == "-"
+        or word.endswith(_SUFFIXES)
+        or any(separator in word for separator in {"/", os.sep})
+    )
 
 
 def find(kind: Kind, word: str) -> Document:
     """Return the design or profile that ``word`` names; raise SpecError if there is none."""
     if is_path(word):
+        if draft := find_moved_draft(word):
+            warnings.warn(f"{word} does not exist; using its draft {draft}", stacklevel=1)
+            word = str(draft)
         path = Path(word)
         return Document(path.stem, word, read_text(path), path.parent, kind=kind)
     names = shipped(kind)

@@ -25,6 +25,7 @@ from sengu.experiments.spec.positions import Place, path_text, root_place
 from sengu.experiments.spec.short_forms import exponential, is_mean
 from sengu.experiments.spec.yaml_document import parse_value
 from sengu.models.base.files.errors import Mark, SpecError
+from sengu.models.base.spec.assumed import TIMEOUTS
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.host_ranges import expand_range
 from sengu.models.base.spec.quantities import did_you_mean, format_value
@@ -130,7 +131,20 @@ def _replace_in_mapping(
     key_mark = child.key_mark if rest else None
     entry = Entry(key_mark or mark, _replace(child, rest, value, mark))
     entries = {**node.entries, key: entry}
+    if key == "client" and key not in node.entries and _is_in_draft(place):
+        entries = {name: entry for name, entry in entries.items() if not _is_assumed(name, entry)}
     return MappingNode(entries if rest else _drop_superseded(place.shape, entries, key), node.mark)
+
+
+def _is_in_draft(place: Place) -> bool:
+    """Return whether the document was drafted from configuration files."""
+    return _is_in_draft(place.parent) if place.parent else place.child("provenance") is not None
+
+
+def _is_assumed(key: str, entry: Entry) -> bool:
+    """Return whether an entry is a timeout that a draft assumes; a client's own replaces it."""
+    is_from_file = not entry.node.mark.source.startswith(_SET)
+    return is_from_file and key in TIMEOUTS and plain(entry.node) == TIMEOUTS[key]
 
 
 def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Mapping[str, Entry]:

@@ -220,6 +220,8 @@ def _add_sentinels(draft: Draft, watch: Watch) -> bool:
     if not watch.quorum:
         reason = f", as there is a placeholder in {quorum.origin}" if watch.monitor.value else ""
         quorum = Sourced(min(2, len(group.hosts)), f"{ASSUMED}{reason}")
+        if watch.monitor.value:
+            draft.report_placeholder(watch.monitor, "quorum")
     options = draft.options(MASTER, (Directive(line.words[1:], line.mark) for line in watch.lines))
     if quorum.value > len(group.hosts):
         # A single Compose service is often started with --scale.

@@ -15,8 +15,10 @@ from typing import Final
 
 import pytest
 
+from tests.support.deployments import write
 from tests.support.nearest import changed_files
 from tests.support.parameters import slow_if
+from tests.support.rendered_pairs import playbook
 from tests.support.virtual_environment import ROOT, VERSION, Environment, built, do_main_job, run
 
 PYTHONS: Final = ("python3.11", "python3.12", "python3.13", "python3.14")
@@ -117,6 +119,14 @@ def test_the_lowest_versions_work_together(wheel: Path, tmp_path: Path) -> None:
     needs = [*project["dependencies"], *extras["dask"], *extras["sensitivity"]]
     environment.install(wheel, *(need.replace(">=", "==") for need in needs))
     do_main_job(environment, tmp_path / "user")
+    # Jinja's sandbox, the YAML loaders and tree-sitter, which 0.26.0 crashes on a long script.
+    script = (
+        "".join(f"X{n}={n}\n" for n in range(400))
+        + "echo 'appendonly yes' >> /etc/redis/redis.conf"
+    )
+    files = playbook("{{ 7 * 1000 }}", "- script: tune.sh") | {"files/tune.sh": script}
+    design = environment.sengu("design", ".", folder=write(tmp_path / "repository", files))
+    assert "down-after-milliseconds: 7s" in design
     study = ("deck-redis", "--profile", "cloud-2015", "--years", "1", "--horizon", "60d")
     environment.sengu("run", *study, "--dask", "local", folder=tmp_path)
     varied = ("--vary", "sentinel.foo.down-after-milliseconds=1s,60s", "--samples", "4")

@@ -23,6 +23,7 @@ from sengu.experiments.spec.configs.folders import read_files
 from sengu.experiments.spec.configs.reports import as_lines, as_text, as_workflow_command, counted
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import URL, ForeignFileError
+from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.quantities import printable
 
@@ -99,6 +100,7 @@ def checked(
     """Check each file, then all together; on the command line, print errors and go on."""
     read = read_files(files)
     configs, named = read.configs, {*files}
+    named |= {"/dev/stdin"} if "-" in named else set()
     refused = [*read.errors, *(error for error in read.skipped if error.file in {*named, URL})]
     designs: dict[str, tuple[str, Findings]] = {}
     for word in read.designs:
@@ -181,4 +183,5 @@ def _next_step(deployment: Deployment, clients: Iterable[str], typed: Sequence[s
     options += [f"--place={name}={','.join(hosts)}" for name, hosts in deployment.places.items()]
     options += [f"--client={client}" for client in clients]
     names = typed or dict.fromkeys(config.name for config in deployment.configs)
+    names = dict.fromkeys("-" if is_stream(name) else name for name in names)
     return f"to see what each failure does: sengu {join([*names, *options])}"

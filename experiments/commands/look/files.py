@@ -7,7 +7,6 @@ from itertools import chain, count
 from pathlib import Path
 from shlex import quote
 from tempfile import mkdtemp
-from typing import Final
 
 from sengu.experiments.api.arguments import writing_to
 from sengu.experiments.api.designs import Design
@@ -17,11 +16,10 @@ from sengu.experiments.commands.review.differences import differences
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.spec.configs.drafts.every import drafted, sited
 from sengu.experiments.spec.configs.folders import FileSet, read_files
+from sengu.experiments.spec.draft_location import DRAFT_NAME, TEMPORARY_PREFIX, with_source_note
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import ForeignFileError
 from sengu.models.base.files.errors import SpecError
-
-DRAFTED: Final = "my-design"
 
 
 def read_all(words: Sequence[str]) -> FileSet:
@@ -45,7 +43,7 @@ def is_drafted(word: str) -> bool:
     """Whether sengu has made a file from others: an earlier design of these."""
     path = Path(word)
     return (
-        path.name.startswith(DRAFTED)
+        path.name.startswith(DRAFT_NAME)
         and path.is_file()
         and path.read_text(encoding="utf-8", errors="replace").startswith("# Made from ")
     )
@@ -56,7 +54,9 @@ def written_design(
 ) -> tuple[str, Design]:
     """Write the design that is made of the files; return where, and the design."""
     text = drafted(deployment)
-    first = out or _choose_folder(given) / f"{DRAFTED}.yaml"
+    first = out or _choose_folder(given) / f"{DRAFT_NAME}.yaml"
+    if out is None:
+        text = with_source_note(text, Path(deployment.configs[0].name).parent, first.parent)
     place = out or _free_place(first, text)
     with writing_to("out", place), atomic_write(place) as beside:
         beside.write_text(text, encoding="utf-8")
@@ -84,7 +84,7 @@ def _choose_folder(given: Sequence[str]) -> Path:
     print_status(
         "this folder is an input, so the draft goes to a temporary one; --out FILE keeps it"
     )
-    return Path(mkdtemp(prefix="sengu-"))
+    return Path(mkdtemp(prefix=TEMPORARY_PREFIX))
 
 
 def _free_place(first: Path, text: str) -> Path:

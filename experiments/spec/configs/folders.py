@@ -13,6 +13,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
+from sengu.experiments.spec.configs.compose_projects import find_compose_projects
+from sengu.experiments.spec.configs.walk import DirectoryWalk
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.configs.ansible.project import read_project
 from sengu.models.assembly.configs.config import Config
@@ -40,12 +42,12 @@ from sengu.models.assembly.configs.repository import (
     is_named_after,
     select_files,
 )
-from sengu.models.assembly.configs.text import read_text
+from sengu.models.assembly.configs.summary import describe_gaps
+from sengu.models.assembly.configs.text import allow_streams, read_text
+from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.formats.mappings import is_yaml
-
-_VENDORED: Final = ("node_modules", "__pycache__", "site-packages")
-"""Folders of installed packages, whose sample files are not the user's deployment."""
+from sengu.models.base.files.gaps import Gap, collect_gaps, is_within, report_gap
 
 _SHARED: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")
 """Formats of many programs: a broken file stops the run only if it is named after a known one."""
@@ -71,6 +73,7 @@ class FileSet:
         errors: configuration files that cannot be read, and empty folders.
         paths: the files in the folders, relative to these.
         code: the scripts, Dockerfiles and YAML files, which are not read line by line.
+        gaps: the parts of the input that were skipped or guessed.
     """
 
     configs: list[Config] = field(default_factory=list)
@@ -79,6 +82,7 @@ class FileSet:
     errors: list[SpecError] = field(default_factory=list)
     paths: list[str] = field(default_factory=list)
     code: list[str] = field(default_factory=list)
+    gaps: list[Gap] = field(default_factory=list)
 
     def deployment(
         self,
@@ -98,12 +102,22 @@ class FileSet:
             mentions,
             overlooked=overlooked,
             places=places or {},
+            gaps=self.gaps,
         )
 
     def require_readable(self) -> FileSet:
         """Return itself; raise the first error, or that of a skipped file if there is no other."""
         if self.errors:
             raise self.errors[0]
+        gaps = [gap for gap in self.gaps if not gap.is_minor]
+        if gaps and self.skipped and not self.configs and not self.designs:
+            reason = f"found no failover settings, but had to guess {describe_gaps(gaps)[0]}"
+            raise ForeignFileError(
+                os.path.commonpath([os.path.relpath(error.file) for error in self.skipped]) or ".",
+                0,
+                0,
+                reason,
+            )
         if self.skipped and not self.configs and not self.designs:
             error = min(self.skipped, key=_vagueness)
             raise self._nothing_found() if self.paths and NOISE.search(error.message) else error
@@ -126,13 +140,36 @@ def _vagueness(error: ForeignFileError) -> tuple[bool, bool, bool]:
 
 
 def read_files(words: Iterable[str | Path]) -> FileSet:
-    """Read files, folders and URLs of data stores; any other word may be the name of a design."""
-    found = FileSet()
+    """Read files, directories, pipes and database URLs; any other word may name a design."""
+    arguments = ["/dev/stdin" if word == "-" else word for word in map(str, words)]
+    with collect_gaps() as log, allow_streams(arguments):
+        file_set = FileSet()
+        _read_listed(file_set, _list_files(file_set, arguments))
+    file_set.errors[:0] = log.refusals
+    file_set.gaps = [*log.gaps, *_outside_files(file_set.configs, arguments)]
+    return file_set
+
+
+def _outside_files(configs: Sequence[Config], arguments: Sequence[str]) -> Iterator[Gap]:
+    """Yield a gap for each file that was read although it lies outside the given paths."""
+    paths = (Path() if is_stream(word) else Path(word) for word in arguments if "://" not in word)
+    roots = tuple(os.path.realpath(path if path.is_dir() else path.parent) for path in paths)
+    files = {line.mark.source for config in configs for line in config.root.everywhere()}
+    files |= {file for config in configs if config.instance for file in config.instance.inputs}
+    for file in sorted(files.difference(arguments)):
+        if os.path.isfile(file) and not is_within(os.path.realpath(file), roots):
+            yield Gap(
+                f"that {file} belongs to the deployment", "outside the given paths", is_minor=True
+            )
+
+
+def _list_files(found: FileSet, arguments: Sequence[str]) -> dict[str, bool]:
+    """Return each file, and whether it was found in a directory rather than named."""
     listed: dict[str, bool] = {}
-    for word in map(str, words):
+    for word in arguments:
         files = files_of(word)
         if not files and word not in shipped("profile"):
-            found.errors.append(SpecError(word, 0, 0, "there is no file in this folder"))
+            found.errors.append(SpecError(word, 0, 0, "this directory has no readable file"))
         elif files in ([word], []):
             listed[word] = False
         else:
@@ -140,6 +177,11 @@ def read_files(words: Iterable[str | Path]) -> FileSet:
             found.skipped += [ForeignFileError(word, 0, 0, _NO_SETTINGS)] * (not selected)
             listed |= dict.fromkeys(selected, True)
             found.paths += (os.path.relpath(file, word) for file in selected)
+    return listed
+
+
+def _read_listed(found: FileSet, listed: dict[str, bool]) -> None:
+    compose = find_compose_projects(listed)
     overlays = read_overlays([*listed])
     roles = read_project([*listed], parse_configs)
     found.configs += roles.configs
@@ -147,18 +189,18 @@ def read_files(words: Iterable[str | Path]) -> FileSet:
     # Variables of Ansible override each other, so a value that is not in force is normal there.
     of_ansible = {*filter(is_yaml, roles.used)}
     found.code = [file for file in code if os.path.normpath(file) not in of_ansible]
-    found.skipped += (
-        ForeignFileError(file, 0, 0, why)
-        for file, why in (overlays.skipped | roles.skipped).items()
-    )
-    used = {
-        *map(os.path.normpath, (*overlays.used, *overlays.skipped, *roles.used, *roles.skipped))
-    }
+    skipped = overlays.skipped | roles.skipped | compose.skipped
+    found.skipped += (ForeignFileError(file, 0, 0, reason) for file, reason in skipped.items())
+    used = {*map(os.path.normpath, (*overlays.used, *roles.used, *compose.merged, *skipped))}
+    # A value that a later Compose file overrides is not overlooked.
+    is_merged = bool(compose.merged or compose.skipped)
+    found.code = [file for file in found.code if not (is_merged and "compose" in file)]
     given = {*map(os.path.normpath, listed)}
     listed |= {file: True for file in overlays.patches if file not in given}
     for word, in_folder in listed.items():
         if (file := os.path.normpath(word)) not in used:
-            _add(found, word, overlays.patches.get(file, ()), in_folder=in_folder)
+            patches, overrides = overlays.patches.get(file, ()), compose.overrides.get(word)
+            _add(found, word, patches, overrides, in_folder=in_folder)
     samples = {config.name for config in find_samples(found.configs) if listed.get(config.name)}
     found.configs = [c for c in found.configs if c.instance or c.name not in samples]
     found.skipped += (ForeignFileError(file, 0, 0, "a sample file") for file in sorted(samples))
@@ -173,23 +215,31 @@ def read_files(words: Iterable[str | Path]) -> FileSet:
         or not (config.program.images and config.name in inputs and config.name.endswith(".sh"))
     ]
     found.skipped = [error for error in found.skipped if os.path.normpath(error.file) not in inputs]
-    return found
 
 
-def _add(found: FileSet, word: str, patches: Sequence[Patch], *, in_folder: bool) -> None:
-    if "://" not in word and not Path(word).is_file():
+def _add(
+    found: FileSet,
+    word: str,
+    patches: Sequence[Patch],
+    overrides: Sequence[str] | None,
+    *,
+    in_folder: bool,
+) -> None:
+    if "://" not in word and not (os.path.isfile(word) or is_stream(word)):
         found.designs.append(word)
         return
     try:
         text = read_text(Path(word)) if in_folder else None
     except SpecError as error:  # a dump or an archive, or a file of another user
         found.skipped.append(ForeignFileError(*error.args))
+        if is_named_after(word) and _CONFIGURATION.search(word):
+            report_gap(Gap(f"that {word} has no settings", error.message))
         return
     if text and word.endswith(".log") and IS_MANIFEST.search(text):
         found.skipped.append(ForeignFileError(word, 0, 0, "saved output of kubectl or Helm"))
         return
     try:
-        configs = read_configs(word, text, patches)
+        configs = read_configs(word, text, patches, overrides)
         if configs := [one for one in configs if text is None or not is_false_match(one, text)]:
             found.configs += configs
         elif text is None or resembles_design(text):
@@ -211,10 +261,5 @@ def files_of(word: str | Path) -> list[str]:
     """List a folder's files, without hidden ones and sengu's own drafts; a file lists itself."""
     if not Path(word).is_dir() or str(word) in shipped("design"):
         return [str(word)]
-    return [str(path) for path in sorted(_walk(Path(word))) if not path.match("my-design*.yaml")]
-
-
-def _walk(top: Path) -> Iterator[Path]:
-    for folder, folders, names in os.walk(top):
-        folders[:] = [name for name in folders if name[0] != "." and name not in _VENDORED]
-        yield from filter(Path.is_file, (Path(folder, name) for name in names if name[0] != "."))
+    files = sorted(DirectoryWalk(Path(word)))
+    return [str(path) for path in files if not path.match("my-design*.yaml")]

@@ -13,10 +13,11 @@ from dataclasses import replace
 from pathlib import Path, PurePosixPath
 from typing import Final
 
-from sengu.models.assembly.configs.compose_file import ComposeFile, in_networks, read_env_file
+from sengu.models.assembly.configs.compose_file import ComposeFile, in_networks
 from sengu.models.assembly.configs.config import Config, Instance
 from sengu.models.assembly.configs.dockerfile import Image, read_dockerfile
 from sengu.models.assembly.configs.embedded import block_at, connections_of, environment_of
+from sengu.models.assembly.configs.interpolation import read_env_file
 from sengu.models.assembly.configs.processes import (
     CONFIG_NAME,
     TOOLS,
@@ -28,6 +29,8 @@ from sengu.models.assembly.configs.processes import (
 from sengu.models.assembly.configs.programs import MANAGERS
 from sengu.models.base.files.containers import Container, start_of
 from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.gaps import Gap, report_gap
 from sengu.models.base.files.servers import ROLE
 from sengu.models.base.files.shell.files import Text
 from sengu.models.base.files.sourced import MOST_HOSTS
@@ -45,15 +48,20 @@ _GATEWAYS: Final = re.compile(r"nginx|traefik|envoy|caddy|pgbouncer|pgcat|odysse
 
 
 def read_compose(
-    document: Directive, lines: Sequence[str] = (), files: Mapping[str, Text] | None = None
+    documents: Sequence[Directive],
+    lines: Sequence[str] = (),
+    files: Mapping[str, Text] | None = None,
+    overrides: Sequence[str] | None = None,
 ) -> list[Config]:
     """Return the configuration of each container, then those of scripts and applications.
 
-    A container that is the only one of its data store is a development database or one host's
-    share: it is not taken for a host. ``files``: in-memory files of the Docker host.
+    The only container of a data store is a development database or one host's share of a cluster,
+    so it does not count as a host. The arguments are those of `ComposeFile`.
     """
-    project = ComposeFile(document, lines, files or {})
-    services = [_Service(entry, project) for entry in project.entries]
+    project = ComposeFile(documents, lines, files or {}, overrides)
+    services = _running([_Service(entry, project) for entry in project.entries], project)
+    for service in services:
+        service.report_gaps()
     configs = _without_unrelated([config for service in services for config in service.configs()])
     counts = Counter(config.program for config in configs if config.program.store)
     is_cluster = sum(len(service.own) for service in services) > 1 or {*counts.values()} != {1}
@@ -72,17 +80,36 @@ def read_compose(
     return [*configs, *scripted(commands), *(c for held in connections for c in held.parse(lines))]
 
 
+def _running(services: list[_Service], project: ComposeFile) -> list[_Service]:
+    """Drop the services that Compose does not start, unless no data store would be left."""
+    idle = [service for service in services if service.idle_reason]
+    running = [service for service in services if service not in idle]
+    has_store = any(program.store for service in running for program in service.programs)
+    for service in (service for service in idle if service.programs):
+        name, mark = service.container.service.words[0], service.container.mark
+        guess = f"that {name} {'does not run' if has_store else 'runs'}"
+        place = f"{service.idle_reason}, {mark.source}:{mark.line}"
+        remedy = "" if has_store else project.remedy.replace(" config", " --profile NAME config")
+        report_gap(Gap(guess, place, remedy, (mark.source,), is_minor=has_store))
+    return running if has_store else services
+
+
 class _Service(Processes):
     """One entry of ``services``."""
 
     def __init__(self, entry: Directive, project: ComposeFile) -> None:
         self.project, self.missing = project, list[str]()
-        env_files = (line.value or line.text("path") for line in entry.each("env_file"))
-        self.inputs = [project.folder / file for file in env_files]
-        variables = {
-            name: line for file in self.inputs for name, line in read_env_file(file).items()
-        }
+        self._skipped: list[tuple[str, Mark]] = []
+        self.inputs: list[Path] = []
+        variables: dict[str, Directive] = {}
+        for line in entry.each("env_file"):
+            self.inputs.append(file := project.directory / (line.value or line.text("path")))
+            values = {name: variable.value for name, variable in variables.items()}
+            variables |= read_env_file(file, project.values | values)
+            if not os.path.isfile(file) and line.text("required") != "false":
+                self._skipped.append((f"{file.name}, which is not here", line.mark))
         image = self._image(entry)
+        self._skipped += image.skipped
         self.reference = image.base or entry.text("image")
         name = entry.words[0]
         hostname = Directive(("HOSTNAME", entry.text("hostname") or name), entry.mark)
@@ -110,14 +137,14 @@ class _Service(Processes):
         build = entry.last("build") or self.project.builds.get(entry.text("image") or "?")
         if build is None:
             return self._built_by_hand(split_image(entry.text("image"))[0])
-        context = self.project.folder / (build.value or build.text("context"))
+        context = self.project.directory / (build.value or build.text("context"))
         self.inputs.append(file := context / (build.text("dockerfile") or "Dockerfile"))
         arguments = {name: line.value for name, line in environment_of(build, "args")}
         return read_dockerfile(file, context, arguments)
 
     def _built_by_hand(self, name: str) -> Image:
         """The image of the folder with its name, or the only one on a base of a similar name."""
-        folder, last = self.project.folder, name.rpartition("/")[2]
+        folder, last = self.project.directory, name.rpartition("/")[2]
         if not last or re.fullmatch(_PUBLIC, name) or TOOLS.search(last):
             return Image()
         files = (file for depth in range(3) for file in folder.glob(f"{'*/' * depth}Dockerfile"))
@@ -150,11 +177,37 @@ class _Service(Processes):
             for path, text in self.project.files.items():
                 if PurePosixPath(path).is_relative_to(source):
                     image.files.written[path.replace(source.rstrip("/"), target, 1)] = text
-            if real := _in_repository(source, self.project.folder):
+            is_exact = self.project.is_rendered and os.path.isabs(source) and os.path.exists(source)
+            if (
+                real := _relative(source)
+                if is_exact
+                else _in_repository(source, self.project.directory)
+            ):
                 image.files.mounts.append((target, real))
             elif CONFIG_NAME.search(source) and target not in image.files.written:
-                file, at = os.path.normpath(self.project.folder / source), entry.mark
+                file, at = os.path.normpath(self.project.directory / source), entry.mark
                 self.missing.append(f"{at.source}:{at.line}: not read: {file}, which is not here")
+                self._skipped.append((f"{file}, which is not here", at))
+
+    @property
+    def idle_reason(self) -> str:
+        """The setting that prevents Compose from starting the service; empty if it starts."""
+        entry = self.container.service
+        if not self.project.is_active(entry):
+            return "inactive profile"
+        count = entry.text("deploy", "replicas") or entry.text("scale")
+        return "0 replicas" if count == "0" and entry.words[0] not in self.project.scaled else ""
+
+    def report_gaps(self) -> None:
+        """Report what was not evaluated, if the service runs a known program."""
+        if self.programs:
+            entry = self.container.service
+            self.project.report_unknown_keys(entry)
+            count = entry.at("deploy", "replicas") or entry.last("scale")
+            if count and (count.mark.gap or not count.value.isdecimal()):
+                self.project.skip(f"a variable number of replicas of {entry.words[0]}", count.mark)
+            for subject, mark in self._skipped:
+                self.project.skip(subject, mark)
 
     @property
     def label(self) -> str:
@@ -202,7 +255,7 @@ class _Service(Processes):
             replace(config, unread=(*self.missing, *config.unread))
             for config in super().configs(instance)
         ]
-        if not count.isdecimal() or count in ("0", "1"):  # none: it is scaled up by hand
+        if not count.isdecimal() or count in ("0", "1"):
             return configs
         if len(count) > 9 or int(count) > MOST_HOSTS:
             raise entry.mark.error(f"has {count} replicas; at most {MOST_HOSTS} are simulated")
@@ -217,6 +270,11 @@ class _Service(Processes):
         if derived and not own:
             own = [replace(self._merged(derived[0], Instance(self.container.mark)), hosts=())]
         return [*own, *others]
+
+
+def _relative(path: str) -> str:
+    """Return a path relative to the current directory, if it lies below that."""
+    return os.path.relpath(path) if Path(path).is_relative_to(Path.cwd()) else path
 
 
 def _in_repository(source: str, folder: Path) -> str:

@@ -1,6 +1,8 @@
-"""A Compose file as Docker resolves it: with its override file, ``extends`` and ``.env``.
+"""A Compose project as Docker resolves it: merged files, ``extends``, ``.env`` and profiles.
 
-Source: the Compose Specification (``extends``, ``links``, interpolation and merging).
+Keys that sengu neither evaluates nor knows to be harmless are reported as gaps.
+
+Source: the Compose Specification ("Services", "Profiles", "Merge and override").
 """
 
 from __future__ import annotations
@@ -10,61 +12,132 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, reduce
 from pathlib import Path
+from shlex import join
 from typing import Final
 
-from sengu.models.assembly.configs.processes import interpolated, overlaid
+from sengu.models.assembly.configs.compose_merge import (
+    join_variables,
+    merge,
+    normalise_service,
+    resolve,
+)
+from sengu.models.assembly.configs.interpolation import interpolated, read_env_file
 from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
-from sengu.models.base.files.formats.mappings import read_yaml
+from sengu.models.base.files.formats.mappings import read_documents
+from sengu.models.base.files.gaps import Gap, report_gap, unevaluated, with_gap
 from sengu.models.base.files.shell.files import Text
 
-_ASSIGNMENT: Final = re.compile(r"^(?:export )?\s*(\w+)\s*[=:]\s*(.*)$")
 _SCALE: Final = re.compile(r"(?:--scale[ =]|compose scale |(?<=\d ))([\w-]+)=(\d{1,2})\b")
+_DEFAULT_NAME: Final = re.compile(r"(?:docker-)?compose\.ya?ml")
+_OVERRIDE_NAMES: Final = tuple(
+    f"{stem}.override.{suffix}"
+    for stem in ("compose", "docker-compose")
+    for suffix in ("yml", "yaml")
+)
+_EXAMPLE_NAMES: Final = (".env.example", ".env.sample", ".env.template", ".env.dist")
+_RENDERED: Final = re.compile(
+    r'(?ms)\A(?:\{\s*")?name"?: "?([\w-]+)"?,?$.*^ +"?name"?: "?\1_[\w-]+"?,?$'
+)
+"""``docker compose config`` prints the project's name first, and prefixes its networks with it."""
+
+_MAX_EXTENDS: Final = 20
+
+_TOP_LEVEL_KEYS: Final = re.compile(r"services|version|name|networks|volumes|configs|secrets|x-.*")
+_SERVICE_KEYS: Final = {
+    "": re.compile(
+        # Evaluated.
+        r"image|build|command|entrypoint|environment|env_file|volumes|configs|secrets|hostname"
+        r"|container_name|networks|network_mode|links|extends|deploy|scale|restart|profiles"
+        r"|working_dir"
+        # Harmless.
+        r"|ports|expose|depends_on|healthcheck|labels?(?:_file)?|annotations|logging|user|ulimits"
+        r"|sysctls|cap_\w+|mem\w+|cpu\w*|oom_\w+|pids?(?:_limit)?|ipc|shm_size|tmpfs|tty|stdin_open"
+        r"|privileged|read_only|security_opt|init|platform|pull_policy|stop_\w+|dns\w*|domainname"
+        r"|extra_hosts|external_links|mac_address|group_add|devices|develop|attach|runtime|x-.*"
+    ),
+    "build": re.compile(
+        r"context|dockerfile|args|cache_\w+|labels|network|tags|pull|no_cache|platforms|x-.*"
+    ),
+    "deploy": re.compile(
+        r"replicas|mode replicated|resources|restart_policy|placement|labels|endpoint_mode"
+        r"|(?:update|rollback)_config|x-.*"
+    ),
+}
+"""The keys of a service, and of two of its sections, that are evaluated or harmless."""
 
 
 def is_compose(document: Directive) -> bool:
-    """Whether the file is a Docker Compose or Swarm file."""
+    """Return whether a document is a Docker Compose or Swarm file."""
     keys = ("image", "build", "extends")
     return any(service.last(key) for service in _services(document) for key in keys)
 
 
+def is_rendered(text: str) -> bool:
+    """Return whether a text is the output of ``docker compose config``."""
+    return _RENDERED.match(text) is not None
+
+
+def default_overrides(file: str) -> list[str]:
+    """Return the override file that Compose applies to a file by itself, if it exists."""
+    path = Path(file)
+    names = _OVERRIDE_NAMES if _DEFAULT_NAME.fullmatch(path.name) else ()
+    candidates = (path.parent / name for name in (*names, f"{path.stem}.override{path.suffix}"))
+    return [os.path.normpath(other) for other in candidates if os.path.isfile(other)][:1]
+
+
 def _services(document: Directive) -> Sequence[Directive]:
-    """The entries of ``services``; in version 1 of the format they stand at the top level."""
+    """Return the entries of ``services``; version 1 of the format has them at the top level."""
     is_old = "compose" in Path(document.mark.source).name and not document.last("services")
     return document.inside if is_old else document.inside_of("services")
 
 
 class ComposeFile:
-    """The services of a Compose file.
+    """The services of a Compose project.
+
+    Args:
+        documents: the YAML documents of its first file.
+        overrides: the files that are merged into it; by default its override file.
 
     Attributes:
-        entries: the services, merged and interpolated.
+        document: all files, merged and interpolated.
+        entries: its services.
+        variables: those of ``.env``; ``values`` has their values.
         files: in-memory files of the Docker host.
         inputs: the further Compose files that were read.
         builds: the ``build`` section of each image that a service builds.
         aliases: the service behind each unambiguous link or network alias.
+        remedy: the command that gives an exact reading.
     """
 
     def __init__(
-        self, document: Directive, lines: Sequence[str], files: Mapping[str, Text]
+        self,
+        documents: Sequence[Directive],
+        lines: Sequence[str],
+        files: Mapping[str, Text],
+        overrides: Sequence[str] | None = None,
     ) -> None:
-        path = Path(document.mark.source)
-        self.lines, self.files, self.folder = lines, files, path.parent
-        self.inputs = [path.with_name(f"{path.stem}.override{path.suffix}")]
-        examples = (".env.example", ".env.sample", ".env.template", ".env.dist")
-        found = (read_env_file(self.folder / name) for name in (".env", *examples))
-        self.values = {name: line.value for name, line in next(filter(None, found), {}).items()}
-        more = self._read(self.inputs[0]).inside_of("services")
-        self.document = document = interpolated(document, self.values)
-        entries = {entry.words[0]: self._extended(entry) for entry in _services(document)}
-        for entry in more:
-            name = entry.words[0]
-            entries[name] = _overridden(entries[name], entry) if name in entries else entry
-        self.entries = [*entries.values()]
-        self.builds = {e.text("image"): build for e in self.entries if (build := e.last("build"))}
+        self.source = source = documents[0].mark.source
+        self.lines, self.files = lines, files
+        self.directory = Path() if is_stream(source) else Path(source).parent
+        self.is_rendered = is_rendered("\n".join(lines))
+        overrides = default_overrides(source) if overrides is None else overrides
+        self.inputs = [Path(file) for file in overrides]
+        options = join(word for file in (source, *overrides) for word in ("-f", file))
+        self.remedy = f"docker compose {options} config | sengu check -" if lines else ""
+        self.variables = {} if self.is_rendered else read_env_file(self.directory / ".env")
+        self.values = {name: line.value for name, line in self.variables.items()}
+        documents = [*documents, *(part for file in overrides for part in self._read(Path(file)))]
+        merged = reduce(merge, (self._prepare(document) for document in documents))
+        self.document = resolve(merged, self.variables)
+        self.entries = [self._with_examples(entry) for entry in self.document.inside_of("services")]
+        self.builds = {
+            entry.text("image"): build for entry in self.entries if (build := entry.last("build"))
+        }
         pairs = {
             (alias, owner)
             for entry in self.entries
@@ -75,54 +148,120 @@ class ComposeFile:
         }
         owners = Counter(alias for alias, _ in pairs)
         self.aliases = {alias: owner for alias, owner in sorted(pairs) if owners[alias] == 1}
+        for line in self.document.inside:
+            if not _TOP_LEVEL_KEYS.fullmatch(line.words[0]):
+                self.skip(line.words[0], line.mark)
+        for name, line in self.variables.items():
+            if re.fullmatch(r"COMPOSE_(?:FILE|ENV_FILES|DISABLE_ENV_FILE)", name):
+                self.skip(name, line.mark)
+
+    def skip(self, subject: str, mark: Mark) -> None:
+        """Report a construct that may change any setting of the project."""
+        files = (self.source, *map(str, self.inputs))
+        report_gap(replace(unevaluated(subject, mark, self.remedy), affects=files))
+
+    def report_unknown_keys(self, service: Directive) -> None:
+        """Report the keys of a service that are neither evaluated nor harmless."""
+        for section, keys in _SERVICE_KEYS.items():
+            for line in service.inside_of(section) if section else service.inside:
+                if not (keys.fullmatch(line.words[0]) or keys.fullmatch(" ".join(line.words))):
+                    self.skip(f"{section}.{line.words[0]}".lstrip("."), line.mark)
+        if foreign := service.last("x-extends-elsewhere"):
+            self.skip("paths that extends takes from another directory", foreign.mark)
+
+    def is_active(self, service: Directive) -> bool:
+        """Return whether ``docker compose up`` starts a service, given the profiles in ``.env``."""
+        active = {*map(str.strip, self.values.get("COMPOSE_PROFILES", "").split(","))}
+        profiles = {*service.values("profiles")}
+        return self.is_rendered or not profiles or "*" in active or bool(profiles & active)
 
     @cached_property
     def scaled(self) -> dict[str, tuple[str, str]]:
-        """The first count that a Makefile or script gives a service, with that file."""
+        """The first count that a Makefile or script gives each service, with that file."""
         patterns = ("[Mm]akefile", "*.sh")
-        files = (file for pattern in patterns for file in sorted(self.folder.glob(pattern)))
-        found = [
+        files = (file for pattern in patterns for file in sorted(self.directory.glob(pattern)))
+        counts = [
             (name, (count, file.name))
             for file in files
             for line in text_or_nothing(file).split("\n")
             for name, count in (_SCALE.findall(line) if "scale" in line else ())
             if int(count) > 1
         ]
-        return dict(reversed(found))
+        return dict(reversed(counts))
 
-    def _read(self, file: Path) -> Directive:
+    @cached_property
+    def _examples(self) -> dict[str, Directive]:
+        files = (read_env_file(self.directory / name) for name in _EXAMPLE_NAMES)
+        return next(filter(None, files), {})
+
+    def _with_examples(self, line: Directive) -> Directive:
+        """Fill unset variables from a file such as ``.env.example``, which Compose ignores."""
+        if self.variables or self.is_rendered or not self._examples:
+            return line
+        mark = line.mark
+
+        def example(reference: re.Match[str]) -> str:
+            nonlocal mark
+            if (variable := self._examples.get(reference[1] or reference[2])) is None:
+                return reference[0]
+            guess = "that the example values are used"
+            mark = with_gap(mark, Gap(guess, variable.mark.source, "copy it to .env"))
+            return variable.value
+
+        words = tuple(re.sub(r"\$\{(\w+)\}|\$(\w+)", example, word) for word in line.words)
+        return Directive(words, mark, tuple(map(self._with_examples, line.inside)))
+
+    def _read(self, file: Path) -> list[Directive]:
+        name = os.path.normpath(file)
         try:
-            return interpolated(
-                read_yaml(text_or_nothing(file), os.path.normpath(file)), self.values
-            )
+            documents = read_documents(text_or_nothing(file), name, exact=True)
         except SpecError:
-            return Directive((), Mark(str(file), 1, 1))
+            documents = []
+        if not os.path.isfile(file) or (not documents and ":" in text_or_nothing(file)):
+            self.skip("a Compose file that cannot be read", Mark(name, 1, 1))
+        return documents
 
-    def _extended(self, entry: Directive) -> Directive:
-        if (extends := entry.last("extends")) is None:
-            return entry
-        self.inputs += [self.folder / file for file in extends.values("file")]
-        other = self._read(self.inputs[-1]) if extends.last("file") else self.document
-        base = other.section("services", extends.value or extends.text("service"))
-        return replace(_overridden(base, entry), words=entry.words, mark=entry.mark)
+    def _prepare(self, document: Directive) -> Directive:
+        """Interpolate a document and resolve its ``extends``, as Compose does before it merges."""
+        document = interpolated(document, self.values)
+        for line in (
+            line for entry in _services(document) for line in entry.inside_of("environment")
+        ):
+            if line.value == "!reset":  # Compose ignores it if the earlier file has a list
+                self.skip("!reset of a variable", line.mark)
+        services = tuple(self._extended(entry, document) for entry in _services(document))
+        others = document.inside if document.last("services") or not is_compose(document) else ()
+        others = tuple(line for line in others if line.words[0] != "services")
+        return replace(
+            document, inside=(*others, Directive(("services",), document.mark, services))
+        )
+
+    def _extended(self, service: Directive, document: Directive, depth: int = 0) -> Directive:
+        service = join_variables(normalise_service(service))
+        if (extends := service.last("extends")) is None or depth > _MAX_EXTENDS:
+            return service
+        directory = Path(document.mark.source).parent
+        if file := extends.text("file"):
+            self.inputs.append(directory / file)
+            documents = self._read(directory / file) or [Directive((), extends.mark)]
+            document = interpolated(documents[0], self.values)
+        name = extends.value or extends.text("service")
+        base = next((entry for entry in _services(document) if entry.words[0] == name), None)
+        if base is None:
+            return service
+        base = self._extended(base, document, depth + 1)
+        has_paths = any(map(base.last, ("volumes", "env_file", "build")))
+        if has_paths and os.path.normpath(Path(document.mark.source).parent) != os.path.normpath(
+            directory
+        ):
+            base = replace(
+                base, inside=(*base.inside, Directive(("x-extends-elsewhere",), extends.mark))
+            )
+        return replace(
+            merge(base, service, is_service=True), words=service.words, mark=service.mark
+        )
 
 
-def _overridden(entry: Directive, more: Directive) -> Directive:
-    replaced = [key for key in ("command", "entrypoint") if more.last(key)]
-    kept = tuple(line for line in entry.inside if line.words[0] not in replaced)
-    return overlaid(replace(entry, inside=kept), more)
-
-
-def in_networks(entry: Directive, key: str) -> Iterator[str]:
+def in_networks(service: Directive, key: str) -> Iterator[str]:
     """Yield the values of a key, such as ``aliases``, in all networks of a service."""
-    return (word for network in entry.inside_of("networks") for word in network.values(key))
-
-
-def read_env_file(file: Path) -> dict[str, Directive]:
-    """The variables of an env file; none if there is no file."""
-    found = {}
-    for number, line in enumerate(text_or_nothing(file).split("\n"), 1):
-        if pair := _ASSIGNMENT.match(line):
-            value = pair[2].partition(" #")[0].strip().strip("\"'")
-            found[pair[1]] = Directive((pair[1], value), Mark(os.path.normpath(file), number, 1))
-    return found
+    return (word for network in service.inside_of("networks") for word in network.values(key))

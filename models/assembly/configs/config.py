@@ -38,6 +38,7 @@ class Instance:
         unread: services beside it that are named like a part of a cluster, and were not read.
         inputs: its Dockerfile and env files.
         uncertain, guesses: what its reader assumed, as in the inventory.
+        inventory: the first file of its Ansible inventory, which may have several.
     """
 
     mark: Mark
@@ -48,6 +49,7 @@ class Instance:
     inputs: tuple[str, ...] = ()
     uncertain: tuple[str, ...] = ()
     guesses: tuple[str, ...] = ()
+    inventory: str = ""
 
 
 @dataclass(frozen=True)

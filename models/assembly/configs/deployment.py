@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 from functools import cached_property
 from pathlib import PurePath
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config, Release
 from sengu.models.assembly.configs.inventory import Inventory, take_inventory
@@ -19,9 +20,15 @@ from sengu.models.assembly.configs.programs import PROGRAMS, STORES, SYSTEMD
 from sengu.models.assembly.configs.units import program_started
 from sengu.models.base.files.addresses import Address
 from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.gaps import Gap, is_within
 from sengu.models.base.files.hosts import host_in_path
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
+
+_SKIPPED_FILE: Final = re.compile(
+    r"(?:.*: not read|left out): (?P<file>\S+)(?:, which is (?P<missing>not here)| \((?P<other>another deployment) .*)"
+)
+"""A note on a missing include or mount, or on a file of a second deployment."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -38,6 +45,7 @@ class Deployment:
         by_login: prefer the host names of folders and /etc/hosts to Patroni's or HAProxy's.
         overlooked: timers in files that no reader understood.
         places: the hosts that the user assigned to each program.
+        gaps: the parts of the input that were skipped or guessed.
     """
 
     configs: Sequence[Config]
@@ -49,6 +57,35 @@ class Deployment:
     by_login: bool = False
     overlooked: Sequence[Overlooked] = ()
     places: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    gaps: Sequence[Gap] = ()
+
+    @cached_property
+    def relevant_gaps(self) -> list[Gap]:
+        """The gaps that may change the design, including those of files with unknown lines."""
+        configs = [config for config in self.configs if config.program.block != "applications"]
+        marks = [line.mark for config in configs for line in config.root.everywhere()]
+        marks += (config.instance.mark for config in configs if config.instance)
+        sources = {mark.source for mark in marks}
+        gaps = [
+            gap
+            for gap in self.gaps
+            if not gap.scope or any(is_within(source, gap.scope) for source in sources)
+        ]
+        gaps += (gap for config in configs for gap in _conditional_lines(config))
+        for note in filter(None, map(_SKIPPED_FILE.fullmatch, self.notes)):
+            if not any(note["file"] in gap.guess for gap in gaps):
+                reason = note["missing"] or note["other"]
+                gaps.append(Gap(f"that {note['file']} plays no part", reason, is_minor=True))
+        return [
+            *dict.fromkeys(gaps + [mark.gap for mark in marks if mark.gap and mark.gap.hides_lines])
+        ]
+
+    @cached_property
+    def has_uncertain_lines(self) -> bool:
+        """Whether any directive carries a gap or has a placeholder as its value."""
+        configs = (config for config in self.configs if config.program.known_options)
+        lines = (line for config in configs for line in config.root.everywhere())
+        return any(line.mark.gap or is_placeholder(line.value) for line in lines)
 
     def host_in(self, path: str) -> tuple[str, ...]:
         """The host that a file was copied from, if its folder names one."""
@@ -160,6 +197,17 @@ class Deployment:
     def needs(self) -> Mapping[str, MinimumRelease]:
         """The minimum version of a program, as its option names imply."""
         return minimum_releases(self.configs)
+
+
+def _conditional_lines(config: Config) -> Iterator[Gap]:
+    """Yield a gap if a template has options that matter under conditions that are undecided."""
+    if config.perhaps and (known := config.program.known_options):
+        certain = {line.mark for line in config.root.everywhere()}
+        if names := dict.fromkeys(name for _, name in known.unaccounted(config.perhaps, certain)):
+            guess = f"that {', '.join([*names][:3])} is not set"
+            yield Gap(
+                guess, f"a condition in {config.name}", "pass the file as it is on the server"
+            )
 
 
 def _numbers(version: str) -> tuple[int, ...]:

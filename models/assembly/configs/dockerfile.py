@@ -26,11 +26,29 @@ _INSTRUCTION: Final = re.compile(
     rf"(?m)^[ \t]*(?P<keyword>[A-Za-z]+)[ \t]+(?P<rest>(?:.*{_CONTINUATION.pattern})*.*)"
 )
 _WORD: Final = re.compile(r"""(?:"[^"]*"|'[^']*'|\S)+""")
+_HARMLESS: Final = (
+    "EXPOSE",
+    "USER",
+    "LABEL",
+    "MAINTAINER",
+    "VOLUME",
+    "HEALTHCHECK",
+    "STOPSIGNAL",
+    "SHELL",
+)
+_EVALUATED: Final = ("FROM", "ENV", "ARG", "WORKDIR", "COPY", "ADD", "RUN", "ENTRYPOINT", "CMD")
+_OPAQUE: Final = re.compile(r"""<<-?["']?\w|(?:--from=|https?://).*\.(?:conf|cnf|cfg|ya?ml|sh)\b""")
+"""A here-document, or a configuration file or script from another image or a URL."""
 
 
 @dataclass
 class Image:
-    """An image; ``base`` is the reference of the public image that it is built on."""
+    """A container image.
+
+    Attributes:
+        base: the reference of the public image that it is built on.
+        skipped: the instructions that were not evaluated, each with its position.
+    """
 
     base: str = ""
     files: Files = field(default_factory=lambda: Files(text_or_nothing))
@@ -38,6 +56,7 @@ class Image:
     folder: str = "/"
     entrypoint: list[Span] = field(default_factory=list)
     command: list[Span] = field(default_factory=list)
+    skipped: list[tuple[str, Mark]] = field(default_factory=list)
 
 
 def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Image:
@@ -47,25 +66,30 @@ def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Ima
     for keyword, rest, mark in _instructions(file):
         words = [word for part in _WORD.findall(rest) for word in shell.expander.words(part)]
         operands = [word for word in words if not word.startswith("--")]
+        if keyword not in (*_EVALUATED, *_HARMLESS) or _OPAQUE.search(rest):
+            image.skipped.append((f"the instruction {keyword}", mark))
         if keyword == "FROM" and operands:
             base, stage = operands[0], operands[-1]  # FROM base AS stage
             image = stages[stage] = stages.get(base) or Image(base)
             shell.files = image.files
         elif keyword == "ENV" and words:
             for name, value in _assignments(words):
-                shell.variables[name] = [value]
+                shell.assign(name, [value])
+                shell.export(name)
                 image.variables[name] = Directive((name, value), mark)
         elif keyword == "ARG" and words:
             for name, value in _assignments(words):
-                if name not in arguments:
-                    shell.variables[name] = [value]
+                if name not in arguments and (value or name not in shell.variables):
+                    shell.assign(name, [value])
+                    shell.export(name)
         elif keyword == "WORKDIR" and words:
             image.folder = posixpath.normpath(posixpath.join(image.folder, words[0]))
         elif keyword in ("COPY", "ADD") and "--from" not in rest:
             _copy(image, context, _exec_form(rest) or operands)
         elif keyword == "RUN":
             shell.folder = image.folder
-            shell.run(lines_at(rest, mark))
+            with shell.subshell():
+                shell.run(lines_at(rest, mark))
         elif keyword in ("ENTRYPOINT", "CMD"):
             start = [Span(word, mark) for word in _exec_form(rest) or ("sh", "-c", rest)]
             if keyword == "CMD":

@@ -14,6 +14,7 @@ from sengu.models.assembly.configs.inventory import Inventory
 from sengu.models.assembly.configs.programs import IN_DESIGN_ORDER
 from sengu.models.assembly.configs.units import supervises_itself
 from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.gaps import Gap, is_within
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.sourced import ASSUMED, RESTART, Sourced
@@ -40,7 +41,9 @@ class Draft(Inventory):
     """
 
     def __init__(self, deployment: Deployment, *, outline: bool = False) -> None:
+        self._converts_values = False
         super().__init__(deployment)
+        self._converts_values = True
         self.outline = outline
         self.blocks: dict[str, dict[str, Any]] = {}
         self.stores: dict[str, dict[str, Any]] = {}
@@ -61,6 +64,29 @@ class Draft(Inventory):
         if not self.errors:
             self.run([require_known_programs])
             self._drop_unused_groups()
+
+    def origin(self, *directives: Directive) -> str:
+        """Return the files and lines of these directives, or "assumed" if they depend on a gap."""
+        places = super().origin(*directives)
+        if not self._converts_values:
+            return places
+        gaps = [line.mark.gap for line in directives if line.mark.gap]
+        self.gaps += gaps
+        sources = {line.mark.source for line in directives}
+        is_affected = any(is_within(file, gap.affects) for gap in self.gaps for file in sources)
+        return f"{ASSUMED}, see provenance" if gaps or is_affected else places
+
+    def report_placeholder(self, line: Directive, name: str) -> None:
+        """Record that an option of the design has a placeholder as its value."""
+        if any(
+            config.pod_set and config.pod_set.mark == line.mark
+            for config in self.deployment.configs
+        ):
+            return  # sengu wrote this line itself, for a value that an operator chooses
+        remedy = "pass the file as it is on the server"
+        self.gaps.append(
+            Gap(f"the value of {name}", f"a placeholder in {self.place(line)}", remedy)
+        )
 
     def _drop_unused_groups(self) -> None:
         """Remove programs that got no block, such as a stray etcd, and the hosts of only these.
@@ -119,7 +145,9 @@ class Draft(Inventory):
                 if value is not None:
                     values[option.key] = Sourced(value, origin)
                 elif line.value:
-                    self.unfilled.append(f"{line.words[0]} ({origin})")
+                    self.unfilled.append(f"{line.words[0]} ({super().origin(line)})")
+                    if is_placeholder(line.value):
+                        self.report_placeholder(line, line.words[0])
         return values
 
     def version(self, program: str, otherwise: str = "") -> dict[str, Sourced]:

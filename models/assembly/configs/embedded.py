@@ -10,10 +10,8 @@ Sources: Kubernetes' API reference (ConfigMap, Secret, EnvVar); the Compose Spec
 from __future__ import annotations
 
 import base64
-import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Final
 
 from sengu.models.application.config import APPLICATION_FILES
 from sengu.models.application.connections.lines import connections_in, serves_nobody
@@ -60,9 +58,6 @@ def block_at(text: str, mark: Mark, lines: Sequence[str]) -> Text:
     first = text.split("\n", 1)[0].strip()
     in_place = mark.line < len(lines) and lines[mark.line].strip() == first
     return lines_at(text, replace(mark, line=mark.line + in_place), numbered=in_place)
-
-
-_DEFAULT: Final = re.compile(r"\$\{\w+:?-([^${}]*)\}")
 
 
 def is_manifest(document: Directive) -> bool:
@@ -151,7 +146,7 @@ def environment_of(about: Directive, key: str = "environment") -> Iterator[tuple
             name, _, value = child.value.partition("=")
             pairs.append((name, value, child.mark))
         for name, value, mark in pairs:
-            yield name, Directive((name, _DEFAULT.sub(r"\1", value)), mark)
+            yield name, Directive((name, value), mark)
     for child in about.each("env"):
         name_, value_ = child.last("name"), child.last("value")
         if name_ is not None:

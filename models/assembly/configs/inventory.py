@@ -23,6 +23,7 @@ from sengu.models.assembly.configs.machines import Machines, hosts_by_path
 from sengu.models.assembly.configs.programs import IN_DESIGN_ORDER, OF_STORES, PROGRAMS
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
+from sengu.models.base.files.gaps import Gap
 from sengu.models.base.files.groups import Group, Member
 from sengu.models.base.files.hosts import HostAliases, names_nobody
 from sengu.models.base.files.placeholders import is_placeholder
@@ -56,6 +57,7 @@ class Inventory:
             A proxy without a role check would send writes to a simulated replica, so clients
             bypass it.
         used: the places of the directives that were taken into account.
+        gaps: the parts of the input that were skipped or guessed, and affect the design.
         uncertain: guesses of the kind or size of a data store; ``guesses``: lesser ones.
         doubts: what the files leave open, and how to settle it.
         omitted: parts of the deployment that are not simulated.
@@ -81,6 +83,7 @@ class Inventory:
         self.has_co_primaries = False
         self._located: set[str] = set()
         self.used: set[Mark] = set()
+        self.gaps: list[Gap] = [*self.deployment.relevant_gaps]
         self.errors: list[SpecError] = []
         self.placeable: set[str] = set()
         self.guesses = [

@@ -52,7 +52,9 @@ def describe_non_config(text: str, name: str) -> str:
     if text.count("\ufffd", 0, _SAMPLE) > _SAMPLE // 10:
         return "this is a binary file"
     if name.lower().endswith((".csv", ".tsv")) or _is_table(lines):
-        return f"this is a table; {_INSTEAD}; for a list of outages: sengu learn FILE"
+        return f"this is a CSV file; {_INSTEAD}; for a list of outages: sengu learn FILE"
+    if _is_reply(lines):
+        return "this is the output of redis-cli; pass redis.conf or sentinel.conf instead"
     if 2 * sum(_TIMED.match(line) is not None for line in lines) > len(lines):
         counts = {
             program: sum(words.search(line) is not None for line in lines)
@@ -73,6 +75,18 @@ OF_POSTGRESQL: Final = (
 def is_of_postgresql(text: str) -> bool:
     """Whether it is a ``postgresql.conf`` or a ``pg_hba.conf``, if it is no other program's."""
     return _POSTGRESQL.search(text) is not None
+
+
+def _is_reply(lines: list[str]) -> bool:
+    """Return whether names and values alternate line by line, as in a reply to ``CONFIG GET``."""
+    words = {re.sub(r'^ *\d+\) "(.*)"$', r"\1", line) for line in lines}
+    return len(words & _REPLY_NAMES) > 2
+
+
+_REPLY_NAMES: Final = {
+    *("port", "appendonly", "appendfsync", "save", "dbfilename", "min-replicas-to-write"),
+    *("maxmemory-policy", "quorum", "down-after-milliseconds", "num-other-sentinels", "runid"),
+}
 
 
 def _is_table(lines: list[str]) -> bool:

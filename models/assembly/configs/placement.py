@@ -74,7 +74,8 @@ def _files_of(config: Config) -> tuple[str, ...]:
 
 
 def _source_of(config: Config) -> str:
-    return config.instance.mark.source if config.instance and not config.pod_set else ""
+    instance = None if config.pod_set else config.instance
+    return (instance.inventory or instance.mark.source) if instance else ""
 
 
 def _is_host(config: Config) -> bool:

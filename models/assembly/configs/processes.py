@@ -14,13 +14,15 @@ from typing import Final
 
 from sengu.models.assembly.configs.config import Config, Instance, Release, with_notes
 from sengu.models.assembly.configs.embedded import settings_of
+from sengu.models.assembly.configs.interpolation import interpolated
 from sengu.models.assembly.configs.parsing import parse_as, parse_lines, parse_plain
 from sengu.models.assembly.configs.programs import PROGRAMS
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.files.gaps import Gap, report_gap
 from sengu.models.base.files.programs import ConfiguredProgram
-from sengu.models.base.files.shell.files import Span
+from sengu.models.base.files.shell.files import Span, first_gap
 from sengu.models.base.files.shell.utilities import Command
 from sengu.models.redis.config import REDIS_FILES
 from sengu.models.sentinel.config import SENTINEL_FILES
@@ -39,6 +41,9 @@ _OWN_START: Final = (
     r"|init\.d/.*|galera_new_cluster"
 )
 """Commands behind which the program of the image starts."""
+
+_DECISIVE_WORD: Final = re.compile(r"--(?!replicaof|slaveof|\w*(?:auth|pass)).*|.*\.(?:conf|cnf)")
+"""An argument that selects settings; those for the role and for passwords do not."""
 
 _HARMLESS: Final = re.compile(
     r"PASS|PWD|SECRET|TOKEN|KEY|USER|AUTH|SSL|TLS|CERT|DATABASE|_DB|NAME|HOST|ADDR|PORT|URL|_IP|ID$"
@@ -190,7 +195,27 @@ class Processes:
     def configs(self, instance: Instance) -> list[Config]:
         """Return the configuration of each of its programs."""
         configs = [self._merged(program, instance) for program in self.programs]
+        for config in configs:
+            self._report_start(config)
         return with_notes(configs, self._unread_variables(configs))
+
+    def _report_start(self, config: Config) -> None:
+        """Report a choice among several start commands, and a named file that was not found."""
+        is_redis = config.program in (REDIS_FILES, SENTINEL_FILES)
+        commands = [*self._commands(config.program), *[*self._commands(REDIS_FILES)] * is_redis]
+        variants = {
+            frozenset(filter(_DECISIVE_WORD.fullmatch, command.arguments)) for command in commands
+        }
+        gaps = [gap for command in commands if (gap := first_gap(command.spans[:1]))]
+        scope = (self.container.mark.source, config.name)
+        if gaps and len(variants) > 1:
+            report_gap(replace(gaps[0], scope=scope))
+        named = [word for words in variants for word in words if CONFIG_NAME.search(word)]
+        if named and config.instance and config.instance.is_container and not config.instance.files:
+            mark = commands[0].mark
+            guess = f"the content of {min(named).rpartition('=')[2]}"
+            place = f"{mark.source}:{mark.line}"
+            report_gap(Gap(guess, place, "pass that file", scope, is_minor=True))
 
     def _unread_variables(self, configs: Sequence[Config]) -> Iterator[str]:
         """Report the variables that are not harmless, and whose values are in no setting."""
@@ -237,17 +262,3 @@ def overlaid(base: Directive, more: Directive) -> Directive:
         else:
             inside.append(line)
     return replace(base, inside=tuple(inside))
-
-
-_VARIABLE: Final = re.compile(r"\$(?:\$|\{(\w+)(?::?-([^${}]*)|:?\?[^${}]*)?\}|(\w+))")
-
-
-def interpolated(line: Directive, values: dict[str, str]) -> Directive:
-    """Fill in ``${NAME}`` and ``${NAME:-default}``; an unknown variable stays a placeholder."""
-
-    def value_of(found: re.Match[str]) -> str:
-        default = "$" if found[0] == "$$" else found[0] if found[2] is None else found[2]
-        return values.get(found[1] or found[3]) or default
-
-    words = tuple(_VARIABLE.sub(value_of, word) for word in line.words)
-    return Directive(words, line.mark, tuple(interpolated(inner, values) for inner in line.inside))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
@@ -40,9 +41,11 @@ from sengu.models.assembly.configs.programs import (
 )
 from sengu.models.assembly.configs.scripts import is_script, read_script
 from sengu.models.assembly.configs.text import read_text
+from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
-from sengu.models.base.files.formats.mappings import is_yaml
+from sengu.models.base.files.formats.mappings import is_yaml, read_documents
+from sengu.models.base.files.placeholders import strip_template
 from sengu.models.consul.config import CONSUL_SCRIPTS
 from sengu.models.mysql.listed import LISTED_FILES
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
@@ -60,7 +63,9 @@ NOISE: Final = re.compile(f"{UNKNOWN}|binary file|is empty|has no connection|a s
 
 _FENCE: Final = re.compile(r"\s*```[^\n]*\n(.*)\n```\s*", re.DOTALL)
 _OF_PATRONI: Final = re.compile(r"^restapi:", re.MULTILINE)
-_HOLDS: Final = re.compile(r"^[\s{\"]*(?:apiVersion|services|image|build)\"?\s*:", re.MULTILINE)
+_HOLDS: Final = re.compile(
+    r"^[\s{\"]*(?:apiVersion|services|image|build)\"?\s*:|[{,]\"(?:apiVersion|services)\":", re.M
+)
 
 _IN_SCRIPTS: Final = (MYSQLFAILOVER_FILES, APPLICATION_FILES, CONSUL_SCRIPTS, LISTED_FILES)
 """Programs whose settings are read from scripts; a script for any other one writes its files."""
@@ -117,13 +122,22 @@ def describe_skipped(errors: Iterable[ForeignFileError]) -> list[str]:
     return [*lines, f"not read of the manifests: {', '.join(kinds)}"] if kinds else lines
 
 
-def read_configs(path: str, text: str | None = None, patches: Sequence[Patch] = ()) -> list[Config]:
-    """The configurations in a file; none if it may be meant as a design or a profile.
+def read_configs(
+    path: str,
+    text: str | None = None,
+    patches: Sequence[Patch] = (),
+    overrides: Sequence[str] | None = None,
+) -> list[Config]:
+    """Return the configurations in a file; none if it may be a design or a profile.
 
-    Most files hold one. A URL of a data store stands for a file with it. Raises SpecError for a
-    file that cannot be read, is larger than 10 MB, or breaks off; and ForeignFileError if it is of
-    no program that is known, or no configuration. ``text``: its content, if that is read already.
-    ``patches``: those that Kustomize applies to its resources.
+    Args:
+        path: the file, or the URL of a data store.
+        text: its content, if that is already read.
+        patches: the patches that Kustomize applies to its resources.
+        overrides: the files that Compose merges into it; by default its override file.
+
+    Raises SpecError if the file is unreadable, truncated or larger than 10 MB, and
+    ForeignFileError if it is not the configuration of a known program.
     """
     if "://" in path:
         text, path = path, URL  # messages must not show its password
@@ -131,7 +145,7 @@ def read_configs(path: str, text: str | None = None, patches: Sequence[Patch] = 
         text = read_text(Path(path))
     if (reason := describe_non_config(text, path)) and not is_yaml(path):
         raise ForeignFileError(path, 0, 0, reason)
-    found = parse_configs(text, path, patches)
+    found = parse_configs(text, path, patches, overrides)
     is_code = is_script(text, path) or text.startswith("#!") or path.endswith(".py")
     if not found and not is_code and is_of_postgresql(text) and not may_be_own(text, path):
         raise ForeignFileError(path, 0, 0, OF_POSTGRESQL)
@@ -142,7 +156,9 @@ def read_configs(path: str, text: str | None = None, patches: Sequence[Patch] = 
     return found
 
 
-def parse_configs(text: str, name: str, patches: Sequence[Patch] = ()) -> list[Config]:
+def parse_configs(
+    text: str, name: str, patches: Sequence[Patch] = (), overrides: Sequence[str] | None = None
+) -> list[Config]:
     """Parse a text as :func:`read_configs` does a file; ``name`` is used in messages."""
     if (lines := text.count("\n")) > MAX_LINES:
         is_known = program_of(text[:MAX_LINES], name) or IS_MANIFEST.search(text)
@@ -150,13 +166,14 @@ def parse_configs(text: str, name: str, patches: Sequence[Patch] = ()) -> list[C
         raise kind(name, 0, 0, f"has {lines:,} lines; the limit is {MAX_LINES:,}")
     if fenced := _FENCE.fullmatch(text):
         text = f"\n{fenced[1]}\n"
-    if (is_yaml(name) or name.endswith(".json") or IS_MANIFEST.search(text)) and _HOLDS.search(
-        text
-    ):
-        found = _parse_containers(text, name, patches)
+    is_structured = is_yaml(name) or name.endswith(".json") or is_stream(name)
+    if (is_structured or IS_MANIFEST.search(text) or text.startswith("{")) and _HOLDS.search(text):
+        found = _parse_containers(text, name, patches, overrides)
         if found is not None:
             return found
-    may_be_values = is_yaml(name) and TELLING.search(text) and not _OF_PATRONI.search(text)
+    may_be_values = (
+        (is_yaml(name) or is_stream(name)) and TELLING.search(text) and not _OF_PATRONI.search(text)
+    )
     if may_be_values and (found := _of_values(text, name)):
         return found
     found_program = program_of(text, name)
@@ -175,7 +192,9 @@ def parse_configs(text: str, name: str, patches: Sequence[Patch] = ()) -> list[C
     return parse_detected(found_program, text, name)
 
 
-def _parse_containers(text: str, name: str, patches: Sequence[Patch]) -> list[Config] | None:
+def _parse_containers(
+    text: str, name: str, patches: Sequence[Patch], overrides: Sequence[str] | None
+) -> list[Config] | None:
     """Parse a manifest or a Compose file; None for any other file."""
     broken: list[SpecError] = []
     documents, template = rendered_documents(text, name, broken)
@@ -191,7 +210,11 @@ def _parse_containers(text: str, name: str, patches: Sequence[Patch]) -> list[Co
     if not manifests and not composed:
         return None
     lines = text.split("\n")
-    found = [config for document in composed for config in read_compose(document, lines)]
+    if composed:
+        with contextlib.suppress(SpecError):
+            exact = read_documents(strip_template(text).text, name, exact=True)
+            composed = exact if any(map(is_compose, exact)) else composed
+    found = read_compose(composed, lines, overrides=overrides) if composed else []
     for manifest in manifests:
         found += _read_or_collect(broken, partial(_of_resource, manifest))
         for held in find_embedded(manifest):

@@ -115,7 +115,7 @@ def containers_of(shell: Shell) -> list[Config]:
         return []
     mark = next(iter(services.values())).mark
     document = Directive((), mark, (Directive(("services",), mark, (*services.values(),)),))
-    return read_compose(document, files=shell.files.written)
+    return read_compose([document], files=shell.files.written, overrides=())
 
 
 def _service(command: Command) -> Iterator[Directive]:

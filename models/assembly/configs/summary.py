@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import combinations
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.assembly.configs.programs import MANAGERS, PROGRAMS
+from sengu.models.base.files.gaps import Gap
 from sengu.models.base.files.groups import Group
 from sengu.models.base.files.sourced import ASSUMED, describe_reading
 from sengu.models.base.spec.host_ranges import MIN_RANGE_HOSTS, compress_names, natural_key
@@ -34,6 +35,7 @@ _PROXIES: Final = (
 """Programs whose absence leaves the kind of data store as it is."""
 
 _MOST_FILES: Final = 3
+_MOST_GAPS: Final = 6
 
 
 class Summary:
@@ -41,7 +43,8 @@ class Summary:
 
     Attributes:
         programs: each group with the name of its program; data stores first.
-        uncertain: guesses of the kind of data store, or of the number of its servers.
+        uncertain: guesses that make the reading inconclusive: of the kind of data store, of the
+            number of its servers, or of settings that sengu could not evaluate.
         guesses: all other guesses.
     """
 
@@ -49,7 +52,11 @@ class Summary:
         self._draft = draft
         groups = sorted(draft.groups.values(), key=lambda group: group.block not in _STORES)
         self.programs = [(_name(group), group) for group in groups]
-        uncertain, guesses = [*draft.uncertain], [*draft.guesses]
+        uncertain = [
+            *describe_gaps(gap for gap in draft.gaps if not gap.is_minor),
+            *draft.uncertain,
+        ]
+        guesses = [*draft.guesses, *describe_gaps(gap for gap in draft.gaps if gap.is_minor)]
         for name, group in self.programs:
             is_store = group.block in _STORES or (group.block == "consul" and not draft.stores)
             if (guessed := _guessed(group)) and is_store:
@@ -183,6 +190,19 @@ class Summary:
         if not self.programs and not self.uncertain:
             return ""
         return describe_reading(self.read, (*self.uncertain, *self.guesses))
+
+
+def describe_gaps(gaps: Iterable[Gap]) -> list[str]:
+    """Format gaps for the "Guessed" line; each remedy is given once."""
+    distinct = [*{(gap.guess, gap.place): gap for gap in gaps}.values()]
+    lines, remedies = [], {""}
+    for gap in distinct[:_MOST_GAPS]:
+        remedy = "" if gap.remedy in remedies else f"; for an exact reading: {gap.remedy}"
+        remedies.add(gap.remedy)
+        lines.append(f"{gap.guess} ({gap.place}{remedy})")
+    if more := distinct[_MOST_GAPS:]:
+        lines.append(f"{len(more)} more of this kind, such as {more[0].guess} ({more[0].place})")
+    return lines
 
 
 def _name(group: Group) -> str:

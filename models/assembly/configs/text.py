@@ -8,17 +8,31 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from pathlib import Path
 from typing import Final
 
 from sengu.models.base.files.contents import MAX_BYTES as MAX_YAML_BYTES
-from sengu.models.base.files.contents import read_bytes, too_big
+from sengu.models.base.files.contents import is_stream, read_bytes, too_big
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.formats.mappings import is_yaml
 from sengu.sim.encoding import decode_text
 
 MAX_BYTES: Final = 10_000_000
 _UNPRINTABLE: Final = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ufffe\uffff]")
+_STREAMS: Final = ContextVar[tuple[str, ...]]("streams", default=())
+
+
+@contextmanager
+def allow_streams(words: Iterable[str]) -> Iterator[None]:
+    """Let readers open the streams among these arguments; a path inside a file never opens one."""
+    token = _STREAMS.set(tuple(filter(is_stream, words)))
+    try:
+        yield
+    finally:
+        _STREAMS.reset(token)
 
 
 def read_text(path: Path) -> str:
@@ -38,6 +52,6 @@ def read_text(path: Path) -> str:
 def text_or_nothing(file: str | Path) -> str:
     """Return the text of a file that another one refers to; empty if it cannot be read."""
     try:
-        return read_text(Path(file)) if os.path.isfile(file) else ""
+        return read_text(Path(file)) if os.path.isfile(file) or str(file) in _STREAMS.get() else ""
     except SpecError:
         return ""

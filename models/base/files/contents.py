@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import difflib
+import os
+import re
 import stat
+import sys
 from pathlib import Path
 from typing import Final
 
@@ -15,15 +18,42 @@ from sengu.models.base.spec.quantities import format_value
 # host, and a thousand hosts are ordinary; a file at the limit is read in three seconds.
 MAX_BYTES: Final = 1_000_000
 
+_STREAM: Final = re.compile(r"-|/dev/stdin|/(?:dev|proc/self)/fd/\d+")
+_MAX_STREAM_BYTES: Final = 10_000_000
+_STREAM_CONTENTS: Final[dict[object, bytes]] = {}
+"""A pipe can be read only once, but a command inspects its input several times."""
+
+
+def is_stream(path: str | Path) -> bool:
+    """Return whether a path names standard input, or a pipe from ``<(command)``."""
+    return _STREAM.fullmatch(str(path)) is not None
+
+
+def _read_stream(name: str) -> bytes:
+    if name not in ("-", "/dev/stdin"):
+        key: object = name, os.stat(name).st_ino
+        if key not in _STREAM_CONTENTS:
+            with open(name, "rb") as pipe:
+                _STREAM_CONTENTS[key] = pipe.read(_MAX_STREAM_BYTES + 1)
+    elif (key := sys.stdin) not in _STREAM_CONTENTS:
+        if not hasattr(sys.stdin, "buffer") or sys.stdin.isatty():
+            raise SpecError(name, 0, 0, "expects a pipe: helm template . | sengu check -")
+        _STREAM_CONTENTS[key] = sys.stdin.buffer.read(_MAX_STREAM_BYTES + 1)
+    return _STREAM_CONTENTS[key]
+
 
 def read_bytes(path: Path, most: int) -> bytes:
-    """Return the content of a file.
+    """Return the content of a file, or of a stream such as ``-``.
 
     Raises `SpecError` if it is missing, not a regular file, larger than `most` bytes or unreadable.
     """
     protect_config(path)
     name = str(path)
     try:
+        if is_stream(name):
+            if len(data := _read_stream(name)) > most:
+                raise too_big(name, "has too many bytes", most)
+            return data
         status = path.stat()
     except FileNotFoundError:
         raise SpecError(name, 0, 0, f"no such file{_near_names(path)}") from None

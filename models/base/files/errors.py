@@ -7,10 +7,14 @@ A `SpecError` holds exactly these and prints as compilers do, so that editors ca
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
 
 from sengu.models.base.errors import SenguError
 from sengu.models.base.spec.quantities import printable
+
+if TYPE_CHECKING:
+    from sengu.models.base.files.gaps import Gap
 
 _SECRETS = re.compile(
     r"(?P<before>(?:[\w.+-]+|//):)[^\s@/'\"]+(?=@)"
@@ -57,11 +61,15 @@ class SpecError(SenguError):
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """A place: the file's name with line and column counted from 1, or an override (line 0)."""
+    """A position in a file, with line and column counted from 1; line 0 is an override.
+
+    ``gap`` is set if the line at this position depends on something that was not evaluated.
+    """
 
     source: str
     line: int
     column: int
+    gap: Gap | None = field(default=None, compare=False, repr=False)
 
     def error(self, message: str) -> SpecError:
         """A `SpecError` at this place."""

@@ -337,7 +337,8 @@ def test_helm_conditions_follow_the_values(tmp_path: Path) -> None:
     write(tmp_path, {"values.yaml": "ha: true\n", "templates/cluster.yaml": template})
     assert programs(deployment_of([tmp_path])) == PODS
     write(tmp_path, {"templates/cluster.yaml": f"{CLUSTER}  instances: {{{{ include 'n' . }}}}\n"})
-    assert "the number of pods of shop" in summarise(deployment_of([tmp_path])).uncertain[0]
+    gap, count = summarise(deployment_of([tmp_path])).uncertain
+    assert "helm template" in gap and "the number of pods of shop" in count
 
 
 ORDINARY = {

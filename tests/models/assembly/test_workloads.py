@@ -255,8 +255,8 @@ def test_independent_pods_are_no_certain_replicas(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("template", "output"),
     [
-        ("{{ range $i, $e := until (int .Values.n) }}a-{{ $i }},{{ end }}", "a-0,a-1,"),
-        ("{{ if eq .Values.n 1 }}a{{ else if .Values.no }}b{{ else }}c{{ end }}", "c"),
+        ("{{ range $i, $e := until (int .Values.size) }}a-{{ $i }},{{ end }}", "a-0,a-1,"),
+        ("{{ if eq .Values.size 1 }}a{{ else if .Values.no }}b{{ else }}c{{ end }}", "c"),
         ("a:\n  {{- with .Values.m }}{{ toYaml . | nindent 2 }}{{ end -}}\n ", "a:\n  k: v"),
         ('{{ $x := printf "%s-%d" .Values.m.k 3 }}{{ .Values.no | default $x | quote }}', '"v-3"'),
         ('{{/* a "}} */}}a: {{ randAlpha 3 }}', "a: <value>"),
@@ -265,7 +265,7 @@ def test_independent_pods_are_no_certain_replicas(tmp_path: Path) -> None:
 )
 def test_templates_are_rendered_like_helm(template: str, output: str, tmp_path: Path) -> None:
     """Member lists and names that a chart computes would stay placeholders."""
-    (tmp_path / "values.yaml").write_text("n: 2\nm: {k: v}\n")
+    (tmp_path / "values.yaml").write_text("size: 2\nm: {k: v}\n")
     assert joined(render(template, str(tmp_path / "templates/a.yaml")) or ()) == output
 
 

@@ -56,7 +56,8 @@ def left_out(deployment: Deployment) -> list[str]:
 
 def summarise(deployment: Deployment) -> Summary:
     """Return how the files were read, also if no design can be drafted from them."""
-    return Summary(_build(deployment, outline=True))
+    # Only the options' specs show whether the design uses an uncertain line.
+    return Summary(_build(deployment, outline=not deployment.has_uncertain_lines))
 
 
 def unused_options(deployment: Deployment) -> list[str]:

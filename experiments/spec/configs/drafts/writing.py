@@ -111,7 +111,7 @@ def _assumptions(draft: Draft) -> dict[str, Any]:
     }
     if draft.stores:
         uses = {
-            name: _USE | ({} if "client" in use else TIMEOUTS) | use
+            name: _USE | ({} if "client" in use else _TIMEOUTS) | use
             for name, use in draft.stores.items()
         }
         applications["app"]["stores"] = uses
@@ -141,6 +141,9 @@ def _also(draft: Draft, host: str) -> dict[str, list[str]]:
 _USE: Final = {
     "resolver": "fixed",
     "write-rate": RATE,
+}
+_TIMEOUTS: Final = {
+    key: Sourced(value, "assumed; delete it if you set client") for key, value in TIMEOUTS.items()
 }
 
 

@@ -30,7 +30,7 @@ def flatten(items: Iterable[Any], levels: int = 9) -> list[Any]:
     return [item for part in parts for item in part]
 
 
-def _combine(*tables: Any, recursive: bool = False, **_: Any) -> dict[Any, Any]:
+def _combine(*tables: Any, recursive: bool = False) -> dict[Any, Any]:
     combined: dict[Any, Any] = {}
     for key, value in (pair for table in flatten(tables) for pair in table.items()):
         merges = recursive and isinstance(value, dict) and isinstance(combined.get(key), dict)

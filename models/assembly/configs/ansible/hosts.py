@@ -5,6 +5,7 @@ Sources: Ansible's "How to build your inventory" and "Patterns"; Vagrant's "Ansi
 
 from __future__ import annotations
 
+import json
 import re
 import shlex
 from collections.abc import Iterable, Iterator
@@ -13,8 +14,9 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Final
 
-from sengu.models.assembly.configs.ansible.sources import Variables, load_yaml, mapping
+from sengu.models.assembly.configs.ansible.sources import Variables, listed, load_yaml, mapping
 from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.gaps import Gap, report_gap
 from sengu.models.base.files.hosts import names_nobody
 from sengu.models.base.files.sourced import MOST_HOSTS
 from sengu.models.base.spec.host_ranges import expand_range, is_range
@@ -28,10 +30,18 @@ _USUALLY_TWO: Final = re.compile("slave|replica|standby|proxy|lb|balanc|keepal")
 _SINGLE: Final = re.compile(r"(?:\d|[-_][a-c]|master|primary|leader)$|\.", re.IGNORECASE)
 """The name of one host, rather than of a group."""
 
+_MAX_HOSTS: Final = 5_000
+"""The limit of an inventory. Most of its hosts are usually not part of the design."""
+
 
 @dataclass
 class Hosts:
-    """An inventory; ``assumed`` are the groups whose size no file states."""
+    """An inventory.
+
+    Attributes:
+        assumed: the groups whose size no file states.
+        is_resolved: whether it is the output of ``ansible-inventory --list``.
+    """
 
     file: str
     marks: dict[str, Mark] = field(default_factory=dict)
@@ -41,6 +51,7 @@ class Hosts:
     host_vars: dict[str, Variables] = field(default_factory=dict)
     assumed: list[str] = field(default_factory=list)
     guesses: tuple[str, ...] = ()
+    is_resolved: bool = False
 
     def add(self, group: str, pattern: str, variables: Variables, line: int = 1) -> None:
         """Add a host, or a range such as ``db[1:3]``."""
@@ -62,18 +73,43 @@ class Hosts:
             for host in hosts:
                 self.add(name, host, {})
 
-    def absorb(self, other: Hosts) -> bool:
-        """Add another file of an inventory folder; return False if it is an alternative."""
+    def absorb(self, other: Hosts, *, is_part: bool = False) -> bool:
+        """Add a later file of the same inventory; return False if it is an alternative.
+
+        Without ``is_part``, it must be in the same inventory directory and have other groups.
+        """
         folder = Path(self.file).parent
-        is_part = folder == Path(other.file).parent and folder.name.startswith("inventor")
-        if not is_part or self.members.keys() & other.members.keys():
+        is_beside = folder == Path(other.file).parent and folder.name.startswith("inventor")
+        if not is_part and (not is_beside or self.members.keys() & other.members.keys()):
             return False
-        for table in ("marks", "members", "children", "group_vars", "host_vars"):
-            setattr(self, table, getattr(other, table) | getattr(self, table))
+        self.marks |= {host: mark for host, mark in other.marks.items() if host not in self.marks}
+        for names, more in ((self.members, other.members), (self.children, other.children)):
+            for group in more:
+                names.setdefault(group, []).extend(more[group])
+        for tables, later in (
+            (self.group_vars, other.group_vars),
+            (self.host_vars, other.host_vars),
+        ):
+            for name in later:
+                tables.setdefault(name, {}).update(later[name])
         return True
 
+    def by_precedence(self) -> list[str]:
+        """Return the groups but ``all``, weakest first: by depth, then priority, then name."""
+        depths = dict.fromkeys(self.groups(), 1)
+        for _ in range(min(len(depths), 50)):
+            for parent, children in self.children.items():
+                for child in children if parent != "all" else ():
+                    depths[child] = max(depths.get(child, 1), depths[parent] + 1)
+
+        def rank(group: str) -> tuple[int, int, str]:
+            priority = str(self.group_vars.get(group, {}).get("ansible_group_priority"))
+            return depths[group], int(priority) if priority.isdecimal() else 1, group
+
+        return sorted(depths.keys() - {"all"}, key=rank)
+
     def groups(self) -> dict[str, list[str]]:
-        """Return the hosts of each group, parents before their children."""
+        """Return the hosts of each group, including those of its children."""
         found = {}
         for group in dict.fromkeys((*self.children, *self.members)):
             below = [group]
@@ -88,7 +124,11 @@ class Hosts:
         """Return the hosts of a pattern such as ``db[0]:&east:!db3``."""
         every = {host: [host] for host in self.marks} | self.groups()
         hosts: list[str] = []
-        for word in words_of(pattern):
+        # Ansible applies intersections and exclusions last, wherever they are written.
+        for word in sorted(words_of(pattern), key=lambda word: word[0] in "!&"):
+            hosts = hosts or [*self.marks] * (
+                word[0] in "!&" and all(w[0] in "!&" for w in words_of(pattern))
+            )
             name, _, index = word.lstrip("!&").rstrip("]").partition("[")
             named = [
                 host for key, members in every.items() if fnmatchcase(key, name) for host in members
@@ -109,16 +149,21 @@ def words_of(pattern: object) -> list[str]:
     return re.findall(r"(?:\[[^\]]*\]|[^\s:,\[])+", text)
 
 
-def read_hosts(file: str, text: str, terraform: str = "") -> Hosts | None:
-    """Parse an inventory; None if the file is none. ``terraform``: the code that renders it."""
+def read_hosts(file: str, text: str, terraform: str = "", *, is_part: bool = False) -> Hosts | None:
+    """Parse an inventory; None if the file is not one.
+
+    ``terraform`` is the code that renders it. With ``is_part``, it may have no hosts.
+    """
     inventory = Hosts(file)
     try:
         if file.endswith("Vagrantfile"):
             _add_machines(inventory, text)
-        elif re.search(r"(?m)^\s+(?:hosts|children):", text):
+        elif is_resolved(text):
+            _add_resolved(inventory, text)
+        elif re.search(r"(?m)^\s+\"?(?:hosts|children)\"?:", text):
             lines = reversed([*enumerate(text.split("\n"), 1)])
             numbers = {line.strip().partition(":")[0]: number for number, line in lines}
-            for group, content in mapping(load_yaml(text)).items():
+            for group, content in mapping(load_yaml(text, file)).items():
                 _add_group(inventory, str(group), mapping(content), numbers)
         else:
             _add_lines(inventory, text, terraform)
@@ -126,7 +171,32 @@ def read_hosts(file: str, text: str, terraform: str = "") -> Hosts | None:
         return None
     # A role's test has only localhost.
     hosts = [host for host in inventory.marks if not names_nobody(host)]
-    return inventory if 0 < len(hosts) <= MOST_HOSTS else None
+    if len(hosts) > _MAX_HOSTS:
+        place = f"it has {len(hosts):,} hosts; the limit is {_MAX_HOSTS:,}"
+        report_gap(
+            Gap(f"the hosts of {file}", place, "pass an inventory of the data store's hosts")
+        )
+        return None
+    return (
+        inventory if hosts or ((inventory.group_vars or inventory.children) and is_part) else None
+    )
+
+
+def is_resolved(text: str) -> bool:
+    """Return whether a text is the output of ``ansible-inventory --list``."""
+    return text.lstrip().startswith("{") and '"_meta"' in text and '"hostvars"' in text
+
+
+def _add_resolved(inventory: Hosts, text: str) -> None:
+    """Read the JSON of ``ansible-inventory --list``, whose host variables are merged."""
+    groups = json.loads(text, object_hook=lambda table: table.get("__ansible_unsafe", table))
+    variables = mapping(mapping(groups.pop("_meta", None)).get("hostvars"))
+    inventory.is_resolved = True
+    for group, content in groups.items():
+        inventory.children[group] = [*map(str, listed(mapping(content).get("children")))]
+        inventory.group_vars[group] = mapping(mapping(content).get("vars"))
+        for host in map(str, listed(mapping(content).get("hosts"))):
+            inventory.add(group, host, mapping(variables.get(host)))
 
 
 def _add_group(inventory: Hosts, group: str, content: Variables, lines: dict[str, int]) -> None:

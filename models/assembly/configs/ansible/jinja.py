@@ -12,16 +12,24 @@ import contextlib
 import re
 from collections import ChainMap
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
 from functools import cache, wraps
 from itertools import chain, product, repeat
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from jinja2 import ChainableUndefined, FunctionLoader, Template, TemplateError, Undefined, nodes
-from jinja2.sandbox import SandboxedEnvironment
 
 from sengu.models.assembly.configs.ansible.filters import FILTERS, TESTS, is_true
+from sengu.models.assembly.configs.ansible.sandbox import (
+    MAX_SIZE,
+    BoundedEnvironment,
+    Budget,
+    Instrumenter,
+    LimitExceeded,
+)
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.shell.files import Span, Text, lines_at
+from sengu.models.base.files.gaps import Gap, unevaluated, with_gap
+from sengu.models.base.files.shell.files import Span, Text, lines_at, tainted
 
 _LINE: Final = re.compile("\x1e(\\d+)\x1f")
 """Marks the line of the template; control characters are gone from text that sengu has read."""
@@ -36,8 +44,16 @@ _FAILURES: Final = (
 _INTERFACE: Final = re.compile(r"(ansible_)?(?:(?:eth|en[ops]|bond)\d\w*|(?(1)<\w+>|(?!)))")
 """The facts of a network interface, which is taken to have the host's address."""
 
-_MOST_CHARACTERS: Final = 1_000_000
 _AT_RUN_TIME: Final = "defined, but known only at run time"
+_SECRET: Final = re.compile("(?i)pass|secret|token|user")
+REMEDY: Final = "pass the files as they are on the hosts"
+
+
+class Uncertain(NamedTuple):
+    """A variable that was set under a condition that is known only at run time."""
+
+    value: Any
+    gap: Gap
 
 
 class Renderer:
@@ -48,6 +64,9 @@ class Renderer:
         lacking: the variables that were tested, are no facts, and that no file defines.
         answers: the truth values that placeholders take, in turn.
         work: a measure of the time spent; compiling counts as twenty evaluations.
+        gaps: the gaps of the values that were read since the caller cleared this list.
+        mark: the position of the current task.
+        excessive: the first template that exceeded a limit.
     """
 
     def __init__(self, include: Callable[[str, str], str]) -> None:
@@ -56,24 +75,62 @@ class Renderer:
         self.file = ""
         self.answers: Iterator[bool] = repeat(False)
         self.work = 0
-        self.environment = environment = SandboxedEnvironment(
+        self.gaps: list[Gap] = []
+        self.mark = Mark("", 1, 1)
+        self.excessive = ""
+        self.reads_os = False
+        self._budget = budget = Budget()
+        self.environment = environment = BoundedEnvironment(
             trim_blocks=True,
             keep_trailing_newline=True,
             optimized=False,
             loader=FunctionLoader(lambda name: include(name, self.file)),
             cache_size=0,
             undefined=_placeholder_type(self),
-            finalize=lambda value: "" if value is None else value,
+            finalize=lambda value: "" if value is None else budget.measure(value),
             extensions=["jinja2.ext.loopcontrols", "jinja2.ext.do"],
         )
+        environment.budget = budget
+        del environment.filters["random"], environment.globals["lipsum"]
         tables: Any = (environment.filters, FILTERS), (environment.tests, TESTS)
         for table, of_ansible in tables:
             for name, function in (table | of_ansible).items():
-                is_aware = name in ("default", "d", "defined", "undefined", "ternary")
-                table[name] = function if is_aware else _passing_undefined(function)
-        environment.tests["defined"] = lambda value: not _is_undefined(value)
-        environment.tests["undefined"] = _is_undefined
+                is_aware = name in ("defined", "undefined")
+                table[name] = (
+                    function if is_aware else _passing_undefined(budget.bounded(name, function))
+                )
+        environment.filters |= dict.fromkeys(("default", "d"), self._default)
+        environment.filters |= {
+            "ternary": FILTERS["ternary"],
+            "_measure": budget.measure,
+            "_iterate": budget.iterate,
+        }
+        environment.tests["defined"] = lambda value: not self._is_missing(value)
+        environment.tests["undefined"] = self._is_missing
         self._compiled = cache(self._compile)
+
+    def _default(self, value: Any, default: Any = "", boolean: bool = False) -> Any:
+        if not isinstance(value, Undefined):
+            return default if boolean and not value else value
+        self._note_if_set(value, str(default))
+        return default
+
+    def _is_missing(self, value: Any) -> bool:
+        if isinstance(value, Undefined):
+            self._note_if_set(value, "")
+        return _is_undefined(value)
+
+    def _note_if_set(self, value: Undefined, replacement: str) -> None:
+        """Note a gap if Ansible may know a value that is undefined here: a fact, or a lookup."""
+        name = str(value._undefined_name)
+        is_fact = name.startswith("ansible_") or (
+            isinstance(value._undefined_obj, Scope) and "os_family" in value._undefined_obj
+        )
+        if (is_fact or _is_set_at_run_time(value) or value._undefined_hint) and not _SECRET.search(
+            name
+        ):
+            gap = unevaluated(f"{name}, which is known only at run time", self.mark, REMEDY)
+            self.gaps.append(replace(gap, value=replacement))
 
     def unknown(self, name: str) -> Undefined:
         """Return a placeholder for a value that exists only while Ansible runs."""
@@ -81,6 +138,15 @@ class Renderer:
 
     def evaluate(self, text: str, scope: Scope, *, marked: bool = False) -> Any:
         """Return the text of a template, or the value of one that is a single expression."""
+        try:
+            if self.excessive:
+                raise LimitExceeded
+            return self._budget.measure(self._evaluate(text, scope, marked=marked))
+        except (LimitExceeded, MemoryError):
+            self.excessive = self.excessive or text
+            raise OverflowError from None
+
+    def _evaluate(self, text: str, scope: Scope, *, marked: bool) -> Any:
         self.work += 1
         whole = None if marked else _EXPRESSION.fullmatch(text)
         if whole and whole[1].strip() in scope:
@@ -92,8 +158,8 @@ class Renderer:
         parts, length = [], 0
         for part in template.root_render_func(context):
             parts.append(part)
-            if (length := length + len(part)) > _MOST_CHARACTERS:
-                raise OverflowError
+            if (length := length + len(part)) > MAX_SIZE:
+                raise LimitExceeded
         value = context.vars["result"] if whole else "".join(parts)
         if isinstance(value, str) and value.lstrip()[:1] in ("[", "{") and not marked:
             with contextlib.suppress(*_FAILURES):
@@ -115,7 +181,7 @@ class Renderer:
         for data in tree.find_all(nodes.TemplateData) if marked else ():
             parts = enumerate(data.data.split("\n"), data.lineno)
             data.data = "\n".join(f"\x1e{number}\x1f{part}" for number, part in parts)
-        return environment.from_string(tree)
+        return environment.from_string(Instrumenter().visit(tree).set_environment(environment))
 
 
 class Scope(Mapping[str, Any]):
@@ -125,14 +191,23 @@ class Scope(Mapping[str, Any]):
         self._renderer = renderer
         self._values = ChainMap(*layers)
         self._known: dict[str, Any] = {}
+        self._gaps: dict[str, list[Gap]] = {}
 
     def __getitem__(self, name: str) -> Any:
         if name not in self._known:
             if name not in self._values and (fact := _INTERFACE.fullmatch(str(name))):
                 return {"ipv4": self[f"{fact[1] or ''}default_ipv4"]}
-            value = self._values[name]
+            value, gaps = self._values[name], self._renderer.gaps
+            first = len(gaps)
+            if isinstance(value, Uncertain):
+                gaps.append(replace(value.gap, value=str(value.value)))
+                value = value.value
             self._known[name] = self._renderer.environment.undefined(name=name)  # ends a cycle
             self._known[name] = value if name in ("groups", "hostvars") else self.value(value)
+            self._gaps[name] = gaps[first:]
+        else:
+            self._renderer.gaps += self._gaps.get(name, ())[:3]
+        self._renderer.reads_os |= name in ("os_family", "ansible_os_family")
         return self._known[name]
 
     def __contains__(self, name: object) -> bool:
@@ -156,8 +231,8 @@ class Scope(Mapping[str, Any]):
         except _FAILURES:
             return self._renderer.unknown("value")
 
-    def may_hold(self, condition: object) -> bool:
-        """Whether a ``when`` is true for some values of what is unknown."""
+    def evaluate_condition(self, condition: object) -> bool | None:
+        """Evaluate a ``when``; None if it is true only for some values of what is unknown."""
         renderer = self._renderer
         text = str(self.value(condition))
         for answers in product((True, False), repeat=3):
@@ -167,21 +242,42 @@ class Scope(Mapping[str, Any]):
             if holds or not renderer.undefined:
                 break
         renderer.answers = repeat(False)
-        return holds or re.fullmatch(r"<\w+>", text) is not None
+        if re.fullmatch(r"<\w+>", text) or (holds and renderer.undefined):
+            return None
+        return holds
 
     def render(self, template: str, file: str) -> tuple[Text, Text, list[str]]:
         """Render a file with unknown conditions false, and true; also list what is undefined."""
         renderer, texts = self._renderer, []
         renderer.undefined, renderer.file, self._known = {}, file, {}
+        first_gap = len(renderer.gaps)
         for answer in (False, True):
             renderer.answers = repeat(answer)
             try:
                 if not answer or renderer.undefined:
                     texts.append(_with_lines(renderer.evaluate(template, self, marked=True), file))
             except _FAILURES:
-                texts.append(lines_at(template, Mark(file, 1, 1), numbered=True))
+                gap = unevaluated(
+                    "a template that fails", Mark(file, 1, 1), REMEDY, hides_lines=True
+                )
+                texts.append(tainted(lines_at(template, Mark(file, 1, 1), numbered=True), gap))
         renderer.answers = repeat(False)
-        return texts[0], texts[-1], [*renderer.undefined]
+        names = ", ".join([*renderer.undefined][:3])
+        gap, both = unevaluated(f"a condition on {names}", Mark(file, 1, 1), REMEDY), {*texts[-1]}
+        certain = tuple(line if line in both else tainted((line,), gap)[0] for line in texts[0])
+        for gap in renderer.gaps[first_gap:][:20]:
+            certain = taint_uses(certain, gap)
+        return certain, texts[-1], [*renderer.undefined]
+
+
+def taint_uses(lines: Text, gap: Gap) -> Text:
+    """Attach a variable's gap to the lines that show its value; to all if none does."""
+    word = re.compile(rf"(?<![\w.]){re.escape(gap.value)}(?![\w.])")
+    uses = {line for line in lines if gap.value and word.search(line.text)}
+    return tuple(
+        Span(line.text, with_gap(line.mark, gap)) if line in uses or not uses else line
+        for line in lines
+    )
 
 
 def _is_set_at_run_time(value: object) -> bool:
@@ -211,7 +307,8 @@ def _placeholder_type(renderer: Renderer) -> type[Undefined]:
             return next(renderer.answers)
 
         def __iter__(self) -> Iterator[Any]:
-            str(self)  # records the name
+            subject = f"a loop over {str(self)[1:-1]}"
+            renderer.gaps.append(unevaluated(subject, renderer.mark, REMEDY))
             return iter(())
 
     for name in ("eq", "lt", "le", "gt", "ge", "contains"):

@@ -29,7 +29,8 @@ class Host:
 
     Attributes:
         names: its name in the inventory, then its addresses.
-        variables: those of the inventory, and gathered facts; ``facts``: those that tasks set.
+        variables: those of the inventory, and gathered facts.
+        facts: those of ``set_fact`` and ``register``; ``included``: those of ``include_vars``.
         rendered: for the text of a template, its other variant and its undefined variables.
         unread: files whose source is missing, or that cannot be parsed.
     """
@@ -38,6 +39,7 @@ class Host:
     shell: Shell
     variables: Variables
     facts: Variables = field(default_factory=dict)
+    included: Variables = field(default_factory=dict)
     rendered: dict[Text, tuple[Text, list[str]]] = field(default_factory=dict)
     unread: list[str] = field(default_factory=list)
 

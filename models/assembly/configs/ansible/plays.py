@@ -1,6 +1,7 @@
 """Follow plays task by task for all their hosts, as Ansible's linear strategy does.
 
-A task runs unless its condition is certainly false.
+A task runs unless its condition is certainly false. If the condition is unknown, the lines and
+variables that the task changes carry a gap.
 
 Sources: Ansible's "Ansible playbooks", "Roles", "Loops" and "Controlling where tasks run".
 """
@@ -9,16 +10,31 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
+from itertools import takewhile
 from pathlib import Path
 from typing import Final
 
-from sengu.models.assembly.configs.ansible.filters import flatten, is_true
+from jinja2 import Undefined
+
+from sengu.models.assembly.configs.ansible.filters import is_true
 from sengu.models.assembly.configs.ansible.hosts import Hosts
-from sengu.models.assembly.configs.ansible.jinja import Scope
+from sengu.models.assembly.configs.ansible.jinja import REMEDY, Scope, Uncertain, taint_uses
 from sengu.models.assembly.configs.ansible.modules import MODULES, Call
+from sengu.models.assembly.configs.ansible.results import PART
 from sengu.models.assembly.configs.ansible.sources import Sources, Variables, listed, mapping
+from sengu.models.assembly.configs.ansible.task_gaps import (
+    edits_settings,
+    unknown_arguments,
+    unknown_in_play,
+    unknown_module,
+)
 from sengu.models.assembly.configs.ansible.variables import Frame, State
+from sengu.models.assembly.configs.processes import CONFIG_NAME
 from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.gaps import Gap, unevaluated
+from sengu.models.base.files.shell.files import tainted
+from sengu.models.base.files.shell.interpreter import overwritten
 
 _MOST_WORK: Final = 200_000
 _MOST_DEPTH: Final = 20
@@ -27,7 +43,9 @@ _INCLUDES: Final = {"include", "include_tasks", "import_tasks", "include_role", 
 _SOURCES: Final = {"template": "templates", "include_vars": "vars"}
 _OF_ROLE: Final = ("defaults", "vars", "meta")
 _ACTIONS: Final = {*MODULES, *_INCLUDES, "block", "set_fact", "include_vars", "group_by"}
-_MATTERS: Final = rf"\b(?:{'|'.join(sorted(_ACTIONS - {'block'}))}):"
+_MATTERS: Final = (
+    rf"\b(?:{'|'.join(sorted(_ACTIONS - {'block'}))}|assemble|add_host|meta|\w*action|redis\w*):"
+)
 """A file of tasks without any of these modules is not worth loading."""
 
 _STORE: Final = re.compile(r"(?:my|server|mysqld)\.cnf$|redis\.conf$")
@@ -47,6 +65,7 @@ class Run(State):
         missing: the roles and task files that are not in the repository, with their hosts.
         rivals: files of a data store, each with a playbook that replaces another's version.
         lacking: undefined variables on which it depends whether a role or template is used.
+        gaps: the constructs that were not evaluated.
     """
 
     def __init__(self, inventory: Hosts, sources: Sources, playbooks: Variables) -> None:
@@ -55,6 +74,7 @@ class Run(State):
         self._done: dict[tuple[Path, str, str], str] = {}
         self.rivals: list[tuple[str, str]] = []
         self.lacking: set[str] = set()
+        self.gaps: list[Gap] = []
         for file, plays in playbooks.items():
             self._top, before = file, self._origins()
             self._playbook(file, plays)
@@ -74,7 +94,12 @@ class Run(State):
     @property
     def is_exhausted(self) -> bool:
         """Whether the run was cut short."""
-        return self.renderer.work + self.sources.loaded // 4 > _MOST_WORK
+        is_long = self.renderer.work + self.sources.loaded // 4 > _MOST_WORK
+        return is_long or bool(self.renderer.excessive)
+
+    def _skip(self, subject: str, file: str, located: object) -> None:
+        mark = Mark(file, getattr(located, "line", 1), 1)
+        self.gaps.append(unevaluated(subject, mark, REMEDY))
 
     def _playbook(self, file: str, plays: object, depth: int = 0) -> None:
         frame = Frame(file, (Path(file).parent,), {}, {"playbook_dir": f"/{file}/.."}, {})
@@ -90,12 +115,16 @@ class Run(State):
                 self._playbook(other, self.sources.load(other), depth + 1)
 
     def _play(self, play: Variables, frame: Frame) -> None:
+        for subject in unknown_in_play(play):
+            self._skip(subject, frame.file, play)
         variables = {
             key: value for part in listed(play.get("vars")) for key, value in mapping(part).items()
         }
         frame, self.role_defaults = frame._replace(variables=frame.variables | variables), {}
         pattern = self.scope("localhost", frame).value(play["hosts"])
-        pattern = "all" if re.fullmatch(r"<\w+>", str(pattern)) else pattern  # given with -e
+        if re.fullmatch(r"<\w+>", str(pattern)):  # given with -e
+            self.gaps.append(Gap("that a play runs on all hosts", frame.file, is_minor=True))
+            pattern = "all"
         hosts = self.inventory.matching(pattern)
         if not hosts and pattern == "localhost":
             hosts = ["localhost"]
@@ -103,13 +132,19 @@ class Run(State):
             return
         names = ("play_hosts", "ansible_play_hosts", "ansible_play_hosts_all", "ansible_play_batch")
         self.special |= dict.fromkeys(names, hosts)
-        for name in flatten(listed(play.get("vars_files"))):
-            file = self.find(self.scope(hosts[0], frame).value(name), frame.search("vars"))
-            frame.variables.update(mapping(self.sources.load(file)))
+        for names_or_name in listed(play.get("vars_files")):  # of a list, the first that exists
+            values = listed(self.scope(hosts[0], frame).value(names_or_name))
+            file = next(
+                filter(None, (self.find(name, frame.search("vars")) for name in values)), ""
+            )
+            frame.variables.update(self.sources.variables_in(file))
+            if not file and not re.search("secret|vault|pass", str(values)):
+                self._skip("a file of vars_files that is not here", frame.file, play)
         roles = _as_tasks(play.get("roles"))
-        for task in roles:  # all roles of a play see each other's defaults
+        for task in roles:  # all roles of a play see each other's defaults and variables
             if role := self.sources.role(str(task["import_role"]["name"]), Path(frame.file)):
                 self.role_defaults |= self.sources.variables(role / "defaults" / "main")
+                frame.variables.update(self.sources.variables(role / "vars" / "main"))
         for tasks in (play.get("pre_tasks"), roles, play.get("tasks"), play.get("post_tasks")):
             self._tasks(tasks, hosts, frame)
 
@@ -123,6 +158,8 @@ class Run(State):
             key = next((word for word in task if str(word).rpartition(".")[2] in _ACTIONS), "")
             if key:
                 self._task(task, key, hosts[:1] if is_true(task.get("run_once")) else hosts, frame)
+            elif module := unknown_module(task):
+                self._skip(f"the module {module}", frame.file, task)
             if "register" in task:
                 self._register(str(task["register"]), str(task.get(key)), hosts)
 
@@ -138,16 +175,25 @@ class Run(State):
     def _task(self, task: Variables, key: str, hosts: list[str], frame: Frame) -> None:
         module = key.rpartition(".")[2]
         frame, variables = frame._replace(depth=frame.depth + 1), mapping(task.get("vars"))
-        if module in _INCLUDES:
-            frame = frame._replace(parameters=frame.parameters | variables)
-        else:
-            frame = frame._replace(variables=frame.variables | variables)
+        self.renderer.mark = Mark(frame.file, getattr(task, "line", 1), 1)
+        parameters = mapping(task.get("role parameters"))
+        if module.startswith("include") and module != "include_vars":
+            parameters, variables = variables, {}
+        frame = frame._replace(
+            parameters=frame.parameters | parameters,
+            task_variables=frame.task_variables | variables,
+        )
         included: dict[object, tuple[Variables, Frame, list[str]]] = {}
         for host in hosts:
             for number, (inner, scope) in enumerate(self._rounds(task, host, frame)):
+                self.renderer.gaps.clear()
                 arguments = {} if module == "block" else _arguments(task, key, scope)
                 if module in (*_INCLUDES, "block"):  # hosts that include the same stay in step
-                    same = repr(arguments), inner is frame or (host, number)
+                    same = (
+                        repr(arguments),
+                        inner.gap,
+                        inner.parameters is frame.parameters or (host, number),
+                    )
                     included.setdefault(same, (arguments, inner, []))[2].append(host)
                     continue
                 target = self.hosts[host]
@@ -159,16 +205,40 @@ class Run(State):
                 folders = frame.search(_SOURCES.get(module, "files"))
                 call = Call(module, arguments, mark, target, scope, self.sources, folders)
                 if module in MODULES:
-                    MODULES[module](call)
+                    self._apply(call, inner.gap)
                 else:
-                    self._set(call, task)
+                    self._set(call, task, inner.gap)
         for arguments, inner, members in included.values():
             if module == "block":
-                for part in (key, "rescue", "always"):  # a failed check often starts the set-up
-                    self._tasks(task.get(part), members, inner)
+                # A failed check often starts the set-up.
+                rescue = unevaluated("a rescue block", self.renderer.mark, REMEDY)
+                for part, gap in ((key, inner.gap), ("rescue", rescue), ("always", inner.gap)):
+                    self._tasks(task.get(part), members, inner._replace(gap=gap))
             else:
                 follow = self._role if "role" in module else self._include
                 follow(arguments, members, inner)
+
+    def _apply(self, call: Call, gap: Gap | None) -> None:
+        """Evaluate a module, and attach gaps to the lines whose change is uncertain."""
+        written, value_gaps = call.host.shell.files.written, [*self.renderer.gaps]
+        before = dict(written)
+        MODULES[call.module](call)
+        unknown = unknown_arguments(call.module, call.arguments)
+        for path in [path for path in written if written[path] is not before.get(path)]:
+            keeps = path in before and "force" in call.arguments and not is_true(call.text("force"))
+            if unknown or keeps:
+                subject = f"{(*unknown, 'force')[0]} of {call.module}"
+                written[path] = tainted(
+                    written[path], unevaluated(subject, call.mark, REMEDY, hides_lines=True)
+                )
+            for value_gap in value_gaps[:5]:
+                if not value_gap.value or value_gap.value not in path:
+                    written[path] = taint_uses(written[path], value_gap)
+            if gap and (path in before or call.module not in ("template", "copy")):
+                written[path] = overwritten(before.get(path, ()), written[path], gap)
+            elif gap and PART.search(path) and CONFIG_NAME.search(path):
+                guess = f"that {Path(path).name} is installed despite an unknown condition"
+                self.gaps.append(Gap(guess, gap.place, is_minor=True))
 
     def _rounds(self, task: Variables, host: str, frame: Frame) -> Iterator[tuple[Frame, Scope]]:
         """Yield the context of each item of a task's loop for which its condition may hold."""
@@ -178,6 +248,8 @@ class Run(State):
             items = listed(scope.value(task[key]))
             if key != "loop":
                 items = listed(self.lookup(key.removeprefix("with_"), items, scope, frame))
+            if any(isinstance(item, Undefined) for item in items) or len(items) > _MOST_ITEMS:
+                frame = frame._replace(gap=unevaluated(key, self.renderer.mark, REMEDY))
             name, index = str(control.get("loop_var", "item")), str(control.get("index_var"))
             frames = [
                 frame._replace(parameters=frame.parameters | {name: item, index: number})
@@ -186,23 +258,46 @@ class Run(State):
         for inner in frames:
             scope = self.scope(host, inner)
             self.renderer.lacking.clear()
-            if not self.is_exhausted and all(map(scope.may_hold, listed(task.get("when")))):
+            self.renderer.gaps.clear()
+            results = (
+                scope.evaluate_condition(condition) for condition in listed(task.get("when"))
+            )
+            possible = [*takewhile(lambda result: result is not False, results)]
+            if not self.is_exhausted and len(possible) == len(listed(task.get("when"))):
                 if self.renderer.lacking and _CHOICE.search(str([*task])):
                     self.lacking |= self.renderer.lacking
-                yield inner, scope
+                gap = inner.gap or next(iter(self.renderer.gaps), None)
+                if None in possible:
+                    subject = "a condition that is known only at run time"
+                    gap = unevaluated(subject, self.renderer.mark, REMEDY)
+                yield inner._replace(gap=gap and replace(gap, value="")), scope
 
-    def _set(self, call: Call, task: Variables) -> None:
+    def _set(self, call: Call, task: Variables, gap: Gap | None) -> None:
         """Evaluate ``set_fact``, ``include_vars`` or ``group_by``."""
         facts, host = call.arguments, call.host.names[0]
+        gap = gap or next(iter(self.renderer.gaps), None)
         if call.module == "group_by" and host in self.inventory.marks:
             self.inventory.add(call.text("key"), host, {})
             self.groups |= self.inventory.groups()
+            if self.sources.variables(Path(self._top).parent / "group_vars" / call.text("key")):
+                self._skip("the variables of a group of group_by", call.mark.source, task)
         elif call.module == "include_vars":
             name = call.text("file", "free_form") or f"{call.text('dir')}/*"
-            facts = mapping(self.sources.load(self.find(name, call.folders)))
+            file = self.find(name, call.folders)
+            facts = self.sources.variables_in(file)
             facts = {call.text("name"): facts} if call.text("name") else facts
+            if unknown := unknown_arguments(call.module, call.arguments):
+                self._skip(f"{unknown[0]} of include_vars", call.mark.source, task)
+            elif "<" in name or not file:
+                self.gaps.append(
+                    Gap(f"the file of include_vars {name}", call.mark.source, is_minor=True)
+                )
+        if gap:
+            facts = {name: Uncertain(value, gap) for name, value in facts.items()}
         for name in self.special["play_hosts"] if is_true(task.get("run_once")) else [host]:
-            self.set_facts(name, facts)
+            is_included = call.module == "include_vars"
+            self.hosts[name].included |= facts if is_included else {}
+            self.set_facts(name, {} if is_included else facts)
 
     def _include(self, arguments: Variables, hosts: list[str], frame: Frame) -> None:
         name = str(arguments.get("file", arguments.get("free_form")))
@@ -222,6 +317,9 @@ class Run(State):
         defaults, variables, meta = (
             self.sources.variables(role / kind / "main") for kind in _OF_ROLE
         )
+        handlers = self.sources.find("main", [role / "handlers"])
+        if edits_settings(self.sources.load(handlers, "template|infile|replace|copy")):
+            self._skip("handlers that edit files", handlers, None)
         self.role_defaults |= defaults | variables
         variables = frame.variables | variables | {"role_path": f"/{role}"}
         frame = frame._replace(
@@ -238,7 +336,7 @@ def _as_tasks(roles: object) -> list[Variables]:
     return [
         {key: entry[key] for key in ("when", "tags") if key in entry}
         | {"import_role": {"name": entry.get("role", entry.get("name"))}}
-        | {"vars": entry | mapping(entry.get("vars"))}
+        | {"vars": mapping(entry.get("vars")), "role parameters": entry}
         for entry in entries
     ]
 

@@ -13,13 +13,16 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.assembly.configs.ansible.hosts import Hosts, read_hosts, words_of
+from sengu.models.assembly.configs.ansible.hosts import Hosts, is_resolved, read_hosts, words_of
 from sengu.models.assembly.configs.ansible.results import PART, configs_of, doubts
 from sengu.models.assembly.configs.ansible.sources import Sources, Variables
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.parsing import Parser
 from sengu.models.assembly.configs.paths import closeness, production_first
 from sengu.models.assembly.configs.programs import program_of
+from sengu.models.base.files.contents import is_stream
+from sengu.models.base.files.errors import Mark, SpecError
+from sengu.models.base.files.gaps import Gap, refuse, report_gap, unevaluated
 from sengu.models.base.files.hosts import names_nobody
 from sengu.models.base.files.placeholders import strip_template
 from sengu.models.consul.config import CONSUL_FILES
@@ -40,6 +43,7 @@ _PATTERN: Final = re.compile(r"(?m)^ {0,2}(?:- +|  )hosts: *(?:\n *- )?[\"']?([^
 """The literal value of a play's ``hosts``."""
 
 _YAML_LIST: Final = re.compile(r"(?:\s|#.*|---)*+- ")
+_LIST: Final = "ansible-inventory --list | sengu check . -"
 _IMPORT: Final = re.compile(r"(?m)^[^#\n]*(?:_playbook|include): *[\"']?(?:\S*/)?([\w.-]+)")
 _MAIN: Final = re.compile(r"site|main|deploy|install|setup|playbook|provision")
 _MAINTENANCE: Final = re.compile(
@@ -74,9 +78,13 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
         from sengu.models.assembly.configs.ansible.plays import Run  # Jinja is slow to import
 
         run = Run(inventory, sources, plays)
+        if run.renderer.excessive:
+            _refuse_template(run.renderer.excessive, sources)
+            return Project([], {*sources.files})
         configs = configs_of(run, parse)
         programs = (config.program for config in configs)
         if any(program.store or program in (CONSUL_FILES, LISTED_FILES) for program in programs):
+            _report_gaps(run, inventories)
             project = _project(run, configs, inventories, of_ansible | {*playbooks})
             broken = (file for file in playbooks if sources.load(file) is None)
             project.skipped |= dict.fromkeys(broken, "a playbook that is not valid YAML")
@@ -86,6 +94,61 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
             skipped.setdefault(next(iter(plays)), reason)
     unused = {hosts.file: "Ansible sets up no supported data store there" for hosts in inventories}
     return Project([], of_ansible if sources.roles else set(), skipped or unused)
+
+
+def _refuse_template(template: str, sources: Sources) -> None:
+    """Refuse the file that holds a template which exceeded the limits."""
+    words = re.findall(r"\w+", template)[:50]
+    files = sorted(file for file in sources.used if file)
+    file = max(files, key=lambda file: sum(word in sources.text(file) for word in words))
+    reason = "a Jinja expression takes too many steps or builds more than 1,000,000 characters"
+    refuse(SpecError(file, 0, 0, reason))
+
+
+def _report_gaps(run: Run, inventories: list[Hosts]) -> None:
+    from sengu.models.assembly.configs.ansible.task_gaps import unknown_settings
+
+    sources, chosen = run.sources, run.inventory
+    gaps = [*run.gaps, *sources.gaps.values()]
+    for file in (file for file in sources.files if file.endswith("ansible.cfg")):
+        settings = unknown_settings(sources.text(file))
+        gaps += (unevaluated(name, Mark(file, line, 1), _LIST) for name, line in settings)
+    others = (other for other in inventories if not sources.is_test(other.file))
+    if not chosen.is_resolved and any(other.file != chosen.file for other in others):
+        gaps.append(
+            Gap(f"that the inventory is {chosen.file}", "there are several", _LIST, is_minor=True)
+        )
+    if run.renderer.reads_os:
+        gaps.append(Gap(f"that the hosts run {run.family}", "ansible_os_family", is_minor=True))
+    for gap in gaps:
+        report_gap(gap)
+
+
+def _configured_inventory(sources: Sources) -> Hosts | None:
+    """Merge the files of the inventory directory, or list of files, that ``ansible.cfg`` names."""
+    for settings in (file for file in sources.files if file.endswith("ansible.cfg")):
+        names = "".join(re.findall(r"(?m)^inventory *= *(.+)", sources.text(settings))[:1])
+        roots = [
+            os.path.normpath(Path(settings).parent / name.strip()) for name in names.split(",")
+        ]
+        files = [
+            file
+            for root in roots
+            for file in sorted(sources.files)
+            if names and Path(file).is_relative_to(root) and not _OF_ANSIBLE.search(file)
+            if not file.endswith((".cfg", ".retry", ".txt"))
+        ]
+        parts = {file: read_hosts(file, sources.text(file), is_part=True) for file in files}
+        for file in (file for file, part in parts.items() if part is None):
+            if re.search(r"(?m)\A#!|^plugin:", sources.text(file)):
+                sources.gaps[file] = unevaluated("a dynamic inventory", Mark(file, 1, 1), _LIST)
+        if len(valid := [part for part in parts.values() if part]) > 1:
+            for part in valid[1:]:
+                valid[0].absorb(part, is_part=True)
+            sources.used |= {part.file for part in valid}
+            sources.inventory_parts |= {part.file for part in valid}
+            return valid[0]
+    return None
 
 
 def _playbooks(sources: Sources) -> list[str]:
@@ -122,12 +185,18 @@ def _inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
     default = [os.path.normpath(name) for name in re.findall(r"(?m)^inventory *= *(\S+)", settings)]
     homes = (folder for playbook in playbooks for folder in Path(playbook).parents[:2])
     vagrant = dict.fromkeys(str(home / "Vagrantfile") for home in homes)
-    inventories: list[Hosts] = []
-    for file in (*production_first({*sources.files} - {*vagrant}), *vagrant):
+    inventories: list[Hosts] = [*filter(None, [_configured_inventory(sources)])]
+    for file in (
+        *production_first({*sources.files} - {*vagrant, *sources.inventory_parts}),
+        *vagrant,
+    ):
+        is_json = file.endswith(".json") or is_stream(file)
         is_plain = playbooks and Path(file).suffix in ("", ".ini", ".txt", ".yml", ".yaml", ".inv")
-        text = sources.text(file) if is_plain or _INVENTORY.search(file) else ""
-        is_likely = _INVENTORY.search(file) or file in vagrant
-        if not _OF_ANSIBLE.search(file) and (is_likely or re.search(signs, text.lstrip("-"), re.M)):
+        text = sources.text(file) if is_plain or is_json or _INVENTORY.search(file) else ""
+        is_likely = _INVENTORY.search(file) or file in vagrant or is_resolved(text)
+        if not _OF_ANSIBLE.search(file) and (
+            is_likely or (not is_json and re.search(signs, text.lstrip("-"), re.M))
+        ):
             codes = (code for home in Path(file).parents[:2] for code in sorted(home.glob("*.tf")))
             terraform = "\n".join(map(sources.text, codes)) if "${" in text else ""
             if hosts := read_hosts(file, text, terraform):
@@ -139,7 +208,8 @@ def _inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
     def rank(hosts: Hosts) -> tuple[object, ...]:
         file, matched = hosts.file, sum(bool(hosts.matching(name)) for name in names)
         is_minor = len(hosts.marks) < 2, not matched, sources.is_test(file), bool(hosts.assumed)
-        return *is_minor, -matched, "prod" not in file, not any(name in file for name in default)
+        is_default = any(name in file for name in default) or file in sources.inventory_parts
+        return not hosts.is_resolved, *is_minor, -matched, "prod" not in file, not is_default
 
     return sorted(inventories, key=rank)
 
@@ -153,7 +223,11 @@ def _attempts(
         file: max((closeness(file, other) for other in rivals), default=0) for file in playbooks
     }
     for inventory in inventories[:3]:  # of several projects, a playbook belongs to the nearest
-        near = [file for file in playbooks if closeness(file, inventory.file) >= best[file]]
+        near = [
+            file
+            for file in playbooks
+            if closeness(file, inventory.file) >= best[file] or inventory.is_resolved
+        ]
         yield inventory, {file: sources.load(file) for file in near or playbooks}
     names = _patterns(sources) if playbooks else []
     if playbooks and not (inventories and all(map(inventories[0].matching, names))):

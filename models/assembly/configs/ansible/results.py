@@ -57,7 +57,7 @@ def configs_of(run: Run, parse: Parser) -> list[Config]:
     marks = {name: mark for name, mark in run.inventory.marks.items() if not names_nobody(name)}
     configs: list[Config] = []
     for name, mark in marks.items():
-        configs += _configs_on(run.hosts[name], Instance(mark), parse)
+        configs += _configs_on(run.hosts[name], Instance(mark, inventory=run.inventory.file), parse)
     configs += _of_missing_roles(run, configs)
     configs = merge_aliases(run.inventory, configs)
     commands = [
@@ -79,7 +79,7 @@ def _of_missing_roles(run: Run, found: list[Config]) -> list[Config]:
             marks[host].source,
             Directive((), marks[host], parse_synthetic(program, text, marks[host]) if text else ()),
             hosts=run.hosts[host].names,
-            instance=Instance(marks[host]),
+            instance=Instance(marks[host], inventory=run.inventory.file),
         )
         for role, hosts in run.missing.items()
         for pattern, program, text in _ROLES

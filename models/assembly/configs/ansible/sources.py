@@ -12,6 +12,7 @@ from typing import Any, Final
 
 from sengu.models.assembly.configs.paths import closeness
 from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.base.files.gaps import Gap
 
 Variables = dict[str, Any]
 
@@ -19,11 +20,11 @@ _ENDING: Final = re.compile(r"(?:\.ya?ml|\.json)?(?:[.-](?:example|sample|dist))
 _ROLE: Final = ("tasks", "meta")
 
 
-def load_yaml(text: str) -> Any:
-    """Load YAML as Ansible does; None if the text is broken."""
-    from sengu.models.assembly.configs.ansible.loader import load  # ruamel is slow to import
+def load_yaml(text: str, name: str = "an expression of Ansible") -> Any:
+    """Load YAML as Ansible does; None if the text is invalid or too large."""
+    from sengu.models.base.files.formats.yaml_1_1 import load  # ruamel is slow to import
 
-    return load(text)
+    return load(text, name)
 
 
 def mapping(value: object) -> Variables:
@@ -44,12 +45,16 @@ class Sources:
     Attributes:
         roles: the folders that have ``tasks`` or ``meta``.
         used: the files that were found or loaded; ``loaded``: the characters of the latter.
+        gaps: the files of variables that were unreadable, or are only examples.
+        inventory_parts: the files that ``ansible.cfg`` combines into one inventory.
     """
 
     def __init__(self, files: Sequence[str]) -> None:
         self.files = [*map(os.path.normpath, files)]
         self.used: set[str] = set()
         self.loaded = 0
+        self.gaps: dict[str, Gap] = {}
+        self.inventory_parts: set[str] = set()
         self.text = cache(text_or_nothing)
         self._content: Variables = {}
         self._by_stem = {_ENDING.sub("", file, 1): file for file in reversed(self.files)}
@@ -57,6 +62,9 @@ class Sources:
         self._within: dict[str, list[str]] = {}
         for file in self.files:
             self._within.setdefault(os.path.dirname(file), []).append(file)
+        self._directories = {
+            str(above) for name in self._within for above in Path(name, "_").parents
+        }
         self.yaml = [file for file in self.files if file.endswith((".yml", ".yaml"))]
         self._depth = closeness(min(self.files, default=""), max(self.files, default=""))
         folders = map(Path, self._within)
@@ -70,14 +78,28 @@ class Sources:
         """Return the content of a YAML file; to save time, None if it lacks a pattern."""
         self.used.add(file)
         if file not in self._content and re.search(needed, text := self.text(file)):
-            self._content[file], self.loaded = load_yaml(text), self.loaded + len(text)
+            self._content[file], self.loaded = load_yaml(text, file), self.loaded + len(text)
         return self._content.get(file)
 
     def variables(self, place: Path) -> Variables:
-        """Return the variables in a file, whatever its ending, or in the files of a folder."""
+        """Return the variables in a file with any suffix, or in the files below a directory."""
         name = os.path.normpath(place)
-        files = filter(None, (self._by_stem.get(name), *self._within.get(name, ())))
-        return {key: value for file in files for key, value in mapping(self.load(file)).items()}
+        if name in self._directories:
+            files = sorted(file for file in self.files if file.startswith(f"{name}/"))
+        else:
+            files = [*filter(None, [self._by_stem.get(name)])]
+        return {key: value for file in files for key, value in self.variables_in(file).items()}
+
+    def variables_in(self, file: str) -> Variables:
+        """Return the variables in a file; note a gap if it is encrypted, invalid or an example."""
+        content = self.load(file)
+        if not isinstance(content, dict) and re.search(r"(?m)^[\w$]", self.text(file)):
+            is_vault = self.text(file).startswith("$ANSIBLE_VAULT")
+            reason = "encrypted" if is_vault else "not valid YAML"
+            self.gaps[file] = Gap(f"that {file} has no settings", reason, is_minor=is_vault)
+        elif re.search(r"[.-](?:example|sample|dist)$", file):
+            self.gaps[file] = Gap("that the example values are used", file)
+        return mapping(content)
 
     def glob(self, pattern: str, folders: Sequence[Path]) -> list[str]:
         """Return the files that match a pattern, in the first folder that has any."""

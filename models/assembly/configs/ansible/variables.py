@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
+from functools import cache
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
@@ -16,6 +17,7 @@ from sengu.models.assembly.configs.ansible.hosts import Hosts
 from sengu.models.assembly.configs.ansible.jinja import Renderer, Scope
 from sengu.models.assembly.configs.ansible.modules import Host
 from sengu.models.assembly.configs.ansible.sources import Sources, Variables, mapping
+from sengu.models.base.files.gaps import Gap
 from sengu.models.base.files.hosts import names_nobody
 from sengu.models.base.files.shell.files import Files, joined
 from sengu.models.base.files.shell.interpreter import Shell
@@ -27,7 +29,15 @@ _OWN_ADDRESS: Final = re.compile(
 
 
 class Frame(NamedTuple):
-    """The context of a task: its file, the folders of its roles and playbook, and variables."""
+    """The context of a task.
+
+    Attributes:
+        folders: those of its roles and of its playbook.
+        parameters: loop items and the parameters of roles and includes, which beat all others.
+        variables: those of the play and its roles.
+        task_variables: those of blocks and tasks.
+        gap: set if it is uncertain whether the task runs.
+    """
 
     file: str
     folders: tuple[Path, ...]
@@ -35,6 +45,8 @@ class Frame(NamedTuple):
     variables: Variables
     defaults: Variables
     depth: int = 0
+    task_variables: Variables = {}  # noqa: RUF012
+    gap: Gap | None = None
 
     def search(self, *kinds: str) -> list[Path]:
         """Return the search path for a kind of file, such as ``templates``."""
@@ -53,7 +65,11 @@ class State:
         # Roles have branches for several systems; only those of one are followed.
         text = " ".join(map(sources.text, sources.yaml))
         is_red_hat = len(re.findall(r"\b(?:yum|dnf):", text)) > len(re.findall(r"\bapt:", text))
-        self._family, self._system = ("RedHat", "CentOS") if is_red_hat else ("Debian", "Ubuntu")
+        self.family, self._system = ("RedHat", "CentOS") if is_red_hat else ("Debian", "Ubuntu")
+        self._members = [
+            (group, {*self.groups.get(group, ())}) for group in inventory.by_precedence()
+        ]
+        self._variables_at = cache(sources.variables)
         folders = [*dict.fromkeys(Path(file).parent for file in homes)]
         declared = {name: self._declared(name, folders) for name in ("localhost", *inventory.marks)}
         addresses = {name: self._addresses(values) for name, values in declared.items()}
@@ -64,13 +80,16 @@ class State:
             self._gather((name, *unique), values)
 
     def _declared(self, host: str, homes: Sequence[Path]) -> Variables:
-        groups = [name for name, hosts in self.groups.items() if host in hosts or name == "all"]
-        layers = [self.inventory.group_vars.get(group, {}) for group in groups]
-        for group in groups:
-            layers += (self.sources.variables(home / "group_vars" / group) for home in homes)
+        """Merge the variables of the inventory and of ``group_vars`` and ``host_vars``."""
+        groups = [group for group, hosts in self._members if host in hosts]
+        layers = [self.inventory.group_vars.get(group, {}) for group in ("all", *groups)]
+        layers += (self._variables_at(home / "group_vars" / "all") for home in homes)
+        for home in homes:
+            layers += (self._variables_at(home / "group_vars" / group) for group in groups)
         layers.append(self.inventory.host_vars.get(host, {}))
-        layers += (self.sources.variables(home / "host_vars" / host) for home in homes)
-        layers.append({"group_names": groups[1:]})
+        if not self.inventory.is_resolved:
+            layers += (self.sources.variables(home / "host_vars" / host) for home in homes)
+        layers.append({"group_names": sorted(groups)})
         return {key: value for layer in layers for key, value in layer.items()}
 
     def _addresses(self, variables: Variables) -> list[str]:
@@ -84,7 +103,7 @@ class State:
         name, address = names[0], names[:2][-1]
         facts: Variables = dict.fromkeys(("hostname", "fqdn", "nodename"), name)
         facts |= {"default_ipv4": {"address": address}, "all_ipv4_addresses": [address]}
-        facts |= {"os_family": self._family, "check_mode": False, "managed": "Ansible managed"}
+        facts |= {"os_family": self.family, "check_mode": False, "managed": "Ansible managed"}
         values = {f"ansible_{key}": value for key, value in facts.items()}
         values |= dict.fromkeys(("private_ip", "internal_ip"), address) | variables
         values |= dict.fromkeys(("ansible_host", "ansible_ssh_host"), address)
@@ -100,7 +119,9 @@ class State:
         """Set variables of a host, which other hosts see in ``hostvars``."""
         host = self.hosts[name]
         host.facts |= facts
-        self.hostvars[name] = Scope(self.renderer, self.special, host.facts, host.variables)
+        self.hostvars[name] = Scope(
+            self.renderer, self.special, host.facts, host.included, host.variables
+        )
 
     def scope(self, name: str, frame: Frame) -> Scope:
         """Return the variables of a task on a host."""
@@ -109,7 +130,10 @@ class State:
             return self.lookup(kind.rpartition(".")[2], [*terms], scope, frame)
 
         host, functions = self.hosts[name], dict.fromkeys(("lookup", "query", "q"), lookup)
-        layers = self.special, frame.parameters, host.facts, frame.variables, host.variables
+        layers = (
+            *(self.special, frame.parameters, host.facts, host.included),
+            *(frame.task_variables, frame.variables, host.variables),
+        )
         scope = Scope(self.renderer, *layers, frame.defaults, self.role_defaults, functions)
         return scope
 
@@ -124,7 +148,9 @@ class State:
                 names = flatten(mapping(term).get("files", term) for term in flatten(terms))
                 found = (self.find(name, frame.search("vars", "tasks")) for name in names)
                 return next((f"/{file}" for file in found if file), "")
-            case "sequence" if ends := dict(re.findall(r"(\w+)=(\d{1,9})", str(first))):
+            case "sequence" if (
+                ends := dict(re.findall(r"(\w+)=(\d{1,9})", str(first)))
+            ) and not re.search("stride|format", str(first)):
                 start = int(ends.get("start", 1))
                 stop = int(ends.get("end", start + int(ends.get("count", 0)) - 1))
                 return [*map(str, range(start, stop + 1)[:100])]
@@ -132,7 +158,7 @@ class State:
                 return FILTERS["dict2items"](mapping(first))
             case "items" | "list" | "flattened":
                 return flatten(terms, 1)
-        return self.renderer.environment.undefined(name=kind)
+        return self.renderer.environment.undefined("a lookup", name=f"lookup_{kind}")
 
     def find(self, name: object, folders: Sequence[Path]) -> str:
         """Find a file of tasks or variables, whose name may have the distribution in it."""

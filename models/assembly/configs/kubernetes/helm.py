@@ -1,34 +1,38 @@
 """Render the templates of a Helm chart with its values, like ``helm template``.
 
-The release is named after the chart. What cannot be evaluated becomes a placeholder.
+The release is named after the chart. An action that cannot be evaluated is reported as a gap, and
+becomes a placeholder, or false in a condition.
 
 Sources: Go's ``text/template``; Helm's "Chart Template Guide".
 """
 
 from __future__ import annotations
 
-import contextlib
 import json
 import re
+from collections import ChainMap
 from collections.abc import Iterator
 from functools import lru_cache
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
+from sengu.models.assembly.configs.kubernetes.helm_chart import (
+    VALUES,
+    ChartFiles,
+    chart_of,
+    production_values,
+)
 from sengu.models.assembly.configs.kubernetes.helm_functions import (
     FUNCTIONS,
+    MAX_SIZE,
     as_text,
     index,
-    load_values,
-    merged,
 )
 from sengu.models.assembly.configs.text import text_or_nothing
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.shell.files import Span, Text
 
-_VALUES: Final = "values.yaml"
 _MOST_STEPS: Final = 20_000
-_MOST_CHARACTERS: Final = 1_000_000
 _STRING: Final = r'"(?:\\.|[^"\\\n])*+"|`[^`]*+`'
 _ACTION: Final = rf"/\*.{{0,9000}}?\*/|(?:{_STRING}|(?!\s-\}})[^\"`{{}}])*+"
 _TAG: Final = re.compile(rf"\{{\{{(-\s)?\s*+({_ACTION})(\s-)?\s*+\}}\}}", re.DOTALL)
@@ -37,10 +41,17 @@ _TAG: Final = re.compile(rf"\{{\{{(-\s)?\s*+({_ACTION})(\s-)?\s*+\}}\}}", re.DOT
 _TOKEN: Final = re.compile(rf"{_STRING}|\)[.\w]*|[(|]|[^\s()|]+")
 """A string, ``)`` with the fields after it, ``(``, ``|``, or a word."""
 
-_ASSIGNMENT: Final = re.compile(r"\s*((?:\$\w*\s*,?\s*)+):?=")  # $key, $value :=
+_ASSIGNMENT: Final = re.compile(r"\s*((?:\$\w*\s*,?\s*)+)(:?)=")  # $key, $value :=
 _BLOCKS: Final = ("if", "with", "range", "define")
 _PLACE: Final = re.compile("\0(\\d+)\0")
 """Marks the output with the line of the template that it comes from."""
+
+_ERRORS: Final = (LookupError, TypeError, ValueError, AttributeError, ArithmeticError)
+_COSMETIC: Final = re.compile(r"checksum/|sha256sum")
+"""Annotations that only restart pods when a file changes."""
+
+_SCIENTIFIC_FROM: Final = 1_000_000
+"""Helm loads numbers in values as floats, and Go prints one million as ``1e+06``."""
 
 
 class _Node(NamedTuple):
@@ -50,24 +61,41 @@ class _Node(NamedTuple):
     text: str
     body: list[_Node]
     otherwise: list[_Node]
+    line: int = 1
+
+
+class _UnsupportedError(ValueError):
+    """A function or construct that is not implemented; the message names it."""
 
 
 def is_values_file(path: str) -> bool:
-    """Whether a file holds the values of the templates beside it."""
-    return Path(path).name == _VALUES and Path(path).with_name("templates").is_dir()
+    """Return whether a file holds values that are applied to the templates beside it."""
+    file = Path(path)
+    is_applied = file.name == VALUES or file == production_values(file.parent)
+    return is_applied and file.with_name("templates").is_dir()
 
 
-def render(text: str, path: str) -> Text | None:
-    """Return the output of a template, each line with its origin; None if it is in no chart."""
-    parents = Path(path).absolute().parents
-    folder = next((parent for parent in parents if parent.name == "templates"), None)
-    if folder is None or "{{" not in text or not folder.with_name(_VALUES).is_file():
+def render(text: str, path: str, *, reports: bool = True) -> Text | None:
+    """Return the output of a template, each line with its origin; None if it is no template.
+
+    Without ``reports``, actions that fail are not reported as gaps.
+    """
+    if (directory := chart_of(path)) is None:
         return None
-    lines, number = [], 1
-    with contextlib.suppress(RecursionError):
-        for line in _Chart(folder.parent).run(_parse(text, marked=True)).split("\n"):
-            number = int(found[1]) if (found := _PLACE.search(line)) else number
+    files = ChartFiles(directory)
+    if reports:
+        files.report_if_ignored(path)
+    if "{{" not in text:
+        return None
+    chart, lines, number = _Chart(files), [], 1
+    try:
+        for line in chart.run(_parse(text, marked=True)).split("\n"):
+            number = int(place[1]) if (place := _PLACE.search(line)) else number
             lines.append(Span(_PLACE.sub("", line), Mark(path, number, 1)))
+    except RecursionError:
+        chart.skip("a template that includes itself")
+    for subject, number in chart.skipped.items() if reports else ():
+        files.skip(subject, Mark(path, number, 1))
     return tuple(lines) or None
 
 
@@ -88,9 +116,10 @@ def _parse(text: str, *, marked: bool = False) -> list[_Node]:
             plain = _with_line_numbers(plain, first_line)
         branch, opened = blocks[-1]
         branch.append(_Node("", plain, [], []))
-        number += before.count("\n") + action.count("\n")
+        number += before.count("\n")
         keyword, rest = _split_keyword(action)
-        node = _Node(rest if keyword == "else" else action, "", [], [])
+        node = _Node(rest if keyword == "else" else action, "", [], [], number if marked else 0)
+        number += action.count("\n")
         if keyword in ("else", "end") and opened:
             blocks.pop()
             if rest:  # "else if" nests a block in the other branch
@@ -115,94 +144,145 @@ def _split_keyword(action: str) -> tuple[str, str]:
     return keyword, "".join(rest)
 
 
-def _overrides(folder: Path) -> dict[str, Any]:
-    """The values for production, or else those on which several environments agree."""
-    files = sorted(folder.glob("*values?*.yaml"), key=lambda file: "prod" not in file.name)
-    first, *others = [load_values(text_or_nothing(file)) for file in files] or [{}]
-    if files and "prod" in files[0].name:
-        return first
-    agreed = (key for key in first if all(other.get(key) == first[key] for other in others))
-    return {key: first[key] for key in agreed} if others else {}
-
-
 class _Chart:
-    """The values and named templates of a chart; a subchart also gets values from its parent."""
+    """The evaluator of a chart's templates.
 
-    def __init__(self, folder: Path) -> None:
-        about = load_values(text_or_nothing(folder / "Chart.yaml"))
-        values = load_values(text_or_nothing(folder / _VALUES))
-        name = about.get("name") or folder.name
-        parent = folder.parent.with_name(_VALUES)
-        above = load_values(text_or_nothing(parent)) if folder.parent.name == "charts" else {}
-        self.folder, self.steps = folder, 0
-        self.root = {
-            "Values": merged(
-                above.get(name) or {},
-                {"global": above.get("global") or {}},
-                _overrides(folder),
-                values,
-            ),
+    Attributes:
+        skipped: each construct that was not evaluated, with the line that leads to it.
+    """
+
+    def __init__(self, files: ChartFiles) -> None:
+        self.directory, self.steps = files.directory, 0
+        self.skipped: dict[str, int] = {}
+        self._line, self._is_cosmetic = 1, False
+        top = files
+        while top.parent:
+            top = top.parent
+        self.root: dict[str, Any] = {
+            "Values": files.values,
             "Chart": {
-                "Name": name,
-                "Version": about.get("version"),
-                "AppVersion": about.get("appVersion"),
+                "Name": files.name,
+                "Version": files.metadata.get("version"),
+                "AppVersion": files.metadata.get("appVersion"),
             },
-            "Release": {"Name": name, "Namespace": "default", "IsInstall": True},
+            "Release": {
+                **{"Name": top.name, "Namespace": "default", "Service": "Helm"},
+                **{"IsInstall": True, "IsUpgrade": False},
+            },
         }
-        helpers = (_parse(text_or_nothing(file)) for file in sorted(folder.glob("**/templates/_*")))
-        blocks = (node for nodes in helpers for node in nodes if node.body)
+        # Named templates are global; those of the chart itself come last, and win.
+        libraries = sorted(
+            top.directory.glob("**/templates/_*"),
+            key=lambda file: file.parents[1] == files.directory,
+        )
+        blocks = (node for file in libraries for node in _parse(text_or_nothing(file)) if node.body)
         self.named = {node.action.split()[-1].strip('"'): node.body for node in blocks}
         self.functions = FUNCTIONS | {
             **dict.fromkeys(("include", "template"), self._include),
             "tpl": lambda text, dot: self.run(_parse(text), dot),
-            **dict.fromkeys((".Files.Get", "$.Files.Get"), self._file),
+            **dict.fromkeys((".Files.Get", "$.Files.Get"), self._read_file),
+            "semverCompare": self._assume_recent,
         }
 
-    def _file(self, name: str) -> str:
-        file = (self.folder / name).resolve()
-        return text_or_nothing(file) if file.is_relative_to(self.folder.resolve()) else ""
+    def skip(self, subject: str) -> None:
+        """Record a construct that is not evaluated."""
+        if not self._is_cosmetic:
+            self.skipped.setdefault(subject, self._line)
+
+    def _assume_recent(self, *_: Any) -> bool:
+        self.skip("the function semverCompare")
+        return True
+
+    def _read_file(self, name: str) -> str:
+        file = (self.directory / name).resolve()
+        return text_or_nothing(file) if file.is_relative_to(self.directory.resolve()) else ""
 
     def _include(self, name: str, dot: Any = None) -> str:
         if name not in self.named and name.endswith("name"):  # of a library that is not here
             return as_text(self.root["Release"]["Name"])
+        if name not in self.named:
+            raise _UnsupportedError(f"the template {name}")
         return self.run(self.named[name], dot)
 
     def run(self, nodes: list[_Node], dot: Any = None) -> str:
         """Return the output of a template."""
         dot = self.root if dot is None else dot
-        return "".join(self._output(nodes, dot, {"$": dot}))
+        return "".join(self._output(nodes, dot, ChainMap({"$": dot})))
 
-    def _output(self, nodes: list[_Node], dot: Any, variables: dict[str, Any]) -> Iterator[str]:
-        if self.steps >= _MOST_STEPS:
-            return
+    def _output(self, nodes: list[_Node], dot: Any, variables: ChainMap[str, Any]) -> Iterator[str]:
         for place, node in enumerate(nodes):
             self.steps += 1 + len(node.text) // 100
+            if self.steps >= _MOST_STEPS:
+                self.skip("the rest of a template that takes too many steps")
+                return
+            if not node.action:
+                yield node.text
+                continue
             keyword, rest = _split_keyword(node.action)
             is_block = keyword in _BLOCKS
             source = rest if is_block else node.action
+            before = nodes[place - 1].text
+            if node.line:
+                last_line = before.rpartition("\n")[2]
+                self._line, self._is_cosmetic = (
+                    node.line,
+                    bool(_COSMETIC.search(last_line + source)),
+                )
             assigned = _ASSIGNMENT.match(source)
             names = re.findall(r"\$\w*", assigned[1]) if assigned else []
-            try:
-                tokens = _TOKEN.findall(source[assigned.end() if assigned else 0 :])[::-1]
-                value = self._pipeline(tokens, dot, variables) if node.action else node.text
-            except (LookupError, TypeError, ValueError, AttributeError, ArithmeticError):
-                # A placeholder on a line of its own would break the YAML.
-                is_alone = re.search(r"(?:^|\n) *(?:\0\d+\0)?$", nodes[place - 1].text)
-                value = "" if is_block or is_alone or "indent" in source else "<value>"
-            variables |= dict.fromkeys(names, value)
+            # A placeholder on a line of its own would break the YAML.
+            is_alone = re.search(r"(?:^|\n) *(?:\0\d+\0)?$", before)
+            fallback = "" if is_block or is_alone or "indent" in source else "<value>"
+            value = self._evaluate(
+                source[assigned.end() if assigned else 0 :], dot, variables, fallback
+            )
+            inner = variables.new_child() if is_block else variables
+            for name in names:
+                owners = (
+                    scope
+                    for scope in inner.maps
+                    if name in scope and not (assigned and assigned[2])
+                )
+                next(owners, inner)[name] = value
             if keyword == "define":
                 self.named[as_text(value)] = node.body
-            elif keyword == "range" and value and isinstance(value, dict | list):
-                for pair in value.items() if isinstance(value, dict) else enumerate(value):
-                    variables |= zip(reversed(names), reversed(pair), strict=False)
-                    yield from self._output(node.body, pair[1], variables)
+            elif keyword == "range" and value:
+                for pair in self._pairs(value):
+                    inner.update(zip(reversed(names), reversed(pair), strict=False))
+                    yield from self._output(node.body, pair[1], inner.new_child())
             elif is_block:
-                inner = value if value and keyword == "with" else dot
-                yield from self._output(node.body if value else node.otherwise, inner, variables)
+                subject = value if value and keyword == "with" else dot
+                yield from self._output(node.body if value else node.otherwise, subject, inner)
             elif not names:
-                yield as_text(value)
+                yield self._format(value, source)
 
-    def _pipeline(self, tokens: list[str], dot: Any, variables: dict[str, Any]) -> Any:
+    def _evaluate(self, source: str, dot: Any, variables: ChainMap[str, Any], fallback: str) -> Any:
+        try:
+            return self._pipeline(_TOKEN.findall(source)[::-1], dot, variables)
+        except _ERRORS as error:
+            is_named = isinstance(error, _UnsupportedError)
+            self.skip(str(error) if is_named else "an action that fails")
+            return fallback
+
+    def _pairs(self, value: Any) -> list[tuple[Any, Any]]:
+        """Return the keys and items of ``range``; Go visits a mapping in the order of its keys."""
+        if isinstance(value, dict):
+            return sorted(value.items(), key=lambda pair: str(pair[0]))
+        if isinstance(value, list):
+            return [*enumerate(value)]
+        self.skip("range over a scalar")
+        return [(0, value)]
+
+    def _format(self, value: Any, source: str) -> str:
+        if value and isinstance(value, dict | list):
+            self.skip("a list or mapping that is printed in Go's format")
+        elif isinstance(value, int | float) and value >= _SCIENTIFIC_FROM and "int" not in source:
+            self.skip("a large number, which Helm prints in scientific notation")
+        text = as_text(value)
+        self.steps += len(text) // 1000
+        return text
+
+    def _pipeline(self, tokens: list[str], dot: Any, variables: ChainMap[str, Any]) -> Any:
         """Evaluate tokens, the last one first, up to a closing parenthesis."""
         piped: list[Any] = []
         while True:
@@ -214,22 +294,33 @@ class _Chart:
                 if end == "(":
                     words.append(self._pipeline(tokens, dot, variables))
                 else:
-                    words.append(_operand(end, dot, variables))
+                    words.append(self._operand(end, dot, variables))
             (value,) = [function(*words, *piped)] if function else words
-            if isinstance(value, str | list) and len(value) > _MOST_CHARACTERS:
+            if isinstance(value, str | list) and len(value) > MAX_SIZE:
                 raise ValueError
             if end != "|":
                 return index(value, *end.split(".")[1:]) if end.startswith(")") else value
             piped = [value]
 
-
-def _operand(word: str, dot: Any, variables: dict[str, Any]) -> Any:
-    """Evaluate a literal, a field such as ``.Values.name``, or a variable."""
-    if word == "nil":
-        return None
-    if word[0] == "`":
-        return word[1:-1]
-    if word[0] not in ".$":
-        return json.loads(word)
-    name, *keys = word.split(".")
-    return index(variables[name] if name else dot, *filter(None, keys))
+    def _operand(self, word: str, dot: Any, variables: ChainMap[str, Any]) -> Any:
+        """Evaluate a literal, a field such as ``.Values.name``, or a variable."""
+        if word == "nil":
+            return None
+        if word[0] == "`":
+            return word[1:-1]
+        if word in ("list", "dict"):
+            return FUNCTIONS[word]()
+        if word[0].isalpha() and word not in ("true", "false"):
+            raise _UnsupportedError(f"the function {word}")
+        if word[0] not in ".$":
+            return json.loads(word)
+        name, *keys = word.split(".")
+        value = variables[name] if name else dot
+        for key in filter(None, keys):
+            is_builtin = any(
+                value is table for table in (self.root, self.root["Chart"], self.root["Release"])
+            )
+            if is_builtin and key not in value:
+                self.skip(word)
+            value = index(value, key)
+        return value

@@ -1,4 +1,6 @@
-"""The functions of Helm templates, as far as charts use them to write settings.
+"""The Helm template functions that sengu implements; a call to any other is reported.
+
+A function raises ValueError for arguments with which it would differ from Helm's.
 
 Source: Helm's "Template Function List".
 """
@@ -11,21 +13,27 @@ import json
 import math
 import re
 from collections.abc import Callable
-from functools import lru_cache
 from typing import Any, Final
 
+from sengu.models.base.files.formats.mappings import expanded_size
 
-@lru_cache(maxsize=16)
-def load_values(text: str) -> dict[str, Any]:
-    """Parse a YAML mapping; anything else counts as empty."""
-    from ruamel.yaml import YAML
-    from ruamel.yaml.error import YAMLError
+MAX_SIZE: Final = 1_000_000
+"""The limit of one value, in characters and items."""
 
-    try:
-        found = YAML(typ="safe", pure=True).load(text)
-    except (YAMLError, ValueError, TypeError, RecursionError):
-        return {}
-    return found if isinstance(found, dict) else {}
+
+def load_values(text: str, name: str = "a Helm template") -> dict[str, Any]:
+    """Parse a YAML mapping as Helm does; anything else counts as empty."""
+    from sengu.models.base.files.formats.yaml_1_1 import load  # ruamel is slow to import
+
+    values = load(text, name)
+    return _plain(values) if isinstance(values, dict) else {}
+
+
+def _plain(value: Any) -> Any:
+    """Copy a value, so that it has no aliases, and only plain dicts with text as keys."""
+    if isinstance(value, dict):
+        return {as_text(key): _plain(item) for key, item in value.items()}
+    return [*map(_plain, value)] if isinstance(value, list) else value
 
 
 def _dump(value: Any) -> str:
@@ -33,7 +41,7 @@ def _dump(value: Any) -> str:
 
     yaml, stream = YAML(typ="safe", pure=True), io.StringIO()
     yaml.default_flow_style = False
-    yaml.dump(value, stream)
+    yaml.dump(_plain(value), stream)
     return stream.getvalue().removesuffix("...\n").strip()
 
 
@@ -41,12 +49,59 @@ def as_text(value: Any) -> str:
     """Format a value as a template prints it."""
     if value is None:
         return ""
+    if isinstance(value, float) and value.is_integer():
+        return str(int(value))
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
-def _kind(value: Any) -> str:
-    """The first letters of Go's name for the type."""
-    return {dict: "map", list: "sli", str: "str", bool: "boo"}.get(type(value), "inv")
+def _has_kind(kind: str, value: Any) -> bool:
+    """Compare Go's name for a type. Numbers are not supported: their type depends on the source."""
+    kinds = {dict: "map", list: "sli", str: "str", bool: "boo", type(None): "inv"}
+    if type(value) not in kinds and kind[:3] not in kinds.values():
+        raise ValueError
+    return kind.replace("[]", "sli")[:3] == kinds.get(type(value))
+
+
+def _printf(form: str, *values: Any) -> str:
+    if re.search(r"%[^sdv%]", form.replace("%%", "")):
+        raise ValueError
+    return re.sub(r"%[sdv%]", lambda verb: "%%" if verb[0] == "%%" else "%s", form) % (
+        *map(as_text, values),
+    )
+
+
+def _merge(target: dict[str, Any], *sources: dict[str, Any]) -> dict[str, Any]:
+    """Fill the missing and empty values of a mapping, in place."""
+    for key, value in (pair for source in sources for pair in [*source.items()]):
+        if isinstance(value, dict) and isinstance(target.get(key), dict):
+            _merge(target[key], value)
+        elif not target.get(key):
+            target[key] = _plain(value)
+    return _bounded(target)  # type: ignore[no-any-return]
+
+
+def _required(message: str, value: Any) -> Any:
+    if value is None or value == "":
+        raise ValueError
+    return value
+
+
+def _replace(old: str, new: str, text: str) -> str:
+    if text.count(old) * len(new) > MAX_SIZE:
+        raise ValueError
+    return text.replace(old, new)
+
+
+def _join(glue: str, items: list[Any]) -> str:
+    if len(glue) * len(items) > MAX_SIZE:
+        raise ValueError
+    return glue.join(map(as_text, items))
+
+
+def _bounded(value: Any) -> Any:
+    if expanded_size(value, MAX_SIZE // 10) > MAX_SIZE // 10:
+        raise ValueError
+    return value
 
 
 def merged(first: Any, *others: Any) -> Any:
@@ -71,7 +126,7 @@ def _indent(count: int, text: str) -> str:
 
 # fmt: off
 FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
-    "default": lambda default, value=None: value or default, "required": lambda why, value: value,
+    "default": lambda default, value=None: value or default, "required": _required,
     **dict.fromkeys(("or", "coalesce"), lambda *values: next(filter(None, values), values[-1])),
     "and": lambda *values: next((value for value in values if not value), values[-1]),
     **dict.fromkeys(("not", "empty"), lambda value: not value),
@@ -79,27 +134,30 @@ FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     "eq": lambda a, *others: a in others, "ne": lambda a, b: a != b,
     "lt": lambda a, b: a < b, "le": lambda a, b: a <= b,
     "gt": lambda a, b: a > b, "ge": lambda a, b: a >= b,
-    **dict.fromkeys(("int", "int64", "atoi", "float64"), lambda value: int(value or 0)),
+    **dict.fromkeys(("int", "int64", "atoi"), lambda value: int(value or 0)),
+    "float64": lambda value: float(value or 0),
     "add": lambda *numbers: sum(map(int, numbers)), "add1": lambda a: int(a) + 1,
     "sub": lambda a, b: int(a) - int(b), "div": lambda a, b: int(a) // int(b),
     "mul": lambda *numbers: math.prod(map(int, numbers)) % 2**63,
     "until": lambda end: [*range(end)[:1000]], "untilStep": lambda *ends: [*range(*ends)[:1000]],
     "toString": as_text, "print": lambda *values: "".join(map(as_text, values)),
-    "printf": lambda form, *values: re.sub(r"%[\d.]*[a-z]", "%s", form) % (*map(as_text, values),),
+    "printf": _printf,
     "quote": lambda value: json.dumps(as_text(value)),
     "squote": lambda value: f"'{as_text(value)}'",
     "toYaml": _dump, "toJson": json.dumps, "fromYaml": load_values,
     "indent": _indent, "nindent": lambda count, text: "\n" + _indent(count, text),
-    "lower": str.lower, "upper": str.upper, "trim": str.strip, "trunc": lambda n, text: text[:n],
+    "lower": str.lower, "upper": str.upper, "trim": str.strip,
+    "trunc": lambda count, text: text[:count] if count >= 0 else text[count:],
     "trimSuffix": lambda end, text: text.removesuffix(end), "contains": lambda a, b: a in b,
-    "replace": lambda old, new, text: text.replace(old, new),
+    "replace": _replace,
     "b64enc": lambda text: base64.b64encode(as_text(text).encode()).decode(),
-    "list": lambda *items: [*items], "append": lambda items, item: [*items, item], "len": len,
-    "dict": lambda *items: dict(zip(items[::2], items[1::2], strict=False)), "merge": merged,
-    **dict.fromkeys(("typeIs", "kindIs"), lambda kind, value: kind[:3] == _kind(value)),
+    "list": lambda *items: _bounded([*items]), "len": len, "merge": _merge,
+    "append": lambda items, item: _bounded([*items, item]),
+    "dict": lambda *items: _bounded(dict(zip(items[::2], items[1::2], strict=False))),
+    **dict.fromkeys(("typeIs", "kindIs"), _has_kind),
     "omit": lambda mapping, *keys: {key: mapping[key] for key in mapping if key not in keys},
     "pick": lambda mapping, *keys: {key: mapping[key] for key in mapping if key in keys},
     "index": index, "get": index, "hasKey": lambda mapping, key: key in mapping,
-    "join": lambda glue, items: glue.join(map(as_text, items)), "semverCompare": lambda *_: True,
+    "join": _join,
 }
 # fmt: on

@@ -1,6 +1,7 @@
 """Apply the patches of Kustomize overlays to their resources; each value keeps its own line.
 
-Of several overlays of one base, that for production is read, and the others are reported.
+Of several overlays of one base, the one for production is read, and the others are reported.
+Whatever is not implemented here is reported as a gap; see ``kustomize_gaps.py``.
 
 Sources: "The Kustomization File" in the reference of Kustomize (``resources``, ``patches``,
 ``replicas``); RFC 7386 (merge patch); RFC 6902 (JSON Patch: ``add``, ``replace``, ``remove``).
@@ -16,24 +17,33 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from sengu.models.assembly.configs.kubernetes.helm_chart import PROGRAM_NAMES
+from sengu.models.assembly.configs.kubernetes.kustomize_gaps import (
+    MERGED_BY_NAME,
+    skip,
+    unknown_in_patch,
+    unknown_keys,
+)
 from sengu.models.assembly.configs.kubernetes.pod_files import directive
 from sengu.models.assembly.configs.paths import production_first
-from sengu.models.assembly.configs.text import read_text
+from sengu.models.assembly.configs.text import read_text, text_or_nothing
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.errors import SpecError
+from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_documents, read_yaml
+from sengu.models.base.files.gaps import Gap, report_gap
 
-_NAMES: Final = ("kustomization.yaml", "kustomization.yml")
+_NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 _PATCHES: Final = ("patchesStrategicMerge", "patches", "patchesJson6902")
 _OPERATIONS: Final = re.compile(r"(?:\s*(?:#.*|---)\n)*\s*(?=-\s|\[)")
 
 
 class Patch(NamedTuple):
-    """A merge patch, or JSON Patch operations under ``ops``, and the kind and name it selects."""
+    """A merge patch, or JSON Patch operations under ``ops``, with the kind and name it selects."""
 
     kind: str
     name: str
     body: Directive
+    overlay: str = ""
 
 
 @dataclass
@@ -51,75 +61,123 @@ class Overlays:
     skipped: dict[str, str] = field(default_factory=dict)
 
 
-def read_overlays(files: Sequence[str]) -> Overlays:
-    """Follow each kustomization that no other one includes down to its resource files."""
-    found = Overlays()
-    builds: dict[str, tuple[dict[str, list[Patch]], set[str]]] = {}
-    for file in (os.path.normpath(file) for file in files if Path(file).name in _NAMES):
-        try:
-            used: set[str] = set()
-            builds[file] = _build(file, used)[0], used
-        except SpecError:
-            continue  # it is read as a manifest, and reported then
-    included = {other for file, (_, used) in builds.items() for other in used - {file}}
-    for file in production_first(builds.keys() - included):
-        resources, used = builds[file]
-        shared = resources.keys() & found.patches.keys()
-        if any(resources[name] != found.patches[name] for name in shared):
-            found.skipped[file] = "another overlay of the same resources; give its folder alone"
-        else:
-            found.patches |= resources
-        found.used |= used if resources else set()
-    return found
+@dataclass
+class _Build:
+    """One kustomization with everything that it includes.
 
+    Attributes:
+        resources: each resource file, with its patches.
+        used: the kustomizations and patch files.
+        skipped: the constructs that were not evaluated.
+    """
 
-def _build(file: str, used: set[str]) -> tuple[dict[str, list[Patch]], list[Patch]]:
-    """The resource files of a kustomization, each with its patches; and the patches of its own."""
-    used.add(file)
-    root, folder = read_yaml(read_text(Path(file)), file), Path(file).parent
-    if root.last("helmCharts"):
-        raise root.mark.error("has charts")
-    resources: dict[str, list[Patch]] = {}
-    patches: list[Patch] = []
-    for key in ("resources", "bases", "components"):
-        for path in (os.path.normpath(folder / word) for word in root.values(key)):
-            inner = (os.path.join(path, name) for name in _NAMES)
-            below = next(
-                (os.path.normpath(candidate) for candidate in inner if os.path.isfile(candidate)),
-                None,
-            )
-            if below is not None and below not in used:
-                more, own = _build(below, used)
+    top: str
+    resources: dict[str, list[Patch]] = field(default_factory=dict)
+    used: set[str] = field(default_factory=set)
+    skipped: list[tuple[str, Mark]] = field(default_factory=list)
+
+    def follow(self, file: str) -> tuple[dict[str, list[Patch]], list[Patch]]:
+        """Return the patched resource files of a kustomization, and its own patches."""
+        self.used.add(file)
+        root, directory = read_yaml(read_text(Path(file)), file), Path(file).parent
+        self.skipped += unknown_keys(root)
+        resources: dict[str, list[Patch]] = {}
+        patches: list[Patch] = []
+        for line in (
+            line for key in ("resources", "bases", "components") for line in root.each(key)
+        ):
+            path = os.path.normpath(directory / line.value)
+            inner = (os.path.normpath(os.path.join(path, name)) for name in _NAMES)
+            below = next(filter(os.path.isfile, inner), None)
+            if below is not None and below not in self.used:
+                more, own = self.follow(below)
                 resources |= more
-                patches += own if key == "components" else ()
+                patches += own if line.words[0] == "components" else ()
             elif os.path.isfile(path):
                 resources[path] = []
-    patches += _patches(root, folder, used)
-    return {path: [*earlier, *patches] for path, earlier in resources.items()}, patches
+            else:
+                reason = "is included twice" if below else "is not here"
+                self.skipped.append((f"{line.value}, which {reason}", line.mark))
+        patches += self._patches(root, directory)
+        return {path: [*earlier, *patches] for path, earlier in resources.items()}, patches
+
+    def _patches(self, root: Directive, directory: Path) -> Iterator[Patch]:
+        for entry in (entry for key in _PATCHES for entry in root.each(key)):
+            inline = entry.last("patch") or (entry if "\n" in entry.value else None)
+            if inline is not None:
+                text, name, above = inline.value, inline.mark.source, inline.mark.line
+            else:
+                name, above = os.path.normpath(directory / (entry.value or entry.text("path"))), 0
+                text = read_text(Path(name))
+                self.used.add(name)
+            if start := _OPERATIONS.match(text):
+                above += start[0].count("\n") - 1
+                text = "ops:\n" + textwrap.indent(text[start[0].rfind("\n") + 1 :], " ")
+            exact = read_documents(text, name, above, exact=True)
+            self.skipped += (gap for body in exact for gap in unknown_in_patch(entry, body))
+            for body in read_documents(text, name, above):
+                target = entry.last("target")
+                selected = target.text("name") if target else body.text("metadata", "name")
+                yield Patch((target or body).text("kind"), selected, body, self.top)
+        for entry in root.each("replicas"):
+            count = replace(entry.section("count"), words=("replicas", entry.text("count")))
+            body = directive(entry.mark, inside=[directive(entry.mark, "spec", inside=[count])])
+            yield Patch("", entry.text("name"), body, self.top)
+
+    def report_gaps(self, files: Sequence[str]) -> None:
+        """Report what was skipped, and the manifests beside it that no kustomization lists."""
+        homes = {os.path.dirname(file) for file in self.used if Path(file).name in _NAMES}
+        for file in files:
+            if os.path.dirname(file) in homes and file not in self.resources:
+                text = text_or_nothing(file)
+                if re.search(r"(?m)^kind:", text) and PROGRAM_NAMES.search(text):
+                    self.skipped.append(
+                        ("a manifest that no kustomization lists", Mark(file, 1, 1))
+                    )
+        for subject, mark in self.skipped:
+            skip(subject, mark, self.top, (*self.resources, *sorted(home or "." for home in homes)))
 
 
-def _patches(root: Directive, folder: Path, used: set[str]) -> Iterator[Patch]:
-    for entry in (entry for key in _PATCHES for entry in root.each(key)):
-        inline = entry.last("patch") or (entry if "\n" in entry.value else None)
-        if inline is not None:
-            text, name, above = inline.value, inline.mark.source, inline.mark.line
-        else:
-            name, above = os.path.normpath(folder / (entry.value or entry.text("path"))), 0
-            text = read_text(Path(name))
-            used.add(name)
-        if start := _OPERATIONS.match(text):
-            above += start[0].count("\n") - 1
-            text = "ops:\n" + textwrap.indent(text[start[0].rfind("\n") + 1 :], " ")
-        for body in read_documents(text, name, above):
-            target = entry.last("target")
-            kind = target.text("kind") if target else body.text("kind")
-            yield Patch(
-                kind, target.text("name") if target else body.text("metadata", "name"), body
+def read_overlays(files: Sequence[str]) -> Overlays:
+    """Follow each kustomization that no other one includes down to its resource files."""
+    overlays, files = Overlays(), [*map(os.path.normpath, files)]
+    builds: dict[str, _Build] = {}
+    for file in (file for file in files if Path(file).name in _NAMES):
+        build = _Build(file)
+        try:
+            build.resources = build.follow(file)[0]
+            builds[file] = build
+        except SpecError as error:
+            mark = Mark(error.file, error.line or 1, 1)
+            skip("a kustomization with an unreadable file", mark, file, ())
+    included = {other for file, build in builds.items() for other in build.used - {file}}
+    known = {file for build in builds.values() for file in (*build.used, *build.resources)}
+    chosen: dict[str, _Build] = {}
+    for file in production_first(builds.keys() - included):
+        build = builds[file]
+        rivals = [chosen[name] for name in build.resources if name in chosen]
+        if rivals and (
+            build.skipped
+            or any(
+                build.resources.get(name) or patches
+                for name, patches in rivals[0].resources.items()
             )
-    for entry in root.each("replicas"):
-        count = replace(entry.section("count"), words=("replicas", entry.text("count")))
-        body = directive(entry.mark, inside=[directive(entry.mark, "spec", inside=[count])])
-        yield Patch("", entry.text("name"), body)
+        ):
+            overlays.skipped[file] = "another overlay of the same resources; give its folder alone"
+            guess = f"that the overlay {Path(rivals[0].top).parent} is deployed"
+            report_gap(
+                Gap(guess, "pass one overlay to choose", scope=(*build.resources,), is_minor=True)
+            )
+        else:
+            chosen |= dict.fromkeys(build.resources, build)
+            overlays.patches |= build.resources
+            build.report_gaps([file for file in files if file not in known])
+        overlays.used |= build.used if build.resources else set()
+    unused = (
+        name for file in overlays.skipped for name in builds[file].resources if name not in chosen
+    )
+    overlays.skipped |= dict.fromkeys([*unused], "a resource of another overlay")
+    return overlays
 
 
 def apply_patches(resource: Directive, patches: Sequence[Patch]) -> Directive:
@@ -130,10 +188,38 @@ def apply_patches(resource: Directive, patches: Sequence[Patch]) -> Directive:
             continue
         if not patch.body.last("ops"):
             spec = (line for line in patch.body.inside if line.words[0] != "metadata")
-            resource = _merged(resource, replace(patch.body, inside=tuple(spec)))
+            body = replace(patch.body, inside=tuple(spec))
+            is_custom = "." in resource.text("apiVersion").replace(".k8s.io", "")
+            for line in _ambiguous_lists(resource, body, is_custom=is_custom):
+                skip(
+                    f"a patch of the list {line.words[0]}",
+                    line.mark,
+                    patch.overlay,
+                    (resource.mark.source,),
+                )
+            resource = _merged(resource, body)
         for operation in patch.body.each("ops"):
             resource = _operated(resource, operation.text("path").split("/")[1:], operation)
     return resource
+
+
+def _ambiguous_lists(base: Directive, patch: Directive, *, is_custom: bool) -> Iterator[Directive]:
+    """Yield the lists of mappings that Kustomize does not merge by ``name``, as `_merged` does."""
+    for key in dict.fromkeys(line.words[0] for line in patch.inside):
+        old, new = [*base.each(key)], [*patch.each(key)]
+        if not old or not all(line.inside for line in (*old, *new)):
+            continue
+        is_list = max(len(old), len(new)) > 1 or key.endswith(
+            ("Mounts", "From", "Terms", "Execution")
+        )
+        if key in MERGED_BY_NAME and not is_custom:
+            items = {line.text("name"): line for line in old}
+            for line in (line for line in new if line.text("name") in items):
+                yield from _ambiguous_lists(items[line.text("name")], line, is_custom=False)
+        elif is_list or (is_custom and new[0].last("name") and key.endswith("s")):
+            yield from new[: key not in ("ports", "tolerations", "volumeClaimTemplates")]
+        else:
+            yield from _ambiguous_lists(old[0], new[0], is_custom=is_custom)
 
 
 def _merged(base: Directive, patch: Directive) -> Directive:
@@ -150,7 +236,7 @@ def _merged(base: Directive, patch: Directive) -> Directive:
                 )
                 items[name] = _merged(items[name], line) if name in items else line
             new = [*items.values()]
-        inside += (line for line in new if line.value != "null")
+        inside += (line for line in new if line.value not in ("null", "~"))
     return replace(base, inside=tuple(inside))
 
 

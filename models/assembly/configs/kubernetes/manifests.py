@@ -13,11 +13,12 @@ from functools import cached_property
 from typing import Final
 
 from sengu.models.assembly.configs.config import Config
+from sengu.models.assembly.configs.interpolation import interpolated
 from sengu.models.assembly.configs.kubernetes.charts import Chart, charts_in, charts_of_release
 from sengu.models.assembly.configs.kubernetes.helm import render
+from sengu.models.assembly.configs.kubernetes.helm_chart import ChartFiles, chart_of
 from sengu.models.assembly.configs.kubernetes.operators import RESOURCES, kind_of, name_of, pods_of
 from sengu.models.assembly.configs.kubernetes.pod_files import PodFile, directive
-from sengu.models.assembly.configs.processes import interpolated
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_documents
@@ -43,6 +44,7 @@ _HOLDERS: Final = re.compile(
 )
 """Kinds in which settings are looked for."""
 
+_WORKLOADS: Final = "StatefulSet|Deployment.*|Replica(?:Set|tionController)|Job"
 _RELEASES: Final = ("HelmRelease", "HelmChart", "Application")
 _PATCHES: Final = ("patches", "patchesStrategicMerge", "patchesJson6902", "replicas", "helmCharts")
 _OF_OPERATORS: Final = re.compile(r"enable_pod_antiaffinity|enable_patroni_failsafe_mode")
@@ -67,11 +69,12 @@ def pod_manifests(resources: Iterable[Directive], name: str, text: str) -> list[
         text.split("\n"),
         "ConfigMap|Secret|Service|Pod|Job|StatefulSet|Deployment.*|Replica.+",
     )
-    own = (resource for resource in resources if re.fullmatch(kinds, resource.text("kind")))
+    # The pods and ReplicaSets of a running workload are counted with that workload.
     return [
         Manifest(MANIFESTS, name, resource, lines=lines)
-        for resource in own
-        if resource.last("metadata")
+        for resource in resources
+        if re.fullmatch(kinds, resource.text("kind")) and resource.last("metadata")
+        if not re.fullmatch(_WORKLOADS, resource.text("metadata", "ownerReferences", "kind"))
     ]
 
 
@@ -80,13 +83,18 @@ def rendered_documents(
 ) -> tuple[list[Directive], int | None]:
     """Return the documents of a file, and the first line of a template that stays unfilled."""
     broken: list[SpecError] = []
-    if output := render(text, name):
+    kinds = IS_MANIFEST.findall(text)
+    if output := render(text, name, reports=not (kinds and all(map(_PLUMBING.fullmatch, kinds)))):
         documents = [_at(own, output) for own in documents_in(joined(output), name, broken)]
         if not broken:
             open_lines = (
                 line.mark.line for line in output if re.match(r"(?!.*checksum).*<value>", line.text)
             )
             return documents or [_stub(Mark(name, 1, 1), "List")], next(open_lines, None)
+        if directory := chart_of(name):
+            ChartFiles(directory).skip(
+                "a template whose output is not valid YAML", Mark(name, 1, 1)
+            )
     # Flux and envsubst fill in the default of a variable that the cluster does not set.
     given, template = strip_template(re.sub(r"(?m)(?<=: )\"?\$\{\w+:[-=](\d+)\}\"?$", r"\1", text))
     # A template often has a whole file in a condition.

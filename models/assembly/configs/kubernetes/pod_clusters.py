@@ -16,6 +16,7 @@ from typing import Final
 
 from sengu.models.assembly.configs.config import Config, with_notes
 from sengu.models.assembly.configs.kubernetes import pod_files
+from sengu.models.assembly.configs.kubernetes.helm_chart import PROGRAM_NAMES
 from sengu.models.assembly.configs.kubernetes.manifests import Manifest
 from sengu.models.assembly.configs.kubernetes.operators import pooler
 from sengu.models.assembly.configs.kubernetes.pod_containers import Workload
@@ -35,6 +36,7 @@ from sengu.models.assembly.configs.paths import closeness, production_first
 from sengu.models.assembly.configs.processes import overlaid, scripted
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.files.gaps import Gap, report_gap
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.kubernetes.config import MANIFESTS
 from sengu.models.kubernetes.pods import NODE, PodSet
@@ -43,11 +45,6 @@ from sengu.models.redis.config import REDIS_FILES, master_line
 from sengu.models.redis_cluster.config import CLUSTER_NODES
 from sengu.models.sentinel.config import SENTINEL_FILES
 
-_RELEVANT: Final = re.compile(
-    "redis|valkey|sentinel|mysql|maria|galera|percona|patroni|spilo|etcd|proxy|orchestrator"
-    "|maxscale|pgbouncer|pgpool|StatefulSet",
-    re.IGNORECASE,
-)
 _UNREAD: Final = re.compile("maxscale|pgpool|proxysql|haproxy|orchestrator|twemproxy|predixy")
 _HOOKS: Final = {"safely": re.compile(r"prestop-(?:redis|valkey)"), "plain": re.compile("failover")}
 """Patterns of ``preStop`` hooks that fail over; Bitnami's script pauses writes first."""
@@ -113,7 +110,7 @@ def _workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iterator[
         by_key.setdefault(manifest.key, []).append(manifest)
     for manifest in sorted(manifests, key=lambda manifest: order[manifest.name]):
         words = [word for line in manifest.root.everywhere() for word in line.words]
-        if "containers" in words and _RELEVANT.search(" ".join(words)):
+        if "containers" in words and PROGRAM_NAMES.search(" ".join(words)):
             with contextlib.suppress(SpecError):  # scaled to zero
                 yield Workload(manifest, by_key, files)
 
@@ -127,15 +124,28 @@ def _adopted(workload: Workload, others: Sequence[Config]) -> Iterator[Config]:
 
     for config in workload.configs() if workload.kind != "Job" else ():
         assert config.instance is not None
-        loose = [file for file in others if file.program is config.program and is_loose(file)]
+        loose = [
+            file
+            for file in others
+            if file.program is config.program
+            and is_loose(file)
+            and not _is_of_container(file, workload)
+        ]
         best = None if config.instance.files else max(map(rank, loose), default=None)
         # A manifest among its files would hide the other resources in it.
         adopted = replace(config, instance=replace(config.instance, files=()))
         for file in (file for file in reversed(loose) if rank(file) == best):
             note = f"{file.name}: assumed to configure {workload.name}, whose file was not found"
+            guess = f"that {file.name} configures {workload.name}"
+            report_gap(Gap(guess, "its own file was not found", is_minor=True))
             root = overlaid(file.root, adopted.root)
             adopted = replace(adopted, root=root, unread=(*adopted.unread, note))
         yield adopted
+
+
+def _is_of_container(file: Config, workload: Workload) -> bool:
+    """Return whether a loose configuration is only the command or environment of a container."""
+    return file.root.mark in workload.container_marks
 
 
 def _pod_set(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> PodSet:
@@ -216,6 +226,14 @@ def _watching(configs: Sequence[Config], pods: PodSet, master: str) -> Iterator[
     options: dict[str, Directive | int] = {"quorum": len(pods.pods) // 2 + 1}
     for line in (line for line in lines if line.value.isdecimal() and len(line.words) > 3):
         options["quorum" if line.words[1] == "monitor" else line.words[1]] = line
+    # Start scripts choose the master at run time. That leaves the quorum certain.
+    quorums = {line.value for line in lines if line.words[1:2] == ("monitor",)}
+    monitor = options["quorum"]
+    if isinstance(monitor, Directive) and (gap := monitor.mark.gap):
+        is_certain = len(quorums) == 1 and gap.value not in quorums and not gap.hides_lines
+        options["quorum"] = replace(
+            monitor, mark=replace(monitor.mark, gap=None if is_certain else gap)
+        )
     names = (line.words[2] for line in lines if len(line.words) > 3)
     name = next((word for word in names if not is_placeholder(word)), "mymaster")
     more = [line for line in lines if "".join(line.words[1:2]) not in ("monitor", *options)]

@@ -32,6 +32,7 @@ from sengu.models.assembly.configs.text import text_or_nothing
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.gaps import report_gap, unevaluated
 from sengu.models.base.files.shell.files import Span, Text, lines_at
 from sengu.models.kubernetes.pods import labels_at
 from sengu.models.mysql.config import MYSQL_FILES
@@ -73,6 +74,7 @@ class Workload:
     ) -> None:
         self.root, self.source, self._lines = manifest.root, manifest.name, manifest.lines
         self._others, self._files = others, files
+        self._skipped: dict[Mark, list[tuple[str, Mark]]] = {}  # by container
         self.name, self.kind = name_of(manifest.root), manifest.root.text("kind")
         self.namespace = manifest.root.text("metadata", "namespace")
         self._template = manifest.root.at("spec", "template") or manifest.root
@@ -82,6 +84,15 @@ class Workload:
         is_single = len(pods.pods) == 1 and self.kind != "StatefulSet"
         called = rf"{re.escape(self.name)}-(?:\d+|(?:\w+-)?\w{{5}})"
         self.pod_set = replace(pods, pods=(self.name,) if is_single else pods.pods, called=called)
+
+    @cached_property
+    def container_marks(self) -> set[Mark]:
+        """The positions inside the containers of all workloads, this one included."""
+        roots = (manifest.root for manifests in self._others.values() for manifest in manifests)
+        containers = (
+            line for root in roots for line in root.everywhere() if line.words == ("containers",)
+        )
+        return {line.mark for container in containers for line in container.everywhere()}
 
     def selected_by(self, service: Directive) -> list[str]:
         """Return those of its pods that a Service leads to."""
@@ -129,6 +140,9 @@ class Workload:
         scripts = tuple({command.mark.source: None for command in processes.container.commands})
         instance = Instance(self.pod_set.mark, (), release, is_container=True, inputs=scripts)
         for config in processes.configs(instance):
+            for subject, mark in self._skipped.get(entry.mark, ()):
+                gap = unevaluated(subject, mark, "pass that object too")
+                report_gap(replace(gap, scope=(self.source,)))
             implied = "\n".join(
                 text
                 for program, sign, text in _IMPLIED
@@ -167,6 +181,9 @@ class Workload:
     def _container(self, entry: Directive, image: Image, pod: str) -> Container:
         variables = {"HOSTNAME": _line(entry, "HOSTNAME", pod)} | image.variables
         for source in entry.each("envFrom"):
+            if (reference := source.last("configMapRef")) and not self._manifest(reference):
+                subject = f"the ConfigMap {reference.text('name')}, which is not here"
+                self._skipped.setdefault(entry.mark, []).append((subject, source.mark))
             lines = self._data(source.last("configMapRef") or source.section("secretRef"))
             variables |= {source.text("prefix") + line.words[0]: line for line in lines}
         for line in entry.each("env"):

@@ -7,6 +7,8 @@ Source: hashicorp/hcl v1, ``hcl/parser/parser.go`` and ``hcl/scanner/scanner.go`
 
 from __future__ import annotations
 
+import contextlib
+import json
 import re
 from collections.abc import Iterator
 from itertools import islice
@@ -34,9 +36,12 @@ class _Token(NamedTuple):
     mark: Mark
 
 
-def read_hcl(text: str, name: str) -> Directive:
-    """The file as directives; raises SpecError, which never quotes the file."""
-    tokens = [*islice(_tokens(text, name), _MOST + 1)]
+def read_hcl(text: str, name: str, *, unescape: bool = False) -> Directive:
+    """Parse HCL or JSON; raises SpecError, which never quotes the file.
+
+    With ``unescape``, JSON's escape sequences in strings are decoded.
+    """
+    tokens = [*islice(_tokens(text, name, unescape=unescape), _MOST + 1)]
     if len(tokens) > _MOST:
         raise tokens[-1].mark.error(f"more than {_MOST:,} words and signs")
     reader = _Reader(tokens, Mark(name, 1, 1))
@@ -45,7 +50,7 @@ def read_hcl(text: str, name: str) -> Directive:
     return Directive((), Mark(name, 1, 1), tuple(reader.body("", 1)))
 
 
-def _tokens(text: str, name: str) -> Iterator[_Token]:
+def _tokens(text: str, name: str, *, unescape: bool) -> Iterator[_Token]:
     at, line, begin = 0, 1, 0
     while at < len(text):
         found = _TOKEN.match(text, at)
@@ -55,6 +60,9 @@ def _tokens(text: str, name: str) -> Iterator[_Token]:
         kind = found.lastgroup or ""
         if kind != "space":
             words = found["text"][1:-1] if kind == "text" else found[kind]
+            if unescape and kind == "text" and "\\" in words:
+                with contextlib.suppress(ValueError):
+                    words = json.loads(found["text"]).encode(errors="replace").decode()
             yield _Token(kind, words, mark)
         if breaks := found.group().count("\n"):
             line, begin = line + breaks, text.rfind("\n", 0, found.end()) + 1

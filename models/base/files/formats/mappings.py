@@ -13,9 +13,12 @@ from typing import Any, Final
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.hcl import read_hcl
+from sengu.models.base.files.gaps import refuse
 
 _MOST: Final = 100_000
 """Directives: a few lines of aliases could make more than any memory holds."""
+
+_COMPOSE_TAGS: Final = ("!reset", "!override")
 
 
 def is_yaml(name: str) -> bool:
@@ -31,10 +34,41 @@ def read_yaml(text: str, name: str) -> Directive:
     return found[0]
 
 
-def read_documents(text: str, name: str, above: int = 0) -> list[Directive]:
-    """The mapping of each document in the file; raises SpecError as :func:`read_yaml` does.
+def exceeds_limit(node: Any, name: str) -> bool:
+    """Return whether a YAML node has too many values with its aliases expanded, and refuse it."""
+    pending, count = [node], 0
+    while pending and count <= _MOST:
+        node = pending.pop()
+        if node.id == "mapping":
+            pending += (child for pair in node.value for child in pair if child.id != "scalar")
+        elif node.id == "sequence":
+            pending += (child for child in node.value if child.id != "scalar")
+        count += 0 if node.id == "scalar" else len(node.value)
+    if count > _MOST:
+        refuse(SpecError(name, 0, 0, f"more than {_MOST:,} values, aliases written out"))
+    return count > _MOST
 
-    ``above``: the number of lines that precede this text in its file.
+
+def expanded_size(value: object, limit: int) -> int:
+    """Count the items and characters of nested lists and dicts; stop once above ``limit``."""
+    pending, size = [value], 0
+    while pending and size <= limit:
+        value = pending.pop()
+        if isinstance(value, dict | list | tuple):
+            pending += value.values() if isinstance(value, dict) else value
+        if isinstance(value, dict | list | tuple | str):
+            size += len(value)
+    return size
+
+
+def read_documents(text: str, name: str, above: int = 0, *, exact: bool = False) -> list[Directive]:
+    """Parse the mapping of each document in a file; raises SpecError as :func:`read_yaml` does.
+
+    Args:
+        above: the number of lines that precede this text in its file.
+        exact: preserve what Compose's merging needs. A missing value becomes ``null``, and an
+            empty list ``[]``. The tags ``!reset`` and ``!override`` become a directive of their
+            own, before the tagged value.
     """
     from ruamel.yaml import YAML
     from ruamel.yaml.error import MarkedYAMLError, YAMLError
@@ -42,12 +76,12 @@ def read_documents(text: str, name: str, above: int = 0) -> list[Directive]:
     from sengu.models.base.files.syntax_errors import MAX_CHARACTERS, odd_space
 
     if text.lstrip().startswith("{"):
-        return [read_hcl("\n" * above + text, name)]
+        return [read_hcl("\n" * above + text, name, unescape=True)]
     top = Mark(name, above + 1, 1)
     if len(text) > MAX_CHARACTERS:
         reason = f"has {len(text):,} characters; the limit for YAML is {MAX_CHARACTERS:,}"
         raise SpecError(name, 0, 0, reason)
-    builder = _Builder(name, above)
+    builder = _Builder(name, above, exact=exact)
     try:
         return [
             Directive((), builder.mark(node), tuple(builder.entries(node)))
@@ -70,8 +104,8 @@ def read_documents(text: str, name: str, above: int = 0) -> list[Directive]:
 class _Builder:
     """Makes directives of nodes, and counts them."""
 
-    def __init__(self, name: str, above: int) -> None:
-        self.name, self.above = name, above
+    def __init__(self, name: str, above: int, *, exact: bool) -> None:
+        self.name, self.above, self.exact = name, above, exact
         self.left = _MOST
 
     def entries(self, node: Any) -> Iterator[Directive]:
@@ -91,7 +125,13 @@ class _Builder:
         self.left -= 1
         if self.left < 0:
             raise mark.error(f"more than {_MOST:,} values, aliases written out")
-        if node.id == "scalar":
+        if self.exact and node.tag in _COMPOSE_TAGS:
+            yield Directive((key, str(node.tag)), mark)
+        if self.exact and node.tag == "tag:yaml.org,2002:null":
+            yield Directive((key, "null"), mark)
+        elif self.exact and node.id == "sequence" and not node.value:
+            yield Directive((key, "[]"), mark)
+        elif node.id == "scalar":
             yield Directive((key, node.value) if node.value else (key,), mark)
         elif node.id == "mapping":
             yield Directive((key,), mark, tuple(self.entries(node)))

@@ -1,8 +1,8 @@
 """Follow the control flow of a shell script: conditions, loops, functions and assignments.
 
-Where a condition is known only at run time, both branches are followed, and a loop runs once.
-tree-sitter-bash gives the structure; words are expanded from their source text, because its trees
-miss some expansions in here-documents.
+Where a condition is known only at run time, both branches are followed, a loop runs once, and
+whatever they assign or write carries a gap. tree-sitter-bash gives the structure; words are
+expanded from their source text, because its trees miss some expansions in here-documents.
 """
 
 from __future__ import annotations
@@ -12,13 +12,24 @@ import fnmatch
 import posixpath
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import cache, lru_cache, partial
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.gaps import Gap, unevaluated, with_gap
 from sengu.models.base.files.shell.conditions import both, either, evaluate, negated
 from sengu.models.base.files.shell.expansion import Expander, is_known
-from sengu.models.base.files.shell.files import Files, Span, Text, joined, lines_at
+from sengu.models.base.files.shell.files import (
+    SCRIPT_REMEDY,
+    Files,
+    Span,
+    Text,
+    first_gap,
+    joined,
+    lines_at,
+)
+from sengu.models.base.files.shell.probes import is_action, is_first_start, unknown_option
 
 if TYPE_CHECKING:
     from tree_sitter import Node, Parser
@@ -80,6 +91,49 @@ class ControlFlow:
         self._stdout: list[Span] = []
         self._steps = self._depth = 0
         self._uncertain_branches = 0  # enclosing branches whose condition is unknown
+        self._branch_gap: Gap | None = None
+        self._jump_gaps: dict[str, Gap] = {}  # by keyword: an earlier jump may have been taken
+        self._condition_gap: Gap | None = None  # of the variables in the last condition
+        self._exported = {*variables}
+        self._exports_all = False
+        self._locals: dict[str, tuple[list[str] | None, Gap | None]] = {}
+
+    @property
+    def gap(self) -> Gap | None:
+        """The gap of the current statement, if it is uncertain whether the statement runs."""
+        return self._branch_gap or next(iter(self._jump_gaps.values()), None)
+
+    def skip(self, subject: str, *, hides_lines: bool = False) -> Gap:
+        """Return the gap for a construct in the current statement that is not evaluated."""
+        return unevaluated(subject, self._mark, SCRIPT_REMEDY, hides_lines=hides_lines)
+
+    def assign(self, name: str, values: list[str], gap: Gap | None = None) -> None:
+        """Set a variable; it is uncertain if ``gap`` is given or the statement may not run."""
+        is_same = self.variables.get(name) == values
+        gap = gap or (self.gap and (self.expander.gaps.get(name) if is_same else self.gap))
+        self.variables[name] = values
+        self.expander.gaps.pop(name, None)
+        if gap:
+            self.expander.gaps[name] = replace(gap, value=" ".join(values))
+        if self._exports_all:
+            self._exported.add(name)
+
+    def export(self, name: str) -> None:
+        """Make a variable visible to child processes."""
+        self._exported.add(name)
+
+    @contextlib.contextmanager
+    def subshell(self) -> Iterator[None]:
+        """Restore the variables and the working directory after the block."""
+        variables, gaps, folder = dict(self.variables), dict(self.expander.gaps), self.folder
+        exported, jumps = {*self._exported}, dict(self._jump_gaps)
+        try:
+            yield
+        finally:
+            self.variables.clear()
+            self.variables.update(variables)
+            self.expander.gaps, self.folder = gaps, folder
+            self._exported, self._jump_gaps = exported, jumps
 
     def path(self, word: str) -> str:
         """Return the absolute path of a word."""
@@ -94,8 +148,9 @@ class ControlFlow:
         if self._depth >= _MOST_DEPTH or not script:
             return None
         outer_script, outer_branches = self._script, self._uncertain_branches
-        outer_arguments = self.variables.get("@")
-        self._script, self._uncertain_branches = script, 0
+        outer_arguments, outer_locals = self.variables.get("@"), self._locals
+        outer_jumps = dict(self._jump_gaps)
+        self._script, self._uncertain_branches, self._locals = script, 0, {}
         self._depth += 1
         if arguments is not None:
             self.variables["@"] = [*arguments]
@@ -104,7 +159,13 @@ class ControlFlow:
         self.variables.pop("@", None)
         if outer_arguments is not None:
             self.variables["@"] = outer_arguments
+        for name, (values, gap) in self._locals.items():
+            self.variables.pop(name, None)
+            self.expander.gaps.pop(name, None)
+            self.variables |= {} if values is None else {name: values}
+            self.expander.gaps |= {name: gap} if gap else {}
         self._script, self._uncertain_branches = outer_script, outer_branches
+        self._locals, self._jump_gaps = outer_locals, outer_jumps
         self._depth -= 1
         return None
 
@@ -123,19 +184,56 @@ class ControlFlow:
             return self.expander.word(lookup[1])
         if _OWN_ADDRESS.match(source):
             return self.expander.word("$HOSTNAME")
-        folder, mark = self.folder, self._mark
-        _, output = self._captured(lambda: self.run(lines_at(source, mark)), ())
-        self.folder, self._mark = folder, mark
+        mark, outer_gap = self._mark, self.expander.gap
+        with self.subshell():
+            _, output = self._captured(lambda: self.run(lines_at(source, mark)), ())
+        self._mark = self.expander.mark = mark
+        gap = first_gap(output)
+        self.expander.gap = gap if gap and not gap.hides_lines else outer_gap
         return joined(output) if output else "${output}"
 
     def _node(self, node: Node) -> bool | None:
         """Evaluate a statement; return whether it succeeds, or None if that is unknown."""
         self._steps += 1 + len(self._stdout) // 1000
         if self._steps > _MOST_STEPS:
+            self._taint_all("the rest of a script that takes too many steps")
             raise Leave("exit")
-        self._mark = self._mark_of(node)
+        self._mark = self.expander.mark = self._mark_of(node)
+        if node.type == "ERROR":
+            self._jump_gaps["exit"] = self.skip("shell syntax that sengu cannot parse")
         method = getattr(self, f"_on_{node.type}", None)
         return method(node) if method else self._sequence(node.named_children)
+
+    def _taint_all(self, subject: str) -> None:
+        gap = self.skip(subject, hides_lines=True)
+        for path in self.files.paths():
+            self.files.taint(path, gap)
+
+    def _on_subshell(self, node: Node) -> bool | None:
+        with self.subshell():
+            return self._sequence(node.named_children)
+
+    def _on_declaration_command(self, node: Node) -> None:
+        """Evaluate ``local``, ``declare``, ``readonly`` or ``export``."""
+        keyword = node.children[0].type
+        option = unknown_option(node)
+        for child in node.named_children:
+            name = source_of(child.child_by_field_name("name") or child)
+            if keyword in ("local", "declare", "typeset") and " -g" not in source_of(node):
+                before = self.variables.get(name), self.expander.gaps.get(name)
+                self._locals.setdefault(name, before)
+            if keyword == "export" or " -x" in source_of(node):
+                self._exported.add(name)
+            if child.type == "variable_assignment":
+                self._on_variable_assignment(child)
+            elif not re.fullmatch(r"-?\w+", name):  # export $(cat .env)
+                self.expander.unset_gap = self.skip(f"{keyword} with a computed name")
+            if option:
+                self.expander.gaps[name] = self.skip(f"{keyword} {option}")
+
+    def _on_unset_command(self, node: Node) -> None:
+        for name in map(source_of, node.named_children):
+            self.assign(name, [])
 
     def _mark_of(self, node: Node) -> Mark:
         return self._script[min(node.start_point.row, len(self._script) - 1)].mark
@@ -147,15 +245,29 @@ class ControlFlow:
                 result = self._node(node)
         return result
 
-    def _run_unless_false(self, condition: bool | None, *nodes: Node) -> bool | None:
-        """Evaluate statements unless the condition is false."""
-        if condition is not None:
-            return self._sequence(nodes) if condition else None
-        self._uncertain_branches += 1
+    def _run_unless_false(
+        self, condition: bool | None, *nodes: Node, gap: Gap | None = None
+    ) -> bool | None:
+        """Evaluate statements unless the condition is false; ``gap`` marks what they do."""
+        if condition is False:
+            return None
+        outer_gap, self._branch_gap = self._branch_gap, self._branch_gap or gap
+        self._uncertain_branches += condition is None
         try:
             return self._sequence(nodes)
         finally:
-            self._uncertain_branches -= 1
+            self._uncertain_branches -= condition is None
+            self._branch_gap = outer_gap
+
+    def _gap_of(self, condition: bool | None, test: Node, *body: Node) -> Gap | None:
+        """Return the gap of a branch whose condition was just evaluated."""
+        gap, self._condition_gap = self._condition_gap, None
+        if condition is not None:
+            return gap
+        if is_first_start(source_of(test), " ".join(map(source_of, body))):
+            return None
+        subject = "a condition that is known only at run time"
+        return unevaluated(subject, self._mark_of(test), SCRIPT_REMEDY)
 
     def _on_list(
         self, node: Node, last: Callable[[Node], bool | None] | None = None
@@ -165,10 +277,17 @@ class ControlFlow:
         is_and = any(child.type == "&&" for child in node.children)
         left = self._node(first)
         reached = left if is_and else negated(left)
+        whole = (node.parent if last else None) or node  # with the redirection
+        gap = self._gap_of(reached, first, second, *whole.named_children[1:])
+        gap = None if is_and and is_action(first) else gap
         if last and reached is not False:
-            right = last(second)
+            outer_gap, self._branch_gap = self._branch_gap, self._branch_gap or gap
+            try:
+                right = last(second)
+            finally:
+                self._branch_gap = outer_gap
         else:
-            right = self._run_unless_false(reached, second)
+            right = self._run_unless_false(reached, second, gap=gap)
         return both(left, right) if is_and else either(left, right)
 
     def _on_negated_command(self, node: Node) -> bool | None:
@@ -177,11 +296,13 @@ class ControlFlow:
     def _on_pipeline(self, node: Node, stdin: Text | None = None) -> None:
         text = self._stdin if stdin is None else stdin
         for child in node.named_children:
-            _, text = self._captured(partial(self._node, child), text)
+            with self.subshell():
+                _, text = self._captured(partial(self._node, child), text)
         self._stdout += text
 
     def _on_if_statement(self, node: Node) -> None:
         reached: bool | None = True
+        gap, test = None, node
         else_clauses = [child for child in node.named_children if child.type.endswith("_clause")]
         for clause in (node, *else_clauses):
             parts = [child for child in clause.children if not child.type.endswith("_clause")]
@@ -189,35 +310,50 @@ class ControlFlow:
             tests = [part for part in parts[:then] if part.is_named]
             body = [part for part in parts[then:] if part.is_named]
             holds = self._run_unless_false(reached, *tests) if then else True
-            self._run_unless_false(both(reached, holds), *body)
+            test = tests[-1] if tests else test
+            gap = self._gap_of(both(reached, holds), test, *body) or gap
+            self._run_unless_false(both(reached, holds), *body, gap=gap)
             reached = both(reached, negated(holds))
 
     def _on_case_statement(self, node: Node) -> None:
         value = self._operand(node.child_by_field_name("value"))
+        gap = self._gap_of(is_known(value) or None, node)
+        if re.search(r";&", source_of(node)):
+            gap = self.skip("a case that falls through", hides_lines=True)
         for item in (child for child in node.named_children if child.type == "case_item"):
             patterns = item.children_by_field_name("value")
             fits = any(fnmatch.fnmatchcase(value, self._operand(pattern)) for pattern in patterns)
             body = (child for child in item.named_children if child not in patterns)
-            self._run_unless_false(fits if is_known(value) else None, *body)
+            self._run_unless_false(fits if is_known(value) else None, *body, gap=gap)
             if fits and is_known(value):
                 return
 
-    def _loop(self, node: Node, rounds: Iterator[bool | None]) -> None:
+    def _loop(self, node: Node, rounds: Iterator[bool | None], *, waits: bool = False) -> None:
+        """Run a loop's body in each round; a loop that only ``waits`` leaves no gap."""
         for holds in rounds:
+            gap = None if waits else self._gap_of(holds, node)
             try:
-                self._run_unless_false(holds, *node.children_by_field_name("body"))
+                self._run_unless_false(holds, *node.children_by_field_name("body"), gap=gap)
             except Leave as leave:
                 if leave.args[0] == "break":
-                    return
+                    break
                 if leave.args[0] != "continue":
                     raise
+            self._jump_gaps.pop("continue", None)
             if not holds:
-                return
+                break
+        self._jump_gaps.pop("break", None)
 
     def _on_for_statement(self, node: Node) -> None:
-        def rounds() -> Iterator[bool]:
-            for span in self._spans(node.children_by_field_name("value")):
-                self.variables[source_of(node.child_by_field_name("variable"))] = [span.text]
+        def rounds() -> Iterator[bool | None]:
+            name = source_of(node.child_by_field_name("variable"))
+            spans = self._spans(node.children_by_field_name("value"))
+            if all(child.type != "in" for child in node.children):
+                spans = [Span(word, self._mark) for word in self.variables.get("@", ())]
+            for span in spans:
+                self.assign(name, [span.text], span.mark.gap)
+                if not is_known(span.text):
+                    self._condition_gap = self.skip("a loop over a list known only at run time")
                 yield True
 
         self._loop(node, rounds())
@@ -245,7 +381,8 @@ class ControlFlow:
                 holds = self._sequence(tests) if is_decidable else None
                 yield negated(holds) if node.children[0].type == "until" else holds
 
-        self._loop(node, rounds())
+        reads = any(re.search(r"\b(?:read|getopts)\b", source_of(test)) for test in tests)
+        self._loop(node, rounds(), waits=not (counts or reads))
 
     def _on_function_definition(self, node: Node) -> None:
         if body := node.child_by_field_name("body"):
@@ -259,22 +396,28 @@ class ControlFlow:
     def _on_variable_assignment(self, node: Node) -> None:
         name, value = source_of(node.child_by_field_name("name")), node.child_by_field_name("value")
         before = self.variables.get(name, []) if node.children[1].type == "+=" else []
+        self.expander.gap = self.expander.gaps.get(name) if before else None
         if value is not None and value.type == "array":
-            items = [span.text for span in self._spans(value.named_children)]
-            self.variables[name] = before + items
+            spans = self._spans(value.named_children)
+            self.assign(name, before + [span.text for span in spans], first_gap(spans))
         else:
             itself_without_default = rf"\$\{{?{re.escape(name)}\b(?!:?[-=?])"
             if re.search(itself_without_default, source_of(value)):
                 self.variables.setdefault(name, [""])  # a list that begins empty
-            self.variables[name] = ["".join(before) + self.expander.word(source_of(value))]
+            text = "".join(before) + self.expander.word(source_of(value))
+            self.assign(name, [text], self.expander.gap)
+        if "[" in name:
+            self.expander.gaps[name.partition("[")[0]] = self.skip("an assignment to an array item")
 
     def _operand(self, node: Node | None) -> str:
         """Expand a word of a condition, where an unset variable is empty."""
         self.expander.in_condition = True
+        self.expander.take_gap()
         try:
             return self.expander.word(source_of(node))
         finally:
             self.expander.in_condition = False
+            self._condition_gap = self.expander.take_gap() or self._condition_gap
 
     def _on_test_command(self, node: Node) -> bool | None:
         def operands(above: Node) -> Iterator[str]:
@@ -294,9 +437,14 @@ class ControlFlow:
         spans: list[Span] = []
         for node in nodes:
             is_unquoted = node.type in ("word", "concatenation")
-            for word in self.expander.words(source_of(node)):
+            self.expander.gap = None
+            words = self.expander.words(source_of(node))
+            if "".join(self.variables.get("IFS", ())).strip() and source_of(node).startswith("$"):
+                self.expander.gap = self.skip("word splitting with IFS")
+            mark = with_gap(self._mark_of(node), self.gap or self.expander.gap)
+            for word in words:
                 matches = self._glob(word) if is_unquoted else [word]
-                spans += [Span(match, self._mark_of(node)) for match in matches]
+                spans += [Span(match, mark) for match in matches]
         self._steps += len(spans) // 10
         return spans
 

@@ -14,6 +14,10 @@ from fnmatch import fnmatchcase
 from itertools import islice
 from typing import Any, Final
 
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.gaps import Gap, unevaluated
+from sengu.models.base.files.shell.files import SCRIPT_REMEDY
+
 MOST_WORDS: Final = 1000
 """Limit of a range or a list of words."""
 
@@ -84,7 +88,7 @@ def compile_pattern(pattern: str, *, extended: bool = True) -> re.Pattern[str] |
         pattern = re.sub(r"\\?[(){}+?|]", lambda sign: sign[0][1:] or f"\\{sign[0]}", pattern)
     repeats_group = re.search(r"\)[*+{]", pattern)
     wildcards = re.findall(r"\.[*+]", pattern)
-    if repeats_group or len(wildcards) > 3:
+    if repeats_group or len(wildcards) > 3 or re.search(r"\[:\w+:\]|\\[<>]", pattern):
         return None
     try:
         with warnings.catch_warnings():
@@ -113,12 +117,25 @@ class Expander:
     Attributes:
         variables: each as a list, as any may be an array; ``@`` has the arguments.
         output: returns what a script prints.
-        in_condition: a variable that nothing sets is then empty, and no placeholder.
+        in_condition: whether an unset variable expands to nothing, instead of a placeholder.
+        mark: the position of the current statement.
+        gaps: the variables whose values are uncertain.
+        unset_gap: set once a file that was not read may have defined further variables.
+        gap: the last gap that an expansion depended on; the caller resets it.
     """
 
     def __init__(self, variables: dict[str, list[str]], output: Callable[[str], str]) -> None:
         self.variables, self.output = variables, output
         self.in_condition = False
+        self.mark = Mark("", 1, 1)
+        self.gaps: dict[str, Gap] = {}
+        self.unset_gap: Gap | None = None
+        self.gap: Gap | None = None
+
+    def take_gap(self) -> Gap | None:
+        """Return ``gap``, and reset it."""
+        gap, self.gap = self.gap, None
+        return gap
 
     def words(self, source: str) -> list[str]:
         """Expand one word of a command to any number."""
@@ -181,20 +198,28 @@ class Expander:
             return "${value}"
         prefix, name, index, action, operand = parts.groups()
         values = self._values(name, index)
+        self.gap = self.gaps.get("@" if name.isdecimal() else name, self.gap)
         if prefix and values is not None:
             if prefix == "#":
-                return str(len(values))
+                is_array = index in ("@", "*") or name in "@*"
+                return str(len(values if is_array else "".join(values)))
             return _SEPARATOR.join(map(str, range(len(values)))) if index else "${value}"
         value = _SEPARATOR.join(values or ())
+        is_set = bool(value if action.startswith(":") else values)
         if action.endswith(("-", "=")):
-            value = value or self.word(operand)
+            if values is None and not self.in_condition:
+                self.gap = self.unset_gap or self.gap
+            value = value if is_set else self.word(operand)
             if action.endswith("="):
                 self.variables[name] = [value]
             return value
         if action.endswith("+"):
-            return self.word(operand) if value else ""
+            return self.word(operand) if is_set else ""
         if values is None:
             return "" if self.in_condition and name[0].isalpha() else f"${{{name}}}"
+        is_pattern = action.startswith("/") and re.match(r"[#%]|[^/]*[*?\[]", operand)
+        if is_pattern or (operand and not action):
+            self.gap = unevaluated(f"${{{name}{action}...}}", self.mark, SCRIPT_REMEDY)
         return self._edited(value, action, operand) if is_known(value) else value
 
     def _values(self, name: str, index: str | None) -> list[str] | None:
@@ -242,6 +267,7 @@ class Expander:
             case ast.UnaryOp(ast.USub(), inner):
                 return -self._evaluate(inner)
             case ast.Name(name):
+                self.gap = self.gaps.get(name, self.gap)
                 return int(self.variables[name][0])
             case ast.BinOp(left, action, right) | ast.Compare(left, [action], [right]):
                 return int(_OPERATORS[type(action)](self._evaluate(left), self._evaluate(right)))

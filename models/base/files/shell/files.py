@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import os
 import posixpath
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.gaps import Gap, with_gap
+
+SCRIPT_REMEDY: Final = "pass the file that the script writes"
 
 
 class Span(NamedTuple):
@@ -35,6 +38,16 @@ def joined(lines: Text) -> str:
     return "\n".join(line.text for line in lines)
 
 
+def tainted(lines: Text, gap: Gap | None) -> Text:
+    """Return the lines with a gap attached to each."""
+    return lines if gap is None else tuple(Span(text, with_gap(mark, gap)) for text, mark in lines)
+
+
+def first_gap(spans: Iterable[Span]) -> Gap | None:
+    """Return the first gap among some lines or words."""
+    return next((span.mark.gap for span in spans if span.mark.gap), None)
+
+
 @dataclass
 class Files:
     """Files by their absolute paths. Only what is mounted is read from disk.
@@ -44,12 +57,14 @@ class Files:
         mounts: the real file or folder at each path.
         written: files that a script wrote, or that a manifest holds.
         incomplete: those of which only a script's edits are known.
+        gaps: the mounted files that a command may have changed.
     """
 
     read: Callable[[str], str] = lambda file: ""
     mounts: list[tuple[str, str]] = field(default_factory=list)
     written: dict[str, Text] = field(default_factory=dict)
     incomplete: set[str] = field(default_factory=set)
+    gaps: dict[str, Gap] = field(default_factory=dict)
     _listed: dict[int, list[str]] = field(default_factory=dict)
 
     def real(self, path: str) -> Iterator[str]:
@@ -68,8 +83,16 @@ class Files:
         if path in self.written:
             return self.written[path]
         for file in filter(os.path.isfile, self.real(path)):
-            return lines_at(self.read(file), Mark(file, 1, 1), numbered=True)
+            lines = lines_at(self.read(file), Mark(file, 1, 1), numbered=True)
+            return tainted(lines, self.gaps.get(path))
         return None
+
+    def taint(self, path: str, gap: Gap) -> None:
+        """Attach a gap to each line of a file that was changed in an unknown way."""
+        if path in self.written:
+            self.written[path] = tainted(self.written[path], gap)
+        else:
+            self.gaps[path] = gap
 
     def within(self, folder: str) -> list[str]:
         """List the paths directly in a folder."""

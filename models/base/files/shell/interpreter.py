@@ -11,9 +11,10 @@ from dataclasses import replace
 from itertools import takewhile
 from typing import TYPE_CHECKING, Final
 
+from sengu.models.base.files.gaps import Gap, with_gap
 from sengu.models.base.files.shell.control_flow import MOST_LINES, ControlFlow, Leave, source_of
 from sengu.models.base.files.shell.expansion import is_known
-from sengu.models.base.files.shell.files import Files, Span, Text, lines_at
+from sengu.models.base.files.shell.files import Files, Span, Text, first_gap, lines_at, tainted
 from sengu.models.base.files.shell.utilities import UTILITIES, Command, unwrap
 
 if TYPE_CHECKING:
@@ -23,6 +24,14 @@ _SHELLS: Final = ("sh", "bash", "ash", "dash", "zsh", "su", "source", ".", "eval
 _FLAG_C: Final = re.compile(r"-\w*c\w*")
 """``-c``, also among other flags: ``bash -ec``."""
 
+_READERS: Final = re.compile(
+    r"ch(?:mod|own|grp)|ls|stat|touch|mkdir|diff|head|tail|wc|sha\d+sum|md5sum|log\w*|wait.*"
+    r"|docker.*|podman|kubectl|scp|systemctl|supervisor\w+|.*entrypoint.*|.*\.sh|(?:redis|valkey"
+    r"|keydb|mysql|maria|patroni|postgres|psql|etcd|consul|haproxy|keepalived|proxysql|orchestrator"
+    r"|garbd|pgbouncer|dnsmasq|vip-manager).*"
+)
+"""Commands that leave the settings in a file unchanged. Any other may edit a file that it names."""
+
 
 class Shell(ControlFlow):
     """The state of a shell: its variables, its files, and the commands that it has started."""
@@ -31,6 +40,7 @@ class Shell(ControlFlow):
         super().__init__(variables, files, folder)
         self.commands: list[Command] = []
         self._host = ""
+        self._unknown_outputs: list[Gap] = []
 
     def read(self, files: Sequence[str], stdin: Text = ()) -> Text | None:
         """Return the lines of these files, or else standard input; None if all are missing."""
@@ -41,10 +51,21 @@ class Shell(ControlFlow):
 
     def write(self, file: str, text: Text, *, append: bool = False) -> None:
         """Write a file of the in-memory file system."""
-        if not (path := self.path(file)).startswith("/dev/"):
-            before = self.files.get(path) if append else None
-            self._steps += len(text) // 10
-            self.files.written[path] = (*(before or ()), *text)[:MOST_LINES]
+        if (path := self.path(file)).startswith("/dev/"):
+            return
+        before = self.files.get(path) or ()
+        self._steps += len(text) // 10
+        if append:
+            text = (*before, *tainted(text, self.gap))
+        elif self.gap:
+            text = overwritten(before, text, self.gap)
+        self.files.written[path] = text[:MOST_LINES]
+
+    def gap_of(self, name: str) -> Gap | None:
+        """Return the gap of a variable as a child process sees it."""
+        if name in self.variables and name not in self._exported:
+            return self.skip(f"{name}, which is not exported")
+        return self.expander.gaps.get(name)
 
     def _on_redirected_statement(self, node: Node, body: Node | None = None) -> bool | None:
         body = body or node.child_by_field_name("body")
@@ -64,14 +85,19 @@ class Shell(ControlFlow):
             if redirect.type == "heredoc_redirect":
                 stdin = self._here_document(redirect)
             elif redirect.type == "herestring_redirect":
-                stdin = lines_at(self.expander.word(source_of(redirect.children[-1])), self._mark)
+                self.expander.gap = None
+                word = self.expander.word(source_of(redirect.children[-1]))
+                stdin = lines_at(word, with_gap(self._mark, self.expander.gap))
             elif (kind := redirect.children[0].type) == "<":
                 stdin = self.read([file]) or ()
             elif kind in (">", ">>", "&>", ">&"):
                 target, sign = "/dev/fd" if kind == ">&" else file, kind
+        self._unknown_outputs.clear()
         result, output = self._captured(action, stdin)
         if target:
             self.write(target, output, append=sign == ">>")
+            for gap in self._unknown_outputs[:1]:
+                self.files.taint(self.path(target), gap)
         pipelines = [child for child in inner if child.type == "pipeline"]
         for pipeline in pipelines:
             self._on_pipeline(pipeline, output)
@@ -92,19 +118,35 @@ class Shell(ControlFlow):
         lines = takewhile(lambda line: line.text.strip() != delimiter, rest)
         is_quoted = re.search(r"['\"\\]", source_of(parts.get("heredoc_start")))
         expand = str if is_quoted else self.expander.text
-        return tuple(
-            line
-            for text, mark in lines
-            for line in lines_at(expand(text.lstrip("\t") if "<<-" in parts else text), mark)
-        )
+        body_lines: list[Span] = []
+        for text, mark in lines:
+            self.expander.gap = None
+            expanded = expand(text.lstrip("\t") if "<<-" in parts else text)
+            body_lines += lines_at(expanded, with_gap(mark, self.expander.gap))
+        return tuple(body_lines)
 
     def _on_command(self, node: Node, redirects: Sequence[Node] = ()) -> bool | None:
-        self._sequence([child for child in node.children if child.type == "variable_assignment"])
+        assignments = [child for child in node.children if child.type == "variable_assignment"]
+        if not assignments:
+            return self._run_command(node, redirects, ())
+        with self.subshell():  # NAME=value applies to this command only
+            result = self._run_command(node, redirects, assignments)
+            unknown = {
+                name: value for name, value in self.variables.items() if value == [f"${{{name}}}"]
+            }
+        self.variables |= unknown  # IFS=, read a b
+        return result
+
+    def _run_command(
+        self, node: Node, redirects: Sequence[Node], assignments: Sequence[Node]
+    ) -> bool | None:
         words = [*node.children_by_field_name("name"), *node.children_by_field_name("argument")]
         for redirect in redirects:  # the grammar takes words after a file for further files
             words += redirect.children_by_field_name("argument")
             words += redirect.children_by_field_name("destination")[1:]
         spans = self._spans(words)
+        self._sequence(assignments)
+        self._exported |= {source_of(child.child_by_field_name("name")) for child in assignments}
         all_redirects = [*node.children_by_field_name("redirect"), *redirects]
         return (
             self._redirected(lambda: self.call(spans), all_redirects)
@@ -117,8 +159,13 @@ class Shell(ControlFlow):
         spans, host = unwrap(words)
         if not spans:
             return None
+        for word in words[: len(words) - len(spans)]:  # env NAME=value
+            if (variable := re.fullmatch(r"(\w+)=(.*)", word.text)) and not host:
+                self.assign(variable[1], [variable[2]], word.mark.gap)
+                self._exported.add(variable[1])
         command = Command(tuple(spans), self._stdin, host or self._host, self.folder)
         if command.name in self._functions:
+            self._pass_gap(command.spans[1:])
             return self._enter(*self._functions[command.name], command.arguments)
         if command.name in ("test", "true", "false", ":"):
             return self._test(command.arguments) if command.arguments else command.name != "false"
@@ -127,31 +174,76 @@ class Shell(ControlFlow):
         values = {name: " ".join(values) for name, values in self.variables.items()}
         command = replace(command, variables=values)
         if command.name in UTILITIES:
-            output = UTILITIES[command.name](self, command)
-            self._stdout += lines_at("${output}", command.mark) if output is None else output
+            self._run_utility(command)
         elif not self._start_script(command):
-            self.commands.append(command)
-        if words[0].text == "exec" and not self._uncertain_branches and self._depth:
-            raise Leave("exit")
+            self._record(command)
+        if words[0].text == "exec":
+            self._jump("exit")
         return None
+
+    def _pass_gap(self, arguments: Sequence[Span]) -> None:
+        """Give the positional parameters of a function or script the gap of its arguments."""
+        gap = first_gap(arguments)
+        self.expander.gaps.pop("@", None)
+        self.expander.gaps |= {"@": gap} if gap else {}
+
+    def _run_utility(self, command: Command) -> None:
+        first, *others = command.spans
+        gap = first_gap(reversed(command.spans))
+        command = replace(command, spans=(Span(first.text, with_gap(first.mark, gap)), *others))
+        output = UTILITIES[command.name](self, command)
+        if output is None:
+            self._note_unknown(command)
+            output = lines_at("${output}", command.mark)
+        self._stdout += output
+
+    def _record(self, command: Command) -> None:
+        """Record a command that is not evaluated."""
+        self.commands.append(command)
+        if command.name in ("source", "."):
+            self.expander.unset_gap = self.skip("a sourced file that is not here")
+        elif not command.host and not _READERS.fullmatch(command.name):
+            gap = self._note_unknown(command)
+            for path in map(self.path, command.operands):
+                if self.files.get(path):
+                    self.files.taint(path, gap)
+
+    def _note_unknown(self, command: Command) -> Gap:
+        """Note that the output of a command is unknown, and return that gap."""
+        gap = self.skip(f"the command {command.name}", hides_lines=True)
+        self._unknown_outputs.append(gap)
+        if command.name == "awk" and "inplace" in command.operands:
+            self.files.taint(self.path(command.operands[-1]), gap)
+        return gap
+
+    def _jump(self, keyword: str) -> None:
+        """Leave a script, function or loop; under an unknown condition, continue with a gap."""
+        if self._depth and not self._uncertain_branches:
+            raise Leave(keyword)
+        if self._branch_gap:
+            self._jump_gaps.setdefault(keyword, self._branch_gap)
 
     def _builtin(self, command: Command) -> bool:
         """Evaluate a builtin that changes the shell's state; return whether it is one."""
         match command.name, command.arguments:
             case "exit" | "return" | "break" | "continue", codes:
                 # A script that gives up lacks something that its real environment has.
-                if self._depth and not self._uncertain_branches and codes in ([], ["0"]):
-                    raise Leave(command.name)
+                if codes in ([], ["0"]) or command.name != "exit":
+                    self._jump(command.name)
             case "cd", [*_, folder]:
                 self.folder = self.path(folder) if is_known(folder) else self.folder
             case "set", ["--", *arguments]:
-                self.variables["@"] = arguments
-            case "shift", _ if "@" in self.variables:
-                self.variables["@"] = self.variables["@"][1:]
-            case "read", _:
+                self.assign("@", arguments, first_gap(command.spans))
+            case "set", ["-a" | "+a" as flag] | ["-o" | "+o" as flag, "allexport"]:
+                self._exports_all = flag.startswith("-")
+            case "shift", count if "@" in self.variables:
+                first = int(count[0][:9]) if count and count[0].isdecimal() else 1
+                self.assign("@", self.variables["@"][first:], self.expander.gaps.get("@"))
+            case ("read" | "mapfile" | "readarray" | "getopts", _) | ("printf", ["-v", *_]):
                 self.variables |= {name: [f"${{{name}}}"] for name in command.operands}
-            case "let", [expression]:
-                self.expander.arithmetic(expression)
+            case "let", expressions:
+                for expression in expressions:
+                    self.expander.arithmetic(expression)
             case _:
                 return False
         return True
@@ -169,13 +261,29 @@ class Shell(ControlFlow):
                 return False
             self.variables.setdefault("0", [path])
         is_sourced = command.name in ("source", ".", "eval")
-        outer_host, outer_folder = self._host, self.folder
-        self._host = command.host
-        self.run(script, None if is_sourced else [span.text for span in spans[1:]])
+        outer_host, self._host = self._host, command.host
+        script = tainted(script, None if self.gap else first_gap(spans[:1]))
+        if is_sourced:
+            self.run(script)
+        else:
+            with self.subshell():
+                names = [name for name in self.variables if name[0].isalpha()]
+                self.expander.gaps = {name: gap for name in names if (gap := self.gap_of(name))}
+                self._pass_gap(spans[1:])
+                self.run(script, [span.text for span in spans[1:]])
         self._host = outer_host
-        if not is_sourced:
-            self.folder = outer_folder
         return True
+
+
+def overwritten(before: Text, after: Text, gap: Gap) -> Text:
+    """Return the new lines of a file that may or may not have been overwritten.
+
+    Changed lines carry the gap. If lines were only removed, all the others carry it.
+    """
+    old = {line.text: line for line in before}
+    if {line.text for line in after} < old.keys():
+        return tainted(after, replace(gap, hides_lines=True))
+    return tuple(old.get(line.text) or tainted((line,), gap)[0] for line in after)
 
 
 def _shell_operands(command: Command) -> tuple[tuple[Span, ...], Text | None]:

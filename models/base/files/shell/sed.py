@@ -11,8 +11,9 @@ from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.gaps import with_gap
 from sengu.models.base.files.shell.expansion import MOST_WORDS, compile_pattern, unescape
-from sengu.models.base.files.shell.files import Span, Text, lines_at
+from sengu.models.base.files.shell.files import Span, Text, lines_at, tainted
 
 if TYPE_CHECKING:
     from sengu.models.base.files.shell.interpreter import Shell
@@ -22,7 +23,7 @@ _UP_TO_DELIMITER: Final = r"(?:\\.|(?!(?P=delimiter))[^\\])*"
 _EDIT: Final = re.compile(
     r"(?:^|;)\s*(?:/(?P<address>(?:\\.|[^/\\])*)/\s*)?"
     rf"(?:s(?P<delimiter>[^\w\s\\])(?P<old>{_UP_TO_DELIMITER})(?P=delimiter)"
-    rf"(?P<new>{_UP_TO_DELIMITER})(?P=delimiter)\w*"
+    rf"(?P<new>{_UP_TO_DELIMITER})(?P=delimiter)(?P<flags>g?)"
     r"|(?P<deletes>d)"
     r"|(?P<action>[aci])\\?\s*(?P<added>.+))",
     re.MULTILINE,
@@ -34,6 +35,7 @@ def sed(shell: Shell, command: Command) -> Text | None:
     """Edit files or a stream. A package's file is not here, so it gets each replacement."""
     words, operands = command.arguments, [word for word in command.operands if word]
     scripts = [after for word, after in pairwise(words) if word == "-e"] or operands[:1]
+    script = "\n".join(scripts)
     files = [word for word in operands if word not in scripts]
     flags = "".join(word for word in words if re.match(r"-\w|--in-place", word))
     in_place, extended = "i" in flags, "r" in flags or "E" in flags
@@ -42,15 +44,28 @@ def sed(shell: Shell, command: Command) -> Text | None:
         text, paths = shell.read(targets, command.stdin), {*map(shell.path, targets)}
         if text is None:
             shell.files.incomplete |= paths
-        for edit in _EDIT.finditer("\n".join(scripts)):
+        for edit in _EDIT.finditer(script):
             before = text or ()
             text = tuple(_edited(before, edit, command.mark, extended=extended))
             if text == before and paths & shell.files.incomplete:
                 text += _new_text(edit, command.mark)
+        if text and not _is_understood(script, flags, extended=extended):
+            text = tainted(text, shell.skip("a sed script", hides_lines=True))
         if not in_place:
             return text
         shell.write(targets[0], text or ())
     return ()
+
+
+def _is_understood(script: str, flags: str, *, extended: bool) -> bool:
+    """Return whether all options, commands and patterns of a sed invocation are implemented."""
+    edits = [*_EDIT.finditer(script)]
+    patterns = (edit[part] or "" for edit in edits for part in ("address", "old"))
+    return (
+        re.fullmatch(r"(?:-[Eer]+|-[Er]*i[^-]*|--in-place[^-]*)*", flags) is not None
+        and not _EDIT.sub("", script).strip("; \n")
+        and all(compile_pattern(pattern, extended=extended) for pattern in patterns)
+    )
 
 
 def _new_text(edit: re.Match[str], mark: Mark) -> Text:
@@ -66,7 +81,8 @@ def _edited(text: Text, edit: re.Match[str], mark: Mark, *, extended: bool) -> I
     new = re.sub(r"\\(\W)|(&)", lambda sign: sign[1] or r"\g<0>", parts["new"])
     address = compile_pattern(parts["address"], extended=extended)
     old = compile_pattern(parts["old"], extended=extended)
-    count = 1 if parts["old"] == ".*" else 0  # .* would match again at the end of the line
+    # .* would match again at the end of the line.
+    count = 0 if parts["flags"] and parts["old"] != ".*" else 1
     for line in text:
         if not (address and old and len(line.text) < MOST_WORDS and address.search(line.text)):
             yield line
@@ -75,6 +91,8 @@ def _edited(text: Text, edit: re.Match[str], mark: Mark, *, extended: bool) -> I
             yield from {"a": (line, added), "i": (added, line), "c": (added,)}[action]
         elif not parts["deletes"]:
             try:
-                yield from lines_at(old.sub(new, line.text, count), line.mark)
+                edited = old.sub(new, line.text, count)
+                gap = mark.gap if edited != line.text else None
+                yield from lines_at(edited, with_gap(line.mark, gap))
             except (re.error, IndexError):
                 yield line

@@ -13,8 +13,9 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.gaps import with_gap
 from sengu.models.base.files.shell.expansion import MOST_WORDS, compile_pattern, is_known, unescape
-from sengu.models.base.files.shell.files import Span, Text, joined, lines_at
+from sengu.models.base.files.shell.files import Span, Text, first_gap, joined, lines_at, tainted
 from sengu.models.base.files.shell.sed import sed
 
 if TYPE_CHECKING:
@@ -102,21 +103,26 @@ def unwrap(spans: Sequence[Span]) -> tuple[Sequence[Span], str]:
 
 
 def _echo(shell: Shell, command: Command) -> Text:
-    words = command.arguments
+    words, gap = command.arguments, None
     if words and re.fullmatch(r"-[neE]+", words[0]):
-        words = words[1:]
-    return lines_at(unescape(" ".join(words)), command.mark)
+        flags, *words = words
+        gap = shell.skip("echo -n", hides_lines=True) if "n" in flags else None
+    return lines_at(unescape(" ".join(words)), with_gap(command.mark, command.mark.gap or gap))
 
 
-def _printf(shell: Shell, command: Command) -> Text:
+def _printf(shell: Shell, command: Command) -> Text | None:
     pattern, *values = command.arguments or [""]
+    if re.search(r"%[^sdb]", pattern):
+        return None
     *prefixes, ending = re.split(r"%[sdb]", unescape(pattern))
     text = ""
     # The format is repeated until all values are used.
     for start in range(0, max(len(values), 1), max(len(prefixes), 1)):
         remaining = iter(values[start:])
         text += "".join(prefix + next(remaining, "") for prefix in prefixes) + ending
-    return lines_at(text, command.mark)
+    is_open = not text.endswith("\n") and "\n" not in text.strip()
+    gap = shell.skip("printf without a final newline", hides_lines=True) if is_open else None
+    return lines_at(text, with_gap(command.mark, command.mark.gap or gap))
 
 
 def _tee(shell: Shell, command: Command) -> Text:
@@ -129,6 +135,9 @@ def _copy(shell: Shell, command: Command) -> Text:
     *sources, target = map(shell.path, command.operands or [""])
     for source in sources:
         if (text := shell.files.get(shell.files.find(source))) is not None:
+            text = tainted(text, None if shell.gap else command.mark.gap)
+            if {"-n", "--no-clobber", "-u"} & {*command.arguments} and shell.files.get(target):
+                text = tainted(text, shell.skip("cp onto an existing file", hides_lines=True))
             name = posixpath.basename(source)
             is_file = "." in posixpath.basename(target).removesuffix(".d") or "." not in name
             into_folder = len(sources) > 1 or command.operands[-1].endswith("/") or not is_file
@@ -148,14 +157,19 @@ def _remove(shell: Shell, command: Command) -> Text:
 
 
 def _envsubst(shell: Shell, command: Command) -> Text:
-    def value(found: re.Match[str]) -> str:
-        return command.variables.get(found[1] or found[2], found[0])
+    variable = re.compile(r"\$(?:\{(\w+)\}|(\w+))")
+    selected = {"".join(groups) for groups in variable.findall(" ".join(command.operands))}
 
-    return tuple(
-        line
-        for text, mark in command.stdin
-        for line in lines_at(re.sub(r"\$(?:\{(\w+)\}|(\w+))", value, text), mark)
-    )
+    def value(match: re.Match[str]) -> str:
+        name = match[1] or match[2]
+        is_selected = not selected or name in selected
+        return command.variables.get(name, match[0]) if is_selected else match[0]
+
+    lines: list[Span] = []
+    for text, mark in command.stdin:
+        gaps = (shell.gap_of("".join(groups)) for groups in variable.findall(text))
+        lines += lines_at(variable.sub(value, text), with_gap(mark, next(filter(None, gaps), None)))
+    return tuple(lines)
 
 
 def _seq(shell: Shell, command: Command) -> Text | None:
@@ -172,7 +186,8 @@ def _filter(shell: Shell, command: Command) -> Text | None:
     """The filters that take a pod's number from its name, for one line of input."""
     text, words = joined(command.stdin), " ".join(command.arguments)
     fields = text.split(command.option("-d", "-F") or None)
-    column = re.search(r"(?:-f ?|print \$)(NF|[1-9])\b", words)  # cut -f2, awk '{print $NF}'
+    # cut -f2, awk '{print $NF}'
+    column = re.search(r"(?:-f ?|(?:^| )\{ *print \$)(NF|[1-9])(?: *;? *\}$|$| -)", words)
     pattern = compile_pattern("".join(command.operands[:1]))
     match command.name:
         case _ if len(command.stdin) != 1 or not is_known(text):
@@ -181,13 +196,13 @@ def _filter(shell: Shell, command: Command) -> Text | None:
             found = fields[-1:] if column[1] == "NF" else fields[int(column[1]) - 1 :][:1]
         case "rev":
             found = [text[::-1]]
-        case "tr" if re.match(r"-(?:dc|cd) ", words):
+        case "tr" if re.fullmatch(r"-(?:dc|cd) (?:\[?0-9\]?|\[:digit:\])", words):
             found = [re.sub(r"\D", "", text)]
         case "grep" if pattern and re.search(r"-\w*o", words):
             found = [match[0] for match in pattern.finditer(text[:MOST_WORDS]) if match[0]]
         case _:
             return None
-    return lines_at("\n".join(found), command.mark)
+    return lines_at("\n".join(found), with_gap(command.mark, first_gap(command.stdin)))
 
 
 def _expr(shell: Shell, command: Command) -> Text | None:

@@ -1,0 +1,49 @@
+"""Find a draft by the path that it had in sengu 0.4.0.
+
+That release saved ``my-design.yaml`` beside the configuration files, and scripts may still use this
+path. Drafts now go to the current or a temporary directory, and name the directory of their files.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path
+from typing import Final
+
+DRAFT_NAME: Final = "my-design"
+TEMPORARY_PREFIX: Final = "sengu-"
+
+_NAME: Final = re.compile(rf"{DRAFT_NAME}(?:-(\d{{1,6}}))?\.yaml")
+_NOTE: Final = "# Directory of the configuration files: "
+
+
+def with_source_note(text: str, source: Path, destination: Path) -> str:
+    """Append the directory of the files, relative to that of the draft, as a comment."""
+    return f"{text}\n{_NOTE}{os.path.relpath(source.resolve(), destination.resolve())!r}\n"
+
+
+def find_moved_draft(word: str) -> Path | None:
+    """Return the draft made from the directory of a missing ``my-design.yaml``, if there is one."""
+    path = Path(word)
+    if not (name := _NAME.fullmatch(path.name)) or os.path.lexists(path):
+        return None
+    from tempfile import gettempdir
+
+    local = sorted(Path().glob(f"{DRAFT_NAME}*.yaml"), key=lambda file: (len(file.name), file.name))
+    drafts = [file for file in local if _is_made_from(file, path.parent)]
+    if not drafts and not name[1]:
+        temporary = Path(gettempdir()).glob(f"{TEMPORARY_PREFIX}*/{path.name}")
+        own = (file for file in temporary if _is_made_from(file, path.parent))
+        return max(own, key=os.path.getmtime, default=None)
+    # Further drafts of one directory were numbered from 2.
+    return next(iter(drafts[int(name[1] or 1) - 1 :]), None)
+
+
+def _is_made_from(draft: Path, source: Path) -> bool:
+    try:
+        is_own = not hasattr(os, "getuid") or draft.stat().st_uid == os.getuid()
+        note = with_source_note("", source, draft.parent)
+        return is_own and draft.is_file() and note in draft.read_text("utf-8", "replace")
+    except OSError:
+        return False

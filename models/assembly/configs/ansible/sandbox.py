@@ -1,0 +1,145 @@
+"""Jinja's sandbox, with limits on time and memory.
+
+The sandbox prevents access to Python's internals, but not ``'x' * 10**10`` or nested loops. Here
+every iteration and call costs a step, and every value that an expression builds is measured.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator
+from functools import wraps
+from typing import Any, Final
+
+from jinja2 import nodes
+from jinja2.runtime import Context
+from jinja2.sandbox import SandboxedEnvironment
+from jinja2.visitor import NodeTransformer
+
+from sengu.models.base.files.formats.mappings import expanded_size
+
+MAX_SIZE: Final = 1_000_000
+"""The limit of one value, in characters and items."""
+
+_MAX_STEPS: Final = 3_000_000
+"""The limit for all templates of a repository; it takes about a second."""
+
+_SIZED_BY_NUMBER: Final = {
+    *("center", "ljust", "rjust", "zfill", "expandtabs", "to_bytes", "indent", "batch", "slice"),
+    *("round", "tojson"),
+}
+_SIZED_BY_PRODUCT: Final = {"replace", "regex_replace", "join", "translate", "indent", "wordwrap"}
+_PATTERNS: Final = {"match", "search", "regex", "regex_search", "regex_replace"}
+_WIDE_FIELD: Final = re.compile(r"[%:][^\s%{}\d]{0,3}(?:\d*\.)?(?:\d{6}|[*{])")
+_NESTED_REPEAT: Final = re.compile(r"[*+]\)[*+{]")
+
+
+class LimitExceeded(Exception):
+    """A template needs too many steps, or builds a value that is too large."""
+
+
+class Budget:
+    """The steps that templates may still take."""
+
+    def __init__(self) -> None:
+        self._steps = 0
+
+    def spend(self, steps: int) -> None:
+        """Count steps; raise LimitExceeded if there are too many."""
+        self._steps += steps
+        if self._steps > _MAX_STEPS:
+            raise LimitExceeded
+
+    def measure(self, value: Any) -> Any:
+        """Return a value; raise LimitExceeded if it is too large."""
+        size = expanded_size(value, MAX_SIZE)
+        self.spend(size // 20)
+        if size > MAX_SIZE or (isinstance(value, int) and value.bit_length() > 1024):
+            raise LimitExceeded
+        return value
+
+    def iterate(self, items: Iterable[Any]) -> Iterator[Any]:
+        """Yield the items of a loop."""
+        for item in items:
+            self.spend(3)
+            yield item
+
+    def check_call(self, name: str, arguments: Iterable[Any]) -> None:
+        """Raise LimitExceeded before a filter or method allocates too much."""
+        self.spend(10)
+        values = [*arguments]
+        sizes = sorted(
+            len(value) for value in values if isinstance(value, str | list | tuple | dict)
+        )
+        numbers = [abs(value) for value in values if isinstance(value, int)]
+        texts = [value for value in values if isinstance(value, str)]
+        if (
+            (name in _SIZED_BY_NUMBER and max(numbers, default=0) > 1000)
+            or (
+                name in _SIZED_BY_PRODUCT
+                and len(sizes) > 1
+                and sizes[-1] * sizes[-2] > 50 * MAX_SIZE
+            )
+            or (name.startswith("format") and any(map(_WIDE_FIELD.search, texts[:1])))
+        ):
+            raise LimitExceeded
+        if name in _PATTERNS and any(map(_NESTED_REPEAT.search, texts[1:2])):
+            raise ValueError("a pattern that may backtrack without end")
+
+    def bounded(self, name: str, function: Callable[..., Any]) -> Callable[..., Any]:
+        """Wrap a filter or test, so that its arguments and its result are checked."""
+
+        @wraps(function)
+        def call(*arguments: Any, **named: Any) -> Any:
+            self.check_call(name, (*arguments, *named.values()))
+            return self.measure(function(*arguments, **named))
+
+        return call
+
+
+class BoundedEnvironment(SandboxedEnvironment):
+    """A sandbox whose operators and calls draw on a budget."""
+
+    intercepted_binops = frozenset(("+", "*", "**", "%"))
+    budget: Budget
+
+    def call_binop(self, context: Context, operator: str, left: Any, right: Any) -> Any:
+        if operator == "*":
+            for items, count in ((left, right), (right, left)):
+                if (
+                    isinstance(items, str | bytes | list | tuple)
+                    and isinstance(count, int)
+                    and len(items) * count > MAX_SIZE
+                ):
+                    raise LimitExceeded
+        if operator == "**" and isinstance(right, int) and right > 1024:
+            raise LimitExceeded
+        if operator == "%" and isinstance(left, str):
+            self.budget.check_call("format", (left,))
+        return self.budget.measure(super().call_binop(context, operator, left, right))
+
+    def call(self, context: Context, function: Any, /, *arguments: Any, **named: Any) -> Any:
+        # The sandbox wraps str.format, and a placeholder answers to any attribute.
+        owner = getattr(getattr(function, "__wrapped__", function), "__self__", None)
+        name = str(getattr(function, "__name__", ""))
+        self.budget.check_call(name, (owner, *arguments, *named.values()))
+        result = super().call(context, function, *arguments, **named)
+        self.budget.measure(owner if name in ("extend", "append", "update") else result)
+        return result
+
+
+class Instrumenter(NodeTransformer):
+    """Route loops through the filter ``_iterate``, and new containers through ``_measure``."""
+
+    def generic_visit(self, node: nodes.Node, *arguments: Any, **named: Any) -> nodes.Node:
+        node = super().generic_visit(node, *arguments, **named)
+        if isinstance(node, nodes.For):
+            node.iter = _through("_iterate", node.iter)
+        is_built = isinstance(node, nodes.Concat | nodes.List | nodes.Dict)
+        if is_built or (isinstance(node, nodes.Tuple) and node.ctx == "load"):
+            return _through("_measure", node)
+        return node
+
+
+def _through(name: str, node: nodes.Node) -> nodes.Filter:
+    return nodes.Filter(node, name, [], [], None, None, lineno=node.lineno)

@@ -1,0 +1,96 @@
+"""Compose's rules for merging files, which also apply to ``extends``.
+
+Source: the Compose Specification, "Merge and override".
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from typing import Final
+
+from sengu.models.base.files.directives import Directive
+
+_MARKERS: Final = ("!reset", "!override")
+_EMPTY: Final = ("null", "[]", *_MARKERS)
+_REPLACED: Final = ("command", "entrypoint")
+_VARIABLES: Final = ("environment", "args")
+_MOUNTS: Final = ("volumes", "configs", "secrets")
+_LISTS: Final = ("env_file", "links", "aliases", "profiles", *_MOUNTS)
+"""The sequences that sengu reads. A later file appends to them."""
+
+
+def normalise_service(service: Directive) -> Directive:
+    """Rewrite the short forms of a service, so that equal settings have equal shapes."""
+    return replace(service, inside=tuple(_normalised(line) for line in service.inside))
+
+
+def _normalised(line: Directive) -> Directive:
+    key = line.words[0]
+    if line.value and line.value not in _EMPTY:
+        if key in _VARIABLES:
+            name, equals, value = line.value.partition("=")
+            return Directive(
+                (key,), line.mark, (Directive((name, value if equals else "null"), line.mark),)
+            )
+        if key == "build":
+            return Directive((key,), line.mark, (Directive(("context", line.value), line.mark),))
+    return normalise_service(line) if key == "build" else line
+
+
+def merge(base: Directive, override: Directive, *, is_service: bool = False) -> Directive:
+    """Return a mapping with a later one merged into it."""
+    inside = [*base.inside]
+    for key in dict.fromkeys(line.words[0] for line in override.inside):
+        old, new = [*base.each(key)], [*override.each(key)]
+        if new[0].value in _MARKERS:
+            old, new = [], new[1:] if new[0].value == "!override" else []
+        elif key in _REPLACED and new[0].value != "null":
+            old = []
+        elif key in _LISTS and (is_service or key == "aliases"):
+            targets = {*map(_mount_target, new)} if key in _MOUNTS else set()
+            old = [line for line in old if _mount_target(line) not in targets]
+        elif len(old) == len(new) == 1 and old[0].inside and new[0].inside:
+            old, new = [], [merge(old[0], new[0], is_service=base.words == ("services",))]
+        elif not any(line.inside for line in (*old, *new)):
+            old = []
+        # A mapping keeps the position of its key: the order of services names the first primary.
+        keys = [line.words[0] for line in inside]
+        first = keys.index(key) if key in keys else len(keys)
+        rest = (line for line in inside[first:] if line.words[0] != key)
+        inside = [*inside[:first], *old, *new, *rest]
+    return replace(base, inside=tuple(inside))
+
+
+def _mount_target(mount: Directive) -> str:
+    short = mount.value.split(":")[:2][-1]
+    return mount.text("target") or mount.text("source") or short
+
+
+def join_variables(service: Directive) -> Directive:
+    """Combine the items of ``environment`` and of the build's ``args`` into one mapping each."""
+    inside = [join_variables(line) if line.words == ("build",) else line for line in service.inside]
+    for key in _VARIABLES:
+        if items := [line for line in inside if line.words == (key,)]:
+            variables = tuple(variable for item in items for variable in item.inside)
+            inside = [line for line in inside if line.words != (key,)]
+            inside.append(replace(items[0], inside=variables))
+    return replace(service, inside=tuple(inside))
+
+
+def resolve(section: Directive, variables: Mapping[str, Directive]) -> Directive:
+    """Remove nulls and merge markers. A variable without a value takes that of ``variables``."""
+
+    def children() -> Iterator[Directive]:
+        is_reset = {line.words[0] for line in section.inside if line.value == "!reset"}
+        for line in (line for line in section.inside if line.words[0] not in is_reset):
+            if line.value not in _EMPTY:
+                yield resolve(line, variables)
+            elif (
+                section.words[:1] and section.words[0] in _VARIABLES and line.words[0] in variables
+            ):
+                yield variables[line.words[0]]
+            elif line.words == ("entrypoint", "[]"):  # it disables that of the image
+                yield Directive(("entrypoint",), line.mark)
+
+    return replace(section, inside=tuple(children()))

@@ -1,0 +1,77 @@
+"""Compose's variable interpolation, and the env files that supply the variables.
+
+Source: the Compose Specification, "Interpolation" and "Env_file format".
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Final
+
+from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark
+
+_REFERENCE: Final = re.compile(
+    r"\$(?:\$|(?P<bare>[A-Za-z_]\w*)|\{(?P<name>\w+)(?P<sign>:?[-+?]|(?=\})))"
+)
+_ASSIGNMENT: Final = re.compile(
+    r"""^[ \t]*(?:export )?[ \t]*([\w.-]+)[ \t]*[=:][ \t]*(?:'([^']*)'|"((?:\\.|[^"\\])*)"|(.*))""",
+    re.MULTILINE,
+)
+_MAX_DEPTH: Final = 20
+_MAX_LENGTH: Final = 100_000
+
+
+def interpolate(text: str, values: Mapping[str, str], depth: int = 0) -> str:
+    """Substitute the variables in a text. An unset one without a default stays a placeholder."""
+    result, position = "", 0
+    while (match := _REFERENCE.search(text, position)) and len(result) < _MAX_LENGTH:
+        end = _closing_brace(text, match.end()) if match["name"] else match.end()
+        if end is None or depth > _MAX_DEPTH:
+            break
+        value, sign = values.get(match["bare"] or match["name"] or ""), match["sign"] or ""
+        is_set = bool(value) if sign.startswith(":") else value is not None
+        if match[0] == "$$":
+            value = "$"
+        elif sign.endswith("+" if is_set else "-"):
+            value = interpolate(text[match.end() : end - 1], values, depth + 1)
+        elif sign.endswith("+"):
+            value = ""
+        elif value is None:
+            value = f"${{{match['name']}}}" if sign else text[match.start() : end]
+        result += text[position : match.start()] + value
+        position = end
+    return result + text[position:]
+
+
+def _closing_brace(text: str, start: int) -> int | None:
+    """Return the position after the brace that closes a reference; None if there is none."""
+    depth = 1
+    for brace in re.compile("[{}]").finditer(text, start):
+        depth += 1 if brace[0] == "{" else -1
+        if depth == 0:
+            return brace.end()
+    return None
+
+
+def interpolated(line: Directive, values: Mapping[str, str]) -> Directive:
+    """Return a directive with the variables in it and in its children substituted."""
+    words = tuple(interpolate(word, values) if "$" in word else word for word in line.words)
+    return Directive(words, line.mark, tuple(interpolated(child, values) for child in line.inside))
+
+
+def read_env_file(file: Path, values: Mapping[str, str] | None = None) -> dict[str, Directive]:
+    """Return the variables of an env file; values may refer to ``values`` and to earlier lines."""
+    text, known = text_or_nothing(file), dict(values or {})
+    variables, line, position = {}, 1, 0
+    for match in _ASSIGNMENT.finditer(text):
+        name, literal, quoted, plain = match.groups()
+        value = plain.partition(" #")[0].strip() if plain else (quoted or "").replace('\\"', '"')
+        known[name] = interpolate(value, known) if literal is None else literal
+        line, position = line + text.count("\n", position, match.start()), match.start()
+        variables[name] = Directive((name, known[name]), Mark(os.path.normpath(file), line, 1))
+    return variables

@@ -1,0 +1,141 @@
+"""The files of a Helm chart: its values, its dependencies, and the gaps in both.
+
+Source: Helm's "Charts" (``Chart.yaml``, dependencies) and "Values Files".
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from dataclasses import replace
+from fnmatch import fnmatch
+from pathlib import Path
+from shlex import join
+from typing import Any, Final
+
+from sengu.models.assembly.configs.kubernetes.helm_functions import load_values, merged
+from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.gaps import Gap, report_gap, unevaluated
+
+VALUES: Final = "values.yaml"
+
+PROGRAM_NAMES: Final = re.compile(
+    "redis|valkey|sentinel|mysql|maria|galera|percona|patroni|spilo|etcd|proxy|orchestrator"
+    "|maxscale|pgbouncer|pgpool|StatefulSet",
+    re.IGNORECASE,
+)
+"""Words by which a manifest may belong to a data store."""
+
+_PRODUCTION: Final = re.compile(r"(?<![a-z])(?<!pre-)(?<!non-)prod(?:uction)?(?![a-z])")
+_KNOWN_REPOSITORIES: Final = re.compile("bitnami|dandydeveloper|cloudnative-pg")
+_PLAIN_DEPENDENCY: Final = {"name", "version", "repository"}
+
+
+def chart_of(template: str) -> Path | None:
+    """Return the directory of the chart that has this template; None if it is in no chart."""
+    parents = Path(template).absolute().parents
+    templates = next((parent for parent in parents if parent.name == "templates"), None)
+    if templates is None or not any(
+        os.path.isfile(templates.with_name(name)) for name in (VALUES, "Chart.yaml")
+    ):
+        return None
+    return templates.parent if os.path.isabs(template) else Path(os.path.relpath(templates.parent))
+
+
+def production_values(directory: Path) -> Path | None:
+    """Return a chart's values file for production, which is applied over its defaults."""
+    return next((file for file in _variants(directory) if _PRODUCTION.search(file.name)), None)
+
+
+def _variants(directory: Path) -> list[Path]:
+    return sorted(directory.glob("*values?*.yaml"))
+
+
+def _load(file: Path) -> dict[str, Any]:
+    return load_values(text_or_nothing(file), str(file))
+
+
+class ChartFiles:
+    """The metadata and values of a chart; a subchart also gets values from its parent.
+
+    Attributes:
+        metadata: the content of ``Chart.yaml``.
+        remedy: the command that renders the outermost chart.
+    """
+
+    def __init__(self, directory: Path) -> None:
+        self.directory, self.metadata = directory, _load(directory / "Chart.yaml")
+        self.name = str(self.metadata.get("name") or directory.name)
+        is_subchart = directory.absolute().parent.name == "charts"
+        above = Path(os.path.normpath(directory / "../.."))
+        has_parent = is_subchart and any(
+            map(os.path.isfile, (above / VALUES, above / "Chart.yaml"))
+        )
+        self.parent = ChartFiles(above) if has_parent else None
+        self.top: Path = self.parent.top if self.parent else directory
+        production = production_values(self.top)
+        options = ("-f", str(production)) if production else ()
+        self.remedy = f"helm template {join((str(self.top), *options))} | sengu check -"
+        inherited = self.parent.values if self.parent else {}
+        self.values: dict[str, Any] = merged(
+            {"global": inherited.get("global") or {}},
+            inherited.get(self.name) or {},
+            self._overrides(),
+            _load(directory / VALUES),
+        )
+        self._report_dependencies()
+
+    def skip(self, subject: str, mark: Mark, affects: str = "") -> None:
+        """Report a construct that is not evaluated; ``affects`` is by default its own file."""
+        gap = unevaluated(subject, mark, self.remedy)
+        report_gap(replace(gap, scope=(str(self.top),), affects=(affects or mark.source,)))
+
+    def report_if_ignored(self, template: str) -> None:
+        """Report a template that a pattern of ``.helmignore`` may exclude."""
+        file, inner = self.directory / ".helmignore", os.path.relpath(template, self.directory)
+        for number, line in enumerate(text_or_nothing(file).split("\n"), 1):
+            pattern = line.strip().strip("/")
+            if pattern and any(fnmatch(name, pattern) for name in (inner, *Path(inner).parts)):
+                self.skip(".helmignore", Mark(str(file), number, 1), template)
+
+    def _overrides(self) -> dict[str, Any]:
+        """Return the values for production, or else those on which all environments agree."""
+        files, overrides = _variants(self.directory), {}
+        if production := production_values(self.directory):
+            overrides, guess = _load(production), f"that {production.name} is applied"
+        elif len(files) > 1:
+            first, *others = map(_load, files)
+            agreed = (key for key in first if all(other.get(key) == first[key] for other in others))
+            overrides = {key: first[key] for key in agreed}
+            guess = (
+                f"that the values shared by {', '.join(file.name for file in files)} are applied"
+            )
+        elif files:
+            guess = f"that {files[0].name} is not applied"
+        else:
+            return {}
+        is_minor = bool(production) or not overrides
+        scope = (str(self.top),)
+        report_gap(Gap(guess, f"chart {self.name}", self.remedy, scope, is_minor=is_minor))
+        return overrides
+
+    def _report_dependencies(self) -> None:
+        """Report conditions, aliases and imports of subcharts, and subcharts that are packed."""
+        legacy = _load(self.directory / "requirements.yaml")
+        declared = self.metadata.get("dependencies") or legacy.get("dependencies")
+        mark = Mark(str(self.directory / "Chart.yaml"), 1, 1)
+        for dependency in declared if isinstance(declared, list) else ():
+            if not isinstance(dependency, dict):
+                continue
+            name = str(dependency.get("name"))
+            directory = self.directory / "charts" / name
+            if os.path.isdir(directory):
+                for key in sorted(map(str, dependency.keys() - _PLAIN_DEPENDENCY)):
+                    self.skip(f"{key} of the dependency {name}", mark, str(directory))
+            elif PROGRAM_NAMES.search(name) and not _KNOWN_REPOSITORIES.search(str(dependency)):
+                self.skip(f"the dependency {name}, which is not unpacked", mark)
+        names = str(declared)
+        for archive in sorted(self.directory.glob("charts/*.tgz")):
+            if PROGRAM_NAMES.search(archive.name) and archive.name.rpartition("-")[0] not in names:
+                self.skip("a packed chart", Mark(str(archive), 1, 1))

@@ -1,0 +1,71 @@
+"""The subset of Kustomize that sengu evaluates. Everything else is reported as a gap.
+
+Source: "The Kustomization File" in the reference of Kustomize.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from shlex import quote
+from typing import Final
+
+from sengu.models.assembly.configs.kubernetes.helm_chart import PROGRAM_NAMES
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.errors import Mark
+from sengu.models.base.files.gaps import report_gap, unevaluated
+
+MERGED_BY_NAME: Final = ("containers", "initContainers", "env", "volumes", "imagePullSecrets")
+"""The lists of a pod whose merge key is ``name``."""
+
+_KEYS: Final = re.compile(
+    # Evaluated.
+    r"resources|bases|components|patches|patchesStrategicMerge|patchesJson6902|replicas"
+    # Harmless.
+    r"|apiVersion|kind|metadata|namespace|commonAnnotations|commonLabels|labels|generatorOptions"
+    r"|sortOptions|buildMetadata"
+)
+_CREDENTIAL: Final = re.compile(r"(?i)[\w.-]*(?:pass|secret|token|key|user|auth)[\w.-]*=")
+_OPERATIONS: Final = ("add", "replace", "remove", "test")
+
+
+def skip(subject: str, mark: Mark, overlay: str, files: tuple[str, ...]) -> None:
+    """Report a construct of an overlay that may change any setting in these files."""
+    remedy = f"kubectl kustomize {quote(str(Path(overlay).parent))} | sengu check -"
+    scope = () if PROGRAM_NAMES.search(subject) else files
+    report_gap(replace(unevaluated(subject, mark, remedy), scope=scope, affects=files))
+
+
+def unknown_keys(kustomization: Directive) -> Iterator[tuple[str, Mark]]:
+    """Yield the keys of a kustomization that may change a workload or its configuration."""
+    for line in kustomization.inside:
+        key = line.words[0]
+        if key == "images":
+            is_harmless = not PROGRAM_NAMES.search(f"{line.text('name')} {line.text('newName')}")
+        elif key == "secretGenerator":
+            has_files = any(map(line.last, ("files", "envs", "env")))
+            is_harmless = not has_files and all(map(_CREDENTIAL.match, line.values("literals")))
+        else:
+            is_harmless = _KEYS.fullmatch(key) is not None
+        if not is_harmless:
+            yield key, line.mark
+
+
+def unknown_in_patch(entry: Directive, body: Directive) -> Iterator[tuple[str, Mark]]:
+    """Yield the selectors, directives and operations of a patch that are not implemented."""
+    for line in entry.inside:
+        if line.words[0] not in ("path", "patch", "target"):
+            yield f"{line.words[0]} of a patch", line.mark
+    for line in entry.inside_of("target"):
+        is_literal = line.words[0] in ("kind", "name") and re.fullmatch(r"[\w-]+|\.\*", line.value)
+        if not (is_literal or line.words[0] in ("group", "version")):
+            yield f"the selector {line.words[0]}", line.mark
+    for operation in body.each("ops"):
+        path = operation.text("path")
+        if operation.text("op") not in _OPERATIONS or ("~" in path and "/metadata/" not in path):
+            yield f"the operation {operation.text('op')} {path}", operation.mark
+    for line in body.everywhere():
+        if line.words and (line.words[0].startswith("$") or line.value == "[]"):
+            yield f"{line.words[0]}: {line.value}", line.mark
