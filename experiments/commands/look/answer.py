@@ -58,7 +58,7 @@ def report_on(
     configs = read.configs
     require_use(configs, sites, versions, clients, places)
     if out is not None and not configs:
-        raise ArgumentError("out", "is for configuration files, and this is a design")
+        raise ArgumentError("out", "applies to configuration files, not to a design")
     designs = {word: _check_design(word, everything=everything) for word in read.designs}
     if configs:
         deployment = read.deployment(sites, versions, clients, places)

@@ -26,7 +26,8 @@ from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 
 _SKIPPED_FILE: Final = re.compile(
-    r"(?:.*: not read|left out): (?P<file>\S+)(?:, which is (?P<missing>not here)| \((?P<other>another deployment) .*)"
+    r"(?:.*: not read|left out): (?P<file>\S+)"
+    r"(?:, which is (?P<missing>not here)| \((?P<other>another deployment) .*)"
 )
 """A note on a missing include or mount, or on a file of a second deployment."""
 

@@ -7,6 +7,7 @@ nor known to be harmless is reported.
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from sengu.models.assembly.configs.host_assignment import require_known_programs
@@ -78,10 +79,8 @@ class Draft(Inventory):
 
     def report_placeholder(self, line: Directive, name: str) -> None:
         """Record that an option of the design has a placeholder as its value."""
-        if any(
-            config.pod_set and config.pod_set.mark == line.mark
-            for config in self.deployment.configs
-        ):
+        pod_sets = (config.pod_set for config in self.deployment.configs if config.pod_set)
+        if any(replace(pods.mark, column=line.mark.column) == line.mark for pods in pod_sets):
             return  # sengu wrote this line itself, for a value that an operator chooses
         remedy = "pass the file as it is on the server"
         self.gaps.append(

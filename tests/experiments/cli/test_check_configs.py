@@ -130,7 +130,7 @@ def test_a_value_that_is_not_understood_is_told(capsys: pytest.CaptureFixture[st
     }.items():
         Path("patroni.yml").write_text(f"scope: a\nloop_wait: 5\nttl: {value}\n")
         _, out, err = checked(capsys, "patroni.yml")
-        assert "ttl" not in out
+        assert out.startswith("inconclusive: sengu had to guess the value of ttl")
         assert (err.count("patroni.yml:3:"), err.startswith(f"sengu: {told}")) == (1, True)
 
 
@@ -186,7 +186,7 @@ def test_a_folder_is_no_file(capsys: pytest.CaptureFixture[str]) -> None:
     """People would be told that there is no design of that name."""
     Path("redis").mkdir()
     code, _, err = checked(capsys, "redis/")
-    assert (code, err) == (2, "redis/: there is no file in this folder\n")
+    assert (code, err) == (2, "redis/: this directory has no readable file\n")
 
 
 def test_folders_stand_for_their_files_and_sites(capsys: pytest.CaptureFixture[str]) -> None:
