@@ -1,104 +1,138 @@
-"""The Consul agent on a host: which server it calls, its checks, and what a restart costs.
+"""The Consul agent of a host: server selection, checks, restarts and leaving.
 
-Source: ``consul/client.go`` (``RPC``) for the choice of a server; ``command/agent/agent.go`` and
-``handleReload`` in ``command/agent/command.go`` for restart and reload. On a server's host agent
-and server are one process, so both stop together.
+Source for server selection: ``RPC`` in ``consul/client.go``; in ``new`` also ``nodeFail`` in
+``agent/consul/client_serf.go`` and ``agent/router/manager.go``. Source for restart and reload:
+``command/agent/agent.go`` and ``handleReload`` in ``command/agent/command.go``. On a server's host,
+agent and server are one process.
 
-A server that was killed is replaced at once, a silent one late. 2015: 30 s after the last success,
-here U(0, 30 s), as an agent with little to do has called less often than that. ``new``: when the
-keepalive ends the connection (``rpc_connection.py``).
+A client replaces a killed server at once. It replaces a silent server
+
+* in 2015, 30 s after the last successful call. That is drawn as U(0, 30 s), because an idle agent
+  makes few calls;
+* in ``new``, when gossip declares the server failed, or else when the keepalive closes the
+  connection (``rpc_connection.py``). Calls in flight always wait for the keepalive.
+
+In ``new``, a client also moves to the next server after any failed call (``NotifyFailedServer``).
+That matters only without a leader, when it may land on a restarted server that cannot answer.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Final, Literal
 
 from sengu.models.base.hosts.process import Process
-from sengu.models.consul.anti_entropy import AntiEntropy, LeaderNews
+from sengu.models.consul.anti_entropy import RPC_HOLD_NS, AntiEntropy, LeaderNews
 from sengu.models.consul.checks import Check
+from sengu.models.consul.gossip import GOSSIP_INTERVAL_S, Gossip
 from sengu.models.consul.raft import Server
 from sengu.models.consul.rpc_connection import KEEPALIVE_NS, Link, RpcConnection, link_to
 from sengu.models.consul.spec import Era
+from sengu.sim.clock import NS_PER_S, from_seconds
+from sengu.sim.grid import Paired
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, computed, hidden, state
+from sengu.sim.ticker import Ticker
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 Reachability = Literal["none"] | Link
-ServerState = Literal["idle", "available"] | Reachability
+ServerState = Literal["idle", "available", "suspect", "held"] | Reachability
+
+# A client updates its network coordinate every 15 s + U(0, 15 s) (``sync_coordinate_interval_min``
+# in ``agent/config/default.go``). Without a leader, each update fails after the RPC hold.
+_COORDINATE_NS: Final = 15 * NS_PER_S
+# ``Serf.Leave`` broadcasts twice, for two gossip rounds each, and the leader acts on the first
+# round of the second broadcast. It then waits for ``LeavePropagateDelay``, in Consul 3 s.
+_LEAVE_NOTICED_NS: Final = from_seconds(2.5 * GOSSIP_INTERVAL_S)
+_LEAVE_DONE_NS: Final = from_seconds(3.5 * GOSSIP_INTERVAL_S + 3.0)
 
 
 class Agent(Entity):
-    """One agent.
+    """A Consul agent.
 
-    ``server`` is where its calls go: itself on a server's host, else one server chosen at random
-    and kept; None if none could be reached when it last looked.
+    Attributes:
+        server: The server that receives its calls. A server calls itself. A client keeps a random
+            one, or has None if it could reach none.
+        forwarding: Each server's connection to the leader, by host; empty in 2015.
+        leaving: Whether it has begun to leave the cluster.
     """
 
     process: Final[Process]
     network: Final[Network]
+    gossip: Final[Gossip]
     era: Final[Era]
     servers: Final[tuple[Server, ...]]
     own_server: Final[Server | None]
+    forwarding: Final[Mapping[str, RpcConnection]]
     anti_entropy: Final[AntiEntropy]
     connection: Final[RpcConnection]
-    giving_up: Final[Timer]
+    switch_timer: Final[Timer]
+    leave_timer: Final[Timer]
     server: Server | None = state(None)
+    leaving: bool = state(False)
     checks: tuple[Check, ...] = hidden(())
-    leave_listeners: tuple[Callable[[], object], ...] = hidden(())
 
     def __init__(
         self,
         process: Process,
-        network: Network,
-        era: Era,
+        gossip: Gossip,
         servers: tuple[Server, ...],
+        forwarding: Mapping[str, RpcConnection],
         *,
-        members: int,
         leader_news: Callable[[], LeaderNews | None],
     ) -> None:
         kernel = process.kernel
         super().__init__(kernel, f"consul/{process.host.name}")
         self.process = process
-        self.network = network
-        self.era = era
+        self.network = gossip.network
+        self.gossip = gossip
+        self.era = gossip.spec.simulated_era
         self.servers = servers
-        own = [server for server in servers if server.process is process]
-        self.own_server = own[0] if own else None
+        self.forwarding = forwarding
+        self.own_server = next((server for server in servers if server.process is process), None)
         self.server = self.own_server or self._pick(servers)
-        self.giving_up = Timer(kernel, f"{self.path}/give-up")
+        self.switch_timer = Timer(kernel, f"{self.path}/give-up")
+        self.leave_timer = Timer(kernel, f"{self.path}/leave")
 
-        def server_called() -> Server | None:
+        def remote_server() -> Server | None:
             return self.server if self.own_server is None else None
 
         self.connection = RpcConnection(
-            f"{self.path}/hang", process, network, era, server_called, self._gave_up
+            f"{self.path}/hang", process, self.network, self.era, remote_server, self._on_closed
         )
 
-        def news_that_arrive() -> LeaderNews | None:
+        def received_news() -> LeaderNews | None:
             news = leader_news()
             return news if news is not None and self.reaches(news.leader) else None
 
         self.anti_entropy = AntiEntropy(
             process,
-            era,
+            self.era,
             servers[0].catalogue,
-            members,
-            lambda: self.leader_in_reach,
-            news_that_arrive,
-            self.connection,
+            len(gossip.members),
+            lambda: None if self.leaving else self.leader_in_reach,
+            received_news,
+            self._hanging_connection,
         )
         process.program = self
         if self.own_server is None:
-            chosen: ServerState = "answered"
-            changed = self._server_state_changed
-            Watch(kernel, f"{self.path}/server", self._server_state, changed, initial=chosen)
+            self._watch_server()
 
-    # What is true now ------------------------------------------------------------------------
+    def _watch_server(self) -> None:
+        kernel, path = self.kernel, self.path
+        steady: tuple[ServerState, Server | None] = "answered", None
+        Watch(kernel, f"{path}/server", self._server_state, self._on_server_state, initial=steady)
+        if self.era == "new":
+            low_ns, draw = _COORDINATE_NS + RPC_HOLD_NS, kernel.stream(path, "coordinate")
+            high_ns = low_ns + _COORDINATE_NS
+            grid = Paired(draw.between(0, low_ns + high_ns), low_ns, high_ns, draw)
+            Ticker(kernel, f"{path}/coordinate", grid, self._should_rotate, self._rotate)
+
+    # Current state ---------------------------------------------------------------------------
 
     def reaches(self, server: Server) -> bool:
-        """Whether a call from here to that server is answered now."""
+        """Return whether ``server`` answers a call from this agent."""
         if server is self.own_server:
             return self.process.running
         return (
@@ -108,12 +142,12 @@ class Agent(Entity):
         )
 
     def is_refused_by(self, server: Server) -> bool:
-        """Whether a call to it fails at once: it was killed, or the path rejects packets."""
+        """Return whether a call fails at once: the server is dead, or the link rejects packets."""
         return link_to(server, self.network, self.process.host.name) == "refused"
 
     @computed
     def reachability(self) -> Reachability:
-        """The outcome of a call to its server now; "none": it has no server."""
+        """The outcome of a call to its server; "none" if it has no server."""
         server = self.server
         if server is None:
             return "none"
@@ -123,101 +157,186 @@ class Agent(Entity):
 
     @computed
     def leader_in_reach(self) -> Server | None:
-        """The leader that its calls reach now, through its server; None: they fail."""
+        """The leader that its calls reach through its server; None if they fail."""
         server = self.server
         if server is None or self.reachability != "answered":
             return None
         return server.leader_in_reach
 
-    # Which server ----------------------------------------------------------------------------
+    @property
+    def is_held(self) -> bool:
+        """Whether its server holds stale reads that another server could answer.
+
+        A restarted server answers none until it has heard from a leader (``new``).
+        """
+        server = self.server
+        if self.era == "2015" or self.own_server is not None or server is None:
+            return False
+        if server.heard_a_leader or self.reachability != "answered":
+            return False
+        return any(other.heard_a_leader for other in self.reachable_servers())
+
+    def _hanging_connection(self) -> RpcConnection | None:
+        """Return the connection on which a write would hang: its own, or its server's."""
+        if self.connection.new_calls_hang:
+            return self.connection
+        if self.server is None or self.reachability != "answered":
+            return None
+        forwarding = self.forwarding.get(self.server.host)
+        return forwarding if forwarding is not None and forwarding.new_calls_hang else None
+
+    # Server selection ------------------------------------------------------------------------
 
     def _pick(self, servers: tuple[Server, ...]) -> Server | None:
         return self.kernel.stream(self.path, "server").choice(servers) if servers else None
 
     def reachable_servers(self) -> tuple[Server, ...]:
-        """Return the servers that answer a call from here now."""
+        """Return the servers that answer a call from this agent."""
         return tuple(server for server in self.servers if self.reaches(server))
 
-    def _server_state(self) -> ServerState:
+    def _known_servers(self) -> tuple[Server, ...]:
+        """Return the reachable servers that are in its server list.
+
+        In ``new``, failed servers are missing from it until the member lists have merged.
+        """
+        if self.era == "2015":
+            return self.reachable_servers()
+        views, host = self.gossip.views, self.process.host.name
+        reachable = self.reachable_servers()
+        return tuple(server for server in reachable if views[server.host, host].status == "alive")
+
+    def _server_state(self) -> tuple[ServerState, Server | None]:
+        """Return the state of its server, and the server itself if a timer depends on it."""
+        server = self.server
         if not self.process.running:
-            return "idle"
-        if self.reachability == "none" and self.reachable_servers():
-            return "available"
-        return self.reachability
+            return "idle", None
+        if server is None:
+            return "available" if self._known_servers() else "none", None
+        if self.reachability == "silent" and self.era == "new":
+            answers_probes = self.gossip.can_probe(self.process.host.name, server)
+            return "silent" if answers_probes else "suspect", server
+        return ("held", server) if self.is_held else (self.reachability, None)
 
-    def _server_state_changed(self, state: ServerState) -> None:
-        self.giving_up.clear()
-        if state in ("refused", "available"):
+    def _on_server_state(self, change: tuple[ServerState, Server | None]) -> None:
+        (server_state, server), now = change, self.kernel.now
+        self.switch_timer.clear()
+        if server_state in ("refused", "available"):
             self._choose()
-        elif state == "silent" and self.era == "2015":
+        elif server_state == "silent" and self.era == "2015":
             wait_ns = self.kernel.stream(self.path, "keepalive").between(0, KEEPALIVE_NS)
-            self.giving_up.set(self.kernel.now + wait_ns, self._choose)
+            self.switch_timer.set(now + wait_ns, self._choose)
+        elif server_state == "suspect" and server is not None:
+            wait_ns = self.gossip.detection_ns(self.process.host.name, server.process, server)
+            self.switch_timer.set(now + wait_ns, self._choose)
+        elif server_state == "held":
+            self.switch_timer.set(now + RPC_HOLD_NS, self._rotate)
 
-    def _gave_up(self) -> None:
+    def _on_closed(self) -> None:
         if self.reachability == "silent":
             self._choose()
 
     def _choose(self) -> None:
-        self.giving_up.clear()
-        self.server = self._pick(self.reachable_servers())
+        self.switch_timer.clear()
+        self.server = self._pick(self._known_servers())
 
-    # The life of the process -----------------------------------------------------------------
+    def _should_rotate(self) -> bool:
+        """Return whether a failed coordinate update could lead to a server that cannot answer."""
+        server = self.server
+        if self.leader_in_reach is not None or server is None or self.reachability != "answered":
+            return False
+        others = self._known_servers()
+        return server.heard_a_leader and not all(other.heard_a_leader for other in others)
+
+    def _rotate(self) -> None:
+        """Move to the next server in the list (``cycleServer``)."""
+        servers = self._known_servers()
+        if self.server in servers:
+            self.server = servers[(servers.index(self.server) + 1) % len(servers)]
+        else:
+            self._choose()
+
+    # Process lifecycle -----------------------------------------------------------------------
 
     def started(self) -> None:
-        """Start with the statuses of the definitions, and send them at once (``AddCheck``).
+        """Register the checks with their initial status, and sync at once (``AddCheck``).
 
-        So a healthy instance vanishes from DNS until its check has run, unless its definition says
+        A healthy instance therefore leaves DNS until its check has run, unless its definition has
         ``status: passing``.
         """
         if self.own_server is not None:
             self.own_server.started()
         else:
-            self._choose()
+            self.server = self._pick(self.reachable_servers())
         for check in self.checks:
             check.register()
         self.anti_entropy.started()
 
     def stopped(self) -> None:
-        """Die without leaving the cluster."""
+        """Stop without leaving the cluster."""
         if self.own_server is not None:
             self.own_server.stopped()
         for check in self.checks:
             check.stop()
         self.anti_entropy.stopped()
-        self.giving_up.clear()
+        self.switch_timer.clear()
+        self.leave_timer.clear()
+        self.leaving = False
 
     def resumed(self, paused_ns: int) -> None:
-        """Go on after the process stood still."""
+        """Continue after the process was paused."""
         if self.own_server is not None:
             self.own_server.resumed(paused_ns)
         for check in self.checks:
             check.resumed(paused_ns)
 
     def reload(self) -> None:
-        """SIGHUP: statuses stay, every check gets a new random phase. No effect if not running."""
+        """Handle SIGHUP: keep the statuses, and give each check a new random phase."""
         if self.process.running:
             self.process.record("reload")
             for check in self.checks:
                 check.redraw()
 
     def terminate(self) -> None:
-        """SIGTERM: a client says goodbye since 0.7, a server does not (``leave_on_terminate``)."""
+        """Handle SIGTERM. Since 0.7 a client leaves; a server does not (``leave_on_terminate``)."""
         if self.era == "new" and self.own_server is None:
             self.leave()
         else:
             self.process.stop()
 
     def leave(self) -> None:
-        """Leave the cluster and stop: the node is deregistered at once."""
-        if self.process.running:
+        """Leave the cluster, which deregisters the node, and stop.
+
+        A client of ``new`` keeps answering for a few seconds, so local programs see it go.
+        """
+        if not self.process.running:
+            self.process.stop()
+        elif self.era == "2015" or self.own_server is not None:
             self.process.record("leave")
             if self.own_server is not None:
                 self.own_server.leave()
-            for listener in self.leave_listeners:
-                listener()
-        self.process.stop()
+            self._announce_leave()
+            self.process.stop()
+        elif not self.leaving:
+            self.process.record("leave")
+            self.leaving, self.process.enabled = True, False
+            self.leave_timer.set(self.kernel.now + _LEAVE_NOTICED_NS, self._on_leave_noticed)
+
+    def _announce_leave(self) -> None:
+        for view in self.gossip.views_of(self.process.host.name):
+            view.leave()
+
+    def _on_leave_noticed(self) -> None:
+        self._announce_leave()
+        remaining_ns = _LEAVE_DONE_NS - _LEAVE_NOTICED_NS
+        self.leave_timer.set(self.kernel.now + remaining_ns, self._finish_leave)
+
+    def _finish_leave(self) -> None:
+        self.process.finished()
+        if self.process.alive:
+            for view in self.gossip.views_of(self.process.host.name):
+                view.join()
 
     def add_check(self, check: Check) -> None:
-        """Add a check (while the world is built)."""
+        """Add a check while the world is built."""
         self.checks = (*self.checks, check)
         self.anti_entropy.checks = self.checks

@@ -8,8 +8,9 @@ which comes 60 s + U(0, 60 s) after the last one, or for news of a leader.
 After a full sync that has failed, nothing at all is sent until the next full sync works. It is
 tried after 15 s + U(0, 15 s), or U(0, 3 s) after news of a leader.
 
-A call to a server that has fallen silent hangs (``rpc_connection.py``). In 2015 that may take a
-quarter of an hour, and the agent sends nothing else meanwhile, because one loop does it all.
+A call to a silent server hangs (``rpc_connection.py``): for up to 40 s, or in 2015 for a quarter of
+an hour. A single loop makes all calls, so later updates queue behind it. If the call fails in
+``new``, a single change is not sent again, and a full sync is retried as above.
 
 News of a leader is the event ``consul:new-leader``. Every election sends it, also one that the last
 leader has won again (``leaderLoop`` in ``consul/leader.go``). To a client the return of the servers
@@ -24,7 +25,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable
-from typing import Final, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.consul.catalogue import Catalogue
@@ -60,6 +61,17 @@ def scale_factor(members: int) -> int:
     return math.ceil(math.log2(members / _UNSCALED_MEMBERS)) + 1
 
 
+SyncKind = Literal["changes", "full"]
+
+
+class BlockedCall(NamedTuple):
+    """A sync that waits for a silent server; ``hang`` numbers the hang of its connection."""
+
+    kind: SyncKind
+    connection: RpcConnection
+    hang: int
+
+
 class LeaderNews(NamedTuple):
     """An agent's knowledge of the leader, from gossip; a new term or return is news."""
 
@@ -72,8 +84,9 @@ class AntiEntropy(Entity):
     """Keeps the catalogue in line with the checks of one agent.
 
     ``reach`` returns the leader that the agent's calls reach now. ``failing``: the last full sync
-    failed. ``held``: a change is being sent again and again (``new``). ``hanging``: a call to a
-    silent server has not ended yet (2015). ``unused_news``: news of a leader came while nothing had
+    failed. ``held``: a change is being sent again and again (``new``). ``blocked``: the call that
+    hangs. ``queued``: the sync that waits behind it.
+    ``unused_news``: news of a leader came while nothing had
     failed (2015); a cluster that has run for a while has left some.
     """
 
@@ -83,14 +96,15 @@ class AntiEntropy(Entity):
     full_sync_ns: Final[int]
     catalogue: Final[Catalogue]
     reach: Final[Callable[[], Server | None]]
-    connection: Final[RpcConnection]
+    hanging_connection: Final[Callable[[], RpcConnection | None]]
     full: Final[Ticker]
     retry: Final[Ticker]
     news_rank: Final[int]
     checks: tuple[Check, ...] = state(())
     failing: bool = state(False)
     held: bool = state(False)
-    hanging: bool = state(False)
+    blocked: BlockedCall | None = state(None)
+    queued: SyncKind | None = state(None)
     hold: Final[Timer]
     grids: int = hidden(0)
     last_news: LeaderNews | None = hidden(None)
@@ -104,7 +118,7 @@ class AntiEntropy(Entity):
         members: int,
         reach: Callable[[], Server | None],
         leader_news: Callable[[], LeaderNews | None],
-        connection: RpcConnection,
+        hanging_connection: Callable[[], RpcConnection | None],
     ) -> None:
         kernel = process.kernel
         super().__init__(kernel, f"consul/{process.host.name}/anti-entropy")
@@ -114,7 +128,7 @@ class AntiEntropy(Entity):
         self.full_sync_ns = FULL_SYNC_NS * (self.factor if era == "2015" else 1)
         self.catalogue = catalogue
         self.reach = reach
-        self.connection = connection
+        self.hanging_connection = hanging_connection
         self.hold = Timer(kernel, f"{self.path}/hold")
         self.news_rank = kernel.claim_rank(f"{self.path}/new-leader")
         self.full = Ticker(
@@ -175,27 +189,41 @@ class AntiEntropy(Entity):
 
         While a failed full sync waits for its retry, the change waits with it.
         """
-        if self.failing or self._hangs() or self.push():
+        if self.failing or self._block("changes") or self.push():
             return
         self.process.record("sync-failed")
         if self.era == "new":
             self._hold()
 
-    def _hangs(self) -> bool:
-        """Whether a call that is made now hangs, or has to wait for one that does (2015)."""
-        if self.era == "2015" and not self.hanging:
-            self.hanging = self.connection.new_calls_hang
-        return self.hanging
+    def _block(self, kind: SyncKind) -> bool:
+        """Make a sync wait if it hangs or another one does; return whether it waits."""
+        if self.blocked is not None:
+            self.queued = "full" if self.queued == "full" else kind
+        elif (connection := self.hanging_connection()) is not None:
+            self.blocked = BlockedCall(kind, connection, connection.hang_of_a_new_call)
+        return self.blocked is not None
 
     def _hang_is_over(self) -> bool:
-        if not self.hanging or not self.process.running:
+        if self.blocked is None or not self.process.running:
             return False
-        return self.connection.silent_server is None and not self.connection.new_calls_hang
+        connection = self.blocked.connection
+        return connection.silent_server is None and not connection.new_calls_hang
 
     def _hang_ended(self, over: bool) -> None:
-        if over:
-            self.hanging = False
+        blocked, queued = self.blocked, self.queued
+        if not over or blocked is None:
+            return
+        self.blocked = self.queued = None
+        if self.era == "2015" or blocked.connection.last_failed_hang < blocked.hang:
             self.sync()
+            return
+        self.process.record("sync-failed")
+        if blocked.kind == "full":
+            self._fail_full_sync()
+        if queued == "full":
+            self._sync_soon()
+        elif queued == "changes":
+            self.push_change()
 
     def _hold(self) -> None:
         self.held = True
@@ -214,7 +242,7 @@ class AntiEntropy(Entity):
     # Full syncs ------------------------------------------------------------------------------
 
     def _full_matters(self) -> bool:
-        if not self.process.running or self.failing or self.hanging:
+        if not self.process.running or self.failing or self.queued == "full":
             return False
         return not (self.in_sync and self.can_push)
 
@@ -222,13 +250,17 @@ class AntiEntropy(Entity):
         """Do a full sync. A failed one is tried again after 15 s + U(0, 15 s), or on news of a
         leader.
         """
-        if self._hangs():
+        if self._block("full"):
             return
         if self.can_push and self.push():
             if self.failing:
                 self.failing = False
                 self.full.regrid(self._full_grid())
-        elif not self.failing:
+        else:
+            self._fail_full_sync()
+
+    def _fail_full_sync(self) -> None:
+        if not self.failing:
             self.failing = True
             self.retry.regrid(self._retry_grid())
             if self.unused_news:
@@ -236,7 +268,7 @@ class AntiEntropy(Entity):
                 self._sync_soon()
 
     def _retry_matters(self) -> bool:
-        return self.process.running and self.failing and not self.hanging and self.can_push
+        return self.process.running and self.failing and self.blocked is None and self.can_push
 
     def _leader_news_came(self, news: LeaderNews | None) -> None:
         if news is None or news == self.last_news:
@@ -260,10 +292,11 @@ class AntiEntropy(Entity):
 
     def started(self) -> None:
         """Do a full sync at once and set the timers anew. The servers have just joined its list."""
-        self.failing, self.hanging, self.unused_news = False, False, True
+        self.failing, self.unused_news = False, True
         self.full.regrid(self._full_grid())
         self.sync()
 
     def stopped(self) -> None:
         """Forget what was under way."""
-        self.failing, self.held, self.hanging = False, False, False
+        self.failing = self.held = False
+        self.blocked = self.queued = None

@@ -48,7 +48,7 @@ class Autopilot(Entity):
     others: tuple[Autopilot, ...] = state(())
     views: tuple[MemberView, ...] = state(())
 
-    def __init__(self, server: Server) -> None:
+    def __init__(self, server: Server, *, starts_with_leadership: bool) -> None:
         kernel = server.kernel
         super().__init__(kernel, f"{server.path}/autopilot")
         self.server = server
@@ -62,6 +62,8 @@ class Autopilot(Entity):
             self._look,
         )
         Watch(kernel, f"{self.path}/joined", self._waits_for_vote, self._joined, initial=False)
+        if starts_with_leadership:
+            Watch(kernel, f"{self.path}/leads", self._is_elected, self._restart_timer, False)
 
     # The server itself, as one that has no vote ----------------------------------------------
 
@@ -77,6 +79,15 @@ class Autopilot(Entity):
             self.well.disarm()
 
     # The leader ------------------------------------------------------------------------------
+
+    def _is_elected(self) -> bool:
+        # The leader of term 1 took over long before the run, so its timer has a random phase.
+        return self.server.established and self.server.term > 1
+
+    def _restart_timer(self, is_elected: bool) -> None:
+        """Start the ticker with the leadership (``Autopilot.run`` in Consul 1.7.3)."""
+        if is_elected:
+            self.looks.regrid(Regular(self.kernel.now + LOOKS_EVERY_NS, LOOKS_EVERY_NS))
 
     def _promoted(self) -> list[Server]:
         """Return the servers that get their vote now (``CalculatePromotionsAndDemotions``)."""

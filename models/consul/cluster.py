@@ -19,12 +19,19 @@ from sengu.models.consul.catalogue import Catalogue
 from sengu.models.consul.checks import Check, CheckBody, HttpCheck, HttpProbe
 from sengu.models.consul.commands import CONSUL_COMMANDS
 from sengu.models.consul.dns import Dns, DnsAnswer
-from sengu.models.consul.gossip import MemberView, Relay
+from sengu.models.consul.gossip import Gossip, MemberView, Relay
 from sengu.models.consul.http_api import AgentListing, HttpApi
 from sengu.models.consul.raft import Heartbeats, Server
+from sengu.models.consul.rpc_connection import forwarding_connection
 from sengu.models.consul.scripts import RedisMasterCheck, RoleProbe
 from sengu.models.consul.serf_health import Reconciler
-from sengu.models.consul.spec import CheckSpec, ConsulSpec, HttpCheckSpec
+from sengu.models.consul.spec import (
+    AUTOPILOT,
+    AUTOPILOT_ON_FOLLOWERS,
+    CheckSpec,
+    ConsulSpec,
+    HttpCheckSpec,
+)
 from sengu.sim.engine import Kernel
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, computed
@@ -76,21 +83,23 @@ class ConsulCluster(Entity):
         }
         everyone = tuple(self.servers.values())
         self._connect_servers(everyone)
+        gossip = Gossip(kernel, network, spec, ordered)
+        self.views = gossip.views
+        forwarders = everyone if spec.simulated_era == "new" else ()
+        forwarding = {server.host: forwarding_connection(server) for server in forwarders}
         self.agents = {
             host: Agent(
                 process,
-                network,
-                spec.era,
+                gossip,
                 everyone,
-                members=len(ordered),
+                forwarding,
                 leader_news=partial(self._leader_news, host),
             )
             for host, process in ordered.items()
         }
-        self.views = {}
         for host in ordered:
-            self._watch_member(host, ordered)
-        if spec.era == "new":
+            self._watch_member(host, gossip)
+        if AUTOPILOT.holds(spec.version):
             self._start_autopilots()
         self.dns = Dns(kernel, spec, self.servers, self.agents, self.catalogue)
         # Filled while the world is built; what they answer is observable.
@@ -117,7 +126,11 @@ class ConsulCluster(Entity):
             )
 
     def _start_autopilots(self) -> None:
-        pilots = {host: Autopilot(server) for host, server in self.servers.items()}
+        leader_only = not AUTOPILOT_ON_FOLLOWERS.holds(self.spec.version)
+        pilots = {
+            host: Autopilot(server, starts_with_leadership=leader_only)
+            for host, server in self.servers.items()
+        }
         for host, pilot in pilots.items():
             pilot.others = tuple(other for other in pilots.values() if other is not pilot)
             pilot.views = tuple(self.views[host, other] for other in pilots if other != host)
@@ -131,19 +144,19 @@ class ConsulCluster(Entity):
                 raise ValueError(f"external node {name} points to {address}, which is no host")
         self.catalogue.external = tuple(sorted(nodes.items()))
 
-    def _watch_member(self, host: str, processes: Mapping[str, Process]) -> None:
+    def _watch_member(self, host: str, gossip: Gossip) -> None:
         """Make every server's view of one member, and what the leader does about it."""
-        member = processes[host]
+        member = gossip.members[host]
         views: dict[str, MemberView] = {}
         for server in self.servers.values():
-            view = MemberView(server, member, self.network, self.spec)
+            view = MemberView(server, member, gossip)
             view.relays = tuple(
                 Relay(
                     relay,
                     self.network.route(server.host, relay.host.name),
                     self.network.route(relay.host.name, host),
                 )
-                for relay in processes.values()
+                for relay in gossip.members.values()
                 if relay not in (member, server.process)
             )
             views[server.host] = self.views[server.host, host] = view
@@ -153,7 +166,6 @@ class ConsulCluster(Entity):
         assert node is not None
         own = self.servers.get(host)
         Reconciler(self.kernel, node, own, self.catalogue, views, lambda: self.leader)
-        self.agents[host].leave_listeners = tuple(view.leave for view in views.values())
 
     def _leader_news(self, host: str) -> LeaderNews | None:
         """Return the leader as gossip shows it on ``host``; None if that host is marked failed.
@@ -241,7 +253,7 @@ class ConsulCluster(Entity):
             body,
             self.catalogue.make_check_record(host, service, spec.check_id, tags),
             agent.anti_entropy.push_change,
-            era=self.spec.era,
+            era=self.spec.simulated_era,
             commit_ns=self.spec.commit_time,
         )
         agent.add_check(check)
@@ -254,9 +266,9 @@ class ConsulCluster(Entity):
             self._apis[host] = HttpApi(agent, self.catalogue, self.spec.commit_time)
         return self._apis[host]
 
-    def listing(self, host: str) -> AgentListing:
+    def listing(self, host: str, *, allow_stale: bool = False) -> AgentListing:
         """Return the lists of the catalogue as the agent on ``host`` gives them."""
-        return AgentListing(self.agents[host], self.catalogue)
+        return AgentListing(self.agents[host], self.catalogue, allow_stale=allow_stale)
 
     def bootstrap(self) -> None:
         """Put the cluster into its steady state now; call it once, before the run.

@@ -84,7 +84,7 @@ class Dns:
         catalogue: Catalogue,
     ) -> None:
         self.kernel = kernel
-        self.era = spec.era
+        self.era = spec.simulated_era
         self.datacenter = spec.datacenter
         self.agents = agents
         self.catalogue = catalogue
@@ -181,10 +181,8 @@ class Lookup(Entity):
             return DnsAnswer("servfail")
         if agent.reachability == "silent":
             return DnsAnswer("timeout")
-        if self.dns.era == "new" and agent.own_server is None and not server.heard_a_leader:
-            # After a call that has failed, a client takes another server (``NotifyFailedServer``).
-            informed = (one for one in agent.reachable_servers() if one.heard_a_leader)
-            server = next(informed, server)
+        if agent.is_held:
+            return DnsAnswer("timeout")
         return self.dns.look_up(self.question, server)
 
 

@@ -1,69 +1,83 @@
-"""Gossip: when a server learns that a member has failed, and when that it is back.
+"""Gossip: failure detection, and the merge of member lists after a partition.
 
-Source: memberlist (``state.go``, ``util.go``, ``config.go``) and serf (``reconnect`` in
-``serf.go``). Probes are not simulated one by one. The time from the loss of a member to its failure
-in the member lists is drawn: the first probe, 1 s until it counts as missed, the suspicion, and the
-spread of the news. It depends only on the member and the instant, so that all servers that lose a
-member together agree, as they do when they tell each other.
+Source: memberlist (``state.go``, ``suspicion.go``, ``util.go``, ``config.go``) and serf
+(``reconnect`` in ``serf.go``). Individual probes are not simulated. The detection time is drawn
+instead: the wait for the first probe, one probe interval, the suspicion timeout, and the spread of
+the message. The draw is keyed by member and instant, so simultaneous observers agree.
 
-Only silence makes a member fail here, not packet loss or a slow host. Measured with serf, seven
-agents that all lose packets declare a live member failed, for some seconds, never at 10 % of loss,
-2 times an hour and member at 20 %, and 13 times at 30 %. One that alone loses 30 % is never
-declared failed (``serf_loss.csv`` in ``tests/fidelity/data/own``).
+Only silence makes a member fail; packet loss and slow hosts do not. Measured with seven serf agents
+that all lose packets, a live member is briefly declared failed 0 times an hour at 10 % loss, twice
+at 20 % and 13 times at 30 %. A single member that loses 30 % is never declared failed
+(``serf_loss.csv`` in ``tests/fidelity/data/own``).
 """
 
 from __future__ import annotations
 
 import math
+from collections.abc import Mapping, Sequence
 from typing import Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.consul.raft import Server
-from sengu.models.consul.spec import ConsulSpec
+from sengu.models.consul.spec import SMOOTH_SUSPICION, ConsulSpec
 from sengu.sim.clock import NS_PER_S, from_seconds
+from sengu.sim.engine import Kernel
 from sengu.sim.network import Network, Route
 from sengu.sim.state import Entity, hidden, state
-from sengu.sim.streams import Stream
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 MemberStatus = Literal["alive", "failed", "left"]
 Contact = Literal["unknown", "heard", "silent"]
 
-# The news reaches the leader within a few rounds of gossip, one each 0.2 s (``GossipInterval``).
-_SPREAD_S: Final = 0.2
-# A node that was cut off calls one failed member every 30 s, and the others call it as often on
-# average (``reconnect`` in serf's ``serf.go``).
+GOSSIP_INTERVAL_S: Final = 0.2
+"""memberlist's ``GossipInterval``. A message reaches the leader within about one round."""
+
+# ``ReconnectInterval`` in serf: how often a member tries to contact a failed member.
 _RECONNECT_S: Final = 30.0
-# ``new`` goes on gossiping to a failed member for 30 s (``GossipToTheDeadTime``), so that a short
-# split may heal at once. Measured, 12 of 24 did within 2 s; for the others there was no news left
-# to gossip (``serf_cuts.csv`` in ``tests/fidelity/data/own``).
+# ``new`` gossips to a failed member for 30 s (``GossipToTheDeadTime``), so a short partition may
+# heal at once. Measured, 12 of 24 healed within 2 s; in the others no message was left to gossip
+# (``serf_cuts.csv`` in ``tests/fidelity/data/own``).
 _GOSSIP_TO_THE_DEAD_NS: Final = 30 * NS_PER_S
 _SHORT_SPLIT_S: Final = 2.0
 _P_GOSSIP_HEALS: Final = 0.5
+# ``SuspicionMaxTimeoutMult`` in memberlist's ``DefaultLANConfig``.
+_SUSPICION_MAX_MULT: Final = 6
 
 
 def suspicion_s(members: int, spec: ConsulSpec) -> float:
-    """Return how long a suspected member has time to object, s (``suspicionTimeout``).
+    """Return the minimum time for a suspect to refute, in seconds (``suspicionTimeout``).
 
-    2015: multiplier * ceil(log10(N + 1)) probe intervals. ``new``: multiplier * max(1, log10 N).
-    The longer timer of ``new`` (``suspicion.go``) ends there too while the cluster is healthy,
-    because other members confirm the suspicion early.
+    That is multiplier * max(1, log10 N) probe intervals; before 0.7.2 the last factor is
+    ceil(log10(N + 1)).
     """
-    if spec.era == "2015":
-        scale: float = math.ceil(math.log10(members + 1))
-    else:
+    if SMOOTH_SUSPICION.holds(spec.version):
         scale = max(1.0, math.log10(members))
+    else:
+        scale = math.ceil(math.log10(members + 1))
     interval_s: float = spec.gossip.probe_interval / NS_PER_S
     return spec.suspicion_multiplier * scale * interval_s
 
 
-def first_probe_s(members: int, u: float) -> float:
-    """Return the wait until somebody probes a dead member, s, with a probe interval of 1 s.
+def lifeguard_factor(members: int, probers: int, spec: ConsulSpec) -> float:
+    """Return the factor by which too few confirmations extend a suspicion (``suspicion.go``).
 
-    N - 1 members go through shuffled lists (``probe`` in ``state.go``), so this is the least of N -
-    1 uniform times. It is scaled to the means that a simulation of these lists gave: 0.74 s with 3
-    members, 0.9 s with 5, 1 s from 10 on, and straight lines between.
+    The timeout starts at six times its minimum, and shrinks as other members confirm the
+    suspicion. It stays long on the small side of a partition, where few members can confirm.
+    """
+    expected = spec.suspicion_multiplier - 2
+    if expected < 1 or members - 2 < expected:
+        return 1.0
+    progress = math.log(probers) / math.log(expected + 1)
+    return max(1.0, _SUSPICION_MAX_MULT - progress * (_SUSPICION_MAX_MULT - 1))
+
+
+def first_probe_s(members: int, probers: int, u: float) -> float:
+    """Return the wait for the first probe of a dead member, in probe intervals.
+
+    Each prober walks a shuffled list (``probe`` in ``state.go``), so the wait is the minimum of
+    uniform times. It is scaled to the means from a simulation of these lists with N - 1 probers:
+    0.74 s for 3 members, 0.9 s for 5 and 1 s for 10 or more, with linear interpolation.
     """
     if members >= 10:
         mean_s = 1.0
@@ -71,23 +85,104 @@ def first_probe_s(members: int, u: float) -> float:
         mean_s = 0.9 + 0.02 * (members - 5)
     else:
         mean_s = 0.74 + 0.08 * (members - 3)
-    probers = max(1, members - 1)
-    return mean_s * (probers + 1) * (1.0 - math.pow(u, 1.0 / probers))
+    return mean_s * max(2, members) * (1.0 - math.pow(u, 1.0 / probers))
 
 
-def detection_ns(members: int, spec: ConsulSpec, draw: Stream, index: int) -> int:
-    """Return the time from the loss of a member until the leader's list says failed, ns.
+class Gossip:
+    """The gossip pool of a datacenter.
 
-    ``index`` is the instant of the loss, ns; the same instant gives the same draw.
+    Attributes:
+        members: The Consul process of each host.
+        views: Each server's view of each member, by (server host, member host). Filled while the
+            world is built.
     """
-    interval_s = spec.gossip.probe_interval / NS_PER_S
-    probe_s = first_probe_s(members, draw.uniform_at(2 * index)) + 1.0
-    spread_s = _SPREAD_S * draw.uniform_at(2 * index + 1)
-    return from_seconds(probe_s * interval_s + suspicion_s(members, spec) + spread_s)
+
+    def __init__(
+        self, kernel: Kernel, network: Network, spec: ConsulSpec, members: Mapping[str, Process]
+    ) -> None:
+        self.kernel = kernel
+        self.network = network
+        self.spec = spec
+        self.members = members
+        self.views: dict[tuple[str, str], MemberView] = {}
+
+    def views_of(self, host: str) -> list[MemberView]:
+        """Return all servers' views of the member on ``host``."""
+        return [view for (_, member), view in self.views.items() if member == host]
+
+    def _member_list(self, server: Server) -> list[MemberView]:
+        return [self.views[server.host, host] for host in self.members]
+
+    def _neighbours(self, here: str) -> list[str]:
+        """Return the running members that ``here`` reaches directly, including itself."""
+        return [
+            host
+            for host, process in self.members.items()
+            if process.running and (host == here or self.network.route(here, host).open)
+        ]
+
+    def can_probe(self, here: str, server: Server) -> bool:
+        """Return whether ``server`` answers a direct or an indirect probe from ``here``."""
+        return server.process.running and any(
+            host == server.host or self.network.route(host, server.host).open
+            for host in self._neighbours(here)
+        )
+
+    def detection_ns(self, here: str, member: Process, server: Server) -> int:
+        """Return how long ``here`` takes to declare failed a member that it has just lost.
+
+        ``server`` supplies the member list, from which long-failed members have been dropped.
+        """
+        spec, now, size = self.spec, self.kernel.now, len(self.members)
+        probers, factor = size - 1, 1.0
+        if spec.simulated_era == "new":
+            probers = len(self._neighbours(here))
+            alive = sum(view.status == "alive" for view in self._member_list(server))
+            factor = lifeguard_factor(alive, max(1, probers), spec)
+        draw = self.kernel.stream("consul/gossip", member.path)
+        intervals = first_probe_s(size, max(1, probers), draw.uniform_at(2 * now)) + 1.0
+        probe_s = intervals * (spec.gossip.probe_interval / NS_PER_S)
+        spread_s = GOSSIP_INTERVAL_S * draw.uniform_at(2 * now + 1)
+        return from_seconds(probe_s + factor * suspicion_s(size, spec) + spread_s)
+
+    def merge_wait_s(self, server: Server) -> float:
+        """Return the time from the heal of a partition until the member lists merge.
+
+        Each member of both sides tries to reconnect every 30 s. The first attempt that crosses
+        the old partition merges both lists, including members that have left. Observers on both
+        sides get the same result.
+        """
+        member_list = self._member_list(server)
+        heard = [view for view in member_list if view.is_heard()]
+        near = [view for view in heard if view.status == "alive"]
+        far = [view for view in heard if view.status != "alive" and not view.has_restarted]
+        dead = sum(view.status == "failed" and not view.is_heard() for view in member_list)
+        sides = sorted((near, far), key=lambda side: (len(side), [v.member.path for v in side]))
+        draw, now = self.kernel.stream("consul/gossip", "re-merge"), self.kernel.now
+        return min(
+            _RECONNECT_S,
+            _first_reconnect_s(sides[0], sides[1], dead, draw.uniform_at(2 * now)),
+            _first_reconnect_s(sides[1], sides[0], dead, draw.uniform_at(2 * now + 1)),
+        )
+
+
+def _first_reconnect_s(
+    callers: Sequence[MemberView], others: Sequence[MemberView], dead: int, u: float
+) -> float:
+    """Return when the first of ``callers`` contacts one of ``others``.
+
+    A member makes its attempt with probability failed / alive, and picks any failed member.
+    Members that have left are never contacted.
+    """
+    targets = sum(not view.has_left for view in others)
+    if not (callers and targets):
+        return math.inf
+    p_hit = targets / max(targets + dead, len(callers))
+    return _RECONNECT_S * (1.0 - math.pow(1.0 - u, 1.0 / len(callers))) / p_hit
 
 
 class Relay(NamedTuple):
-    """A member that can probe on behalf of another: its process and the two routes."""
+    """A member that can probe on behalf of another, with the routes to it and from it."""
 
     process: Process
     near: Route
@@ -97,15 +192,16 @@ class Relay(NamedTuple):
 class MemberView(Entity):
     """One member's entry in the member list of one server.
 
-    ``deadline_ns`` is when a suspicion ends in "failed", -1 if there is none. ``returns`` counts
-    how often the member has come back. ``other_views`` are those of the other servers on the same
-    member.
+    Attributes:
+        deadline_ns: When the current suspicion expires; -1 if there is none.
+        returns: How many times the member has rejoined.
+        other_views: The other servers' views of the same member.
     """
 
     observer: Final[Server]
     member: Final[Process]
     direct: Final[Route | None]
-    spec: Final[ConsulSpec]
+    gossip: Final[Gossip]
     verdict: Final[Timer]
     relays: tuple[Relay, ...] = state(())
     other_views: tuple[MemberView, ...] = hidden(())
@@ -115,81 +211,81 @@ class MemberView(Entity):
     deadline_ns: int = hidden(-1)
     failed_at_ns: int = hidden(0)
 
-    def __init__(
-        self, observer: Server, member: Process, network: Network, spec: ConsulSpec
-    ) -> None:
+    def __init__(self, observer: Server, member: Process, gossip: Gossip) -> None:
         kernel = observer.kernel
         super().__init__(kernel, f"{observer.path}/member/{member.host.name}")
         self.observer = observer
         self.member = member
-        here, there = observer.host, member.host.name
-        self.direct = network.route(here, there) if here != there else None
-        self.spec = spec
+        source, target = observer.host, member.host.name
+        self.direct = gossip.network.route(source, target) if source != target else None
+        self.gossip = gossip
         self.verdict = Timer(kernel, f"{self.path}/verdict")
         unknown: Contact = "unknown"
-        Watch(kernel, f"{self.path}/sight", self._contact, self._contact_changed, initial=unknown)
+        Watch(kernel, f"{self.path}/sight", self._contact, self._on_contact, initial=unknown)
 
-    # What is true now ------------------------------------------------------------------------
+    @property
+    def has_restarted(self) -> bool:
+        """Whether the member has restarted since the observer lost it."""
+        return self.member.incarnation != self.incarnation
 
-    def _contact(self) -> Contact:
-        if not self.observer.process.running:
-            return "unknown"
-        return "heard" if self._heard() else "silent"
+    @property
+    def has_left(self) -> bool:
+        """Whether any server lists the member as having left."""
+        return any(view.status == "left" for view in (self, *self.other_views))
 
-    def _heard(self) -> bool:
-        """Whether a probe is answered, directly or through another member (``probeNode``)."""
+    def is_heard(self) -> bool:
+        """Return whether the member answers a direct or an indirect probe (``probeNode``)."""
         if not self.member.running:
             return False
         if self.direct is None or self.direct.open:
             return True
         return any(near.open and far.open and process.running for process, near, far in self.relays)
 
-    # How it changes --------------------------------------------------------------------------
+    def _contact(self) -> Contact:
+        if not self.observer.process.running:
+            return "unknown"
+        return "heard" if self.is_heard() else "silent"
 
-    def _contact_changed(self, contact: Contact) -> None:
+    def _on_contact(self, contact: Contact) -> None:
         self._cancel_pending()
         if contact == "heard":
-            self._heard_again()
+            self._on_heard()
         elif contact == "silent" and self.status == "alive":
             self.incarnation = self.member.incarnation
-            self._expect("failed", self._detection_at_ns())
+            self._schedule("failed", self._detection_at_ns())
 
-    def _heard_again(self) -> None:
+    def _on_heard(self) -> None:
         if self.status == "alive":
-            return  # It has objected in time: nobody ever knows.
-        now = self.kernel.now
-        if self.member.incarnation != self.incarnation:
+            return  # It refuted the suspicion in time.
+        if self.has_restarted:
             self._set("alive")  # A restarted agent joins at once.
             return
-        # One draw for all that heal at this moment, because two sides merge as a whole.
-        # min(U(0, 30 s), Exp(30 s)): its own next call, or the first one from another member.
-        draw = self.kernel.stream("consul/gossip", "re-merge")
-        u, v = draw.uniform_at(2 * now), draw.uniform_at(2 * now + 1)
-        wait_s = _RECONNECT_S * u
-        if self.status == "failed":  # Nobody calls a member that has left.
-            wait_s = min(wait_s, -_RECONNECT_S * math.log(v))
-        short = self.spec.era == "new" and now - self.failed_at_ns < _GOSSIP_TO_THE_DEAD_NS
-        if short and self._gossip_heals(now):
-            wait_s = _SHORT_SPLIT_S * u
-        self._expect("alive", now + from_seconds(wait_s))
+        now = self.kernel.now
+        if self._heals_by_gossip():
+            draw = self.kernel.stream("consul/gossip", "re-merge")
+            wait_s = _SHORT_SPLIT_S * draw.uniform_at(2 * now)
+        else:
+            wait_s = self.gossip.merge_wait_s(self.observer)
+        self._schedule("alive", now + from_seconds(wait_s))
 
-    def _gossip_heals(self, now: int) -> bool:
+    def _heals_by_gossip(self) -> bool:
+        now = self.kernel.now
+        if self.observer.era == "2015" or now - self.failed_at_ns >= _GOSSIP_TO_THE_DEAD_NS:
+            return False
         return self.kernel.stream("consul/gossip", "left-to-say").uniform_at(now) < _P_GOSSIP_HEALS
 
     def _detection_at_ns(self) -> int:
-        """Return when the suspicion ends; a server in reach that suspected earlier is believed."""
+        """Return when the suspicion expires, or adopt the earlier one of a reachable server."""
         now = self.kernel.now
         for other in self.other_views:
             if self.observer.reaches(other.observer):
                 if other.status == "failed":
-                    return now + from_seconds(_SPREAD_S)
+                    return now + from_seconds(GOSSIP_INTERVAL_S)
                 if other.deadline_ns >= 0:
                     return other.deadline_ns
-        draw = self.kernel.stream("consul/gossip", self.member.path)
-        members = len(self.relays) + 2 - (self.observer.process is self.member)
-        return now + detection_ns(members, self.spec, draw, now)
+        return now + self.gossip.detection_ns(self.observer.host, self.member, self.observer)
 
-    def _expect(self, status: MemberStatus, at_ns: int) -> None:
+    def _schedule(self, status: MemberStatus, at_ns: int) -> None:
         if status == "failed":
             self.deadline_ns = at_ns
         self.verdict.set(at_ns, lambda: self._set(status))
@@ -206,16 +302,21 @@ class MemberView(Entity):
         else:
             self.returns += 1
 
+    def join(self) -> None:
+        """Mark a member alive that left and restarted in the same instant."""
+        if self.status == "left" and self._contact() == "heard":
+            self._set("alive")
+
     def leave(self) -> None:
-        """Note that the member leaves on purpose, if its message arrives."""
+        """Mark the member as having left, if its message arrives."""
         if self._contact() == "heard":
             self._cancel_pending()
             self.status = "left"
 
     def force_leave(self) -> None:
-        """Have a failed member count as one that has left, on all servers (``consul force-leave``).
+        """Mark a failed member as having left, on all servers (``consul force-leave``).
 
-        A server that does not get the message now has it before it can lead.
+        A server that misses the message now receives it before it can become leader.
         """
         for view in (self, *self.other_views):
             if view.status == "failed":

@@ -7,9 +7,9 @@ fails when the connection to it ends (``rpc_connection.py``). It waits too while
 leader without a quorum, does. Nobody there means no status. If the host goes down, the caller does
 as well, and ``done`` is never called.
 
-Lists are read from the leader in both eras: 2015 allows no stale reads, and consul-template refuses
-an answer that is older than 2 s. Left out: those 2 s, the 7 s for which ``new`` holds a read that
-fails, and the time that ``curl`` takes.
+A listing needs a leader. Without one, a consistent query fails. A stale query blocks on its server
+until that server catches up. Left out: the 2 s of staleness that consul-template tolerates, the 7 s
+for which ``new`` holds a read that fails, and the time that ``curl`` takes.
 """
 
 from __future__ import annotations
@@ -176,7 +176,7 @@ class HttpApi(Entity):
             self._attempt(request)
 
 
-Standing = Literal["answered", "error", "silent"]
+Standing = Literal["answered", "error", "silent", "stale"]
 
 
 class AgentListing(Entity):
@@ -189,10 +189,12 @@ class AgentListing(Entity):
 
     agent: Final[Agent]
     catalogue: Final[Catalogue]
+    allow_stale: Final[bool]
 
-    def __init__(self, agent: Agent, catalogue: Catalogue) -> None:
+    def __init__(self, agent: Agent, catalogue: Catalogue, *, allow_stale: bool) -> None:
         super().__init__(agent.kernel, f"{agent.path}/listing")
         self.agent = agent
+        self.allow_stale = allow_stale
         self.catalogue = catalogue
 
     def ask(self) -> int:
@@ -215,7 +217,16 @@ class AgentListing(Entity):
             return "silent"
         if agent.reachability == "silent":
             return "silent"
-        return "error" if agent.leader_in_reach is None else "answered"
+        if agent.leader_in_reach is not None:
+            return "answered"
+        return "stale" if self.allow_stale and self._is_accepted_without_leader() else "error"
+
+    def _is_accepted_without_leader(self) -> bool:
+        """Return whether a server accepts a stale query (``canServeReadRequest``)."""
+        agent, server = self.agent, self.agent.server
+        if server is None or agent.reachability != "answered":
+            return False
+        return agent.era == "2015" or server.heard_a_leader or agent.is_held
 
     def nodes(self) -> tuple[tuple[str, str], ...]:
         """Return (name, address) of all nodes, dead ones included, by name then address."""

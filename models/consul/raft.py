@@ -51,6 +51,10 @@ ESTABLISH_HIGH_NS: Final = from_seconds(0.5)
 # 23.7 and 33.9 s after the kill (``raft_restarts.csv`` in ``tests/fidelity/data/own``).
 _LONGEST_BACKOFF_NS: Final = from_seconds(10.24)
 _LATE_TRIES_FROM_NS: Final = from_seconds(13.4)
+# Consul's Raft transport times out after 10 s (``setupRaft`` in ``agent/consul/server.go``). Within
+# that time, Linux sends the last SYN of a connection attempt after 7 s.
+_TRANSPORT_TIMEOUT_NS: Final = from_seconds(10)
+_LAST_SYN_NS: Final = from_seconds(7)
 
 
 class Server(Entity):
@@ -77,6 +81,8 @@ class Server(Entity):
     establish_rank: Final[int]
     call_rank: Final[int]
     lease: Final[Lease]
+    final_call: Final[Timer]
+    vote_request: Final[Timer]
     others: tuple[Server, ...] = state(())
     heartbeats: tuple[Heartbeats, ...] = state(())
     suffrage: Suffrage = state("voter")
@@ -87,6 +93,7 @@ class Server(Entity):
     established: bool = state(False)
     stale_view: Snapshot | None = state(None)
     not_yet_called_by: Server | None = state(None)
+    final_caller: Server | None = state(None)
     stopped_at_ns: int = hidden(-1)
     stale_index: int = hidden(0)
     cannot_win_since_ns: int = hidden(-1)
@@ -97,7 +104,7 @@ class Server(Entity):
         kernel = process.kernel
         super().__init__(kernel, f"consul/server/{process.host.name}")
         multiplier = spec.multiplier
-        self.era = spec.era
+        self.era = spec.simulated_era
         self.host = process.host.name
         self.process = process
         self.network = network
@@ -108,6 +115,8 @@ class Server(Entity):
         self.establish_rank = kernel.claim_rank(f"{self.path}/establish")
         self.call_rank = kernel.claim_rank(f"{self.path}/called")
         self.lease = Lease(self, multiplier)
+        self.final_call = Timer(kernel, f"{self.path}/final-call")
+        self.vote_request = Timer(kernel, f"{self.path}/vote-request")
         # Followers and candidates both wait U(1, 2) timeouts (``randomTimeout``), and both timeouts
         # are equal, so one loop serves the two.
         self.election_timer = Ticker(
@@ -169,20 +178,19 @@ class Server(Entity):
 
     # Followers and candidates ----------------------------------------------------------------
 
-    def _election_grid(self) -> Paired:
+    def _election_grid(self, *key: str) -> Paired:
         timeout_ns, life = self.heartbeat_timeout_ns, self.process.incarnation
-        stream = self.kernel.stream(self.path, "election-timer", str(life))
+        stream = self.kernel.stream(self.path, "election-timer", str(life), *key)
         first_ns = self.kernel.now + timeout_ns + stream.between(0, timeout_ns)
         return Paired(first_ns, timeout_ns, 2 * timeout_ns, stream)
 
     def _leader_heard(self) -> Server | None:
         """Return the leader whose heartbeats arrive here now."""
-        if self.suffrage == "none":
-            return None
         heard = [
             other
             for other in self.others
             if other.role == "leader"
+            and (self.suffrage != "none" or other is self.final_caller)
             and other is not self.not_yet_called_by
             and self.reaches(other)
         ]
@@ -194,16 +202,33 @@ class Server(Entity):
             if self.role != "leader":
                 self._lose_contact()
         elif leader.term < self.term:
-            # A candidate that was cut off has raised its term. It answers the leader's next entry
-            # with that term, and the leader steps down ("peer has newer term").
-            leader.step_down("newer-term")
-            leader.term = self.term
+            self._depose(leader)
         else:
             if self.role == "leader":
                 self.step_down("newer-term")
             self.role, self.term, self.known_leader = "follower", leader.term, leader
             self.heard_a_leader, self.stale_view = True, None
             self.heartbeat_timeout.disarm()
+
+    def _depose(self, leader: Server) -> None:
+        """Answer the leader's call with the term that this server raised while it was cut off.
+
+        The leader steps down without adopting the term (``handleStaleTerm``). It learns the term
+        of a voter in its next election. A server without a vote is not asked, so its term becomes
+        known only through its own next vote request; a leader elected before that is deposed too.
+        """
+        leader.step_down("newer-term")
+        self.final_caller = None
+        if self.suffrage == "voter":
+            leader.term = self.term
+        elif not self.vote_request.pending:
+            self.vote_request.set(self.election_timer.grid.after(self.kernel.now), self._share_term)
+
+    def _share_term(self) -> None:
+        self._count_failed_elections()
+        for other in self.others:
+            if other.known_leader is None and other.term < self.term and self.reaches(other):
+                other.term = self.term
 
     def _lose_contact(self) -> None:
         """Note that heartbeats have ended; the last one came up to one heartbeat interval ago."""
@@ -216,9 +241,14 @@ class Server(Entity):
             self.stale_view = self.catalogue.snapshot()
 
     def _may_get_vote_of(self, other: Server) -> bool:
-        """Whether the other server considers a request for its vote (``requestVote``)."""
+        """Return whether ``other`` would consider a vote request (``requestVote``).
+
+        A server that knows a leader rejects the request. Since raft 32051c1 (January 2016) it makes
+        an exception for that leader, so a deposed leader is re-elected after a single timeout.
+        """
         both_vote = self.suffrage == "voter" and other.suffrage == "voter"
-        return both_vote and other.known_leader is None and self.reaches(other)
+        is_free = other.known_leader is None or (other.known_leader is self and self.era == "new")
+        return both_vote and is_free and self.reaches(other)
 
     def _may_win(self) -> bool:
         free = sum(1 for other in self.others if self._may_get_vote_of(other))
@@ -269,7 +299,7 @@ class Server(Entity):
             if other.term >= self.term:
                 highest = max(highest, other.term)
                 continue
-            other.term, other.role = self.term, "follower"
+            other.term, other.role, other.known_leader = self.term, "follower", None
             votes += self.index >= other.index
         if highest > self.term:
             self.term, self.role = highest, "follower"
@@ -321,6 +351,8 @@ class Server(Entity):
             self.role, self.known_leader, self.established = "follower", None, False
             self.record("leader-lost", reason=reason)
             self._lose_contact()
+            # ``runFollower`` starts a new timer.
+            self.election_timer.regrid(self._election_grid("deposed", str(self.term)))
 
     # Its vote --------------------------------------------------------------------------------
 
@@ -332,6 +364,21 @@ class Server(Entity):
         leader = self.leader_in_reach
         if leader is not None and leader.has_quorum:
             self.suffrage = "none"
+
+    def remove(self, leader: Server) -> None:
+        """Drop this server from the Raft configuration of ``leader``.
+
+        In ``new``, the leader makes one last call to it once the current call has timed out
+        (``replicate`` in ``replication.go``). If a partition heals by then, it deposes the leader.
+        """
+        if self.era == "new" and self.suffrage != "none" and self.process.alive:
+            wait_ns = self.kernel.stream(self.path, "final-call").between(0, _TRANSPORT_TIMEOUT_NS)
+            self.final_caller = leader
+            self.final_call.set(self.kernel.now + wait_ns + _LAST_SYN_NS, self._end_final_call)
+        self.suffrage = "none"
+
+    def _end_final_call(self) -> None:
+        self.final_caller = None
 
     def rejoin(self) -> None:
         """Be among the servers again: in 2015 with a vote at once, in ``new`` without one."""

@@ -7,8 +7,8 @@ hang until TCP gives up after a quarter of an hour, though new calls go to anoth
 
 If the server is back before, the calls go on: TCP has kept what was sent. If it has restarted, they
 fail at once. Simplified: a second server that falls silent meanwhile begins no hang of its own.
-Left out: TCP's wait for its next retransmission, and a call that a server has forwarded to a leader
-which then falls silent.
+In ``new``, a follower's connection to the leader hangs in the same way. Left out: that case in
+2015, and TCP's wait for its next retransmission.
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import call_now
 from sengu.models.consul.spec import Era
 from sengu.sim.clock import NS_PER_S
+from sengu.sim.engine import do_nothing
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, state
 from sengu.sim.tcp import TCP_TIMEOUT_NS
@@ -134,3 +135,15 @@ class RpcConnection(Entity):
     def _end_hang(self) -> None:
         self.silent_server = None
         self.ending.clear()
+
+
+def forwarding_connection(server: Server) -> RpcConnection:
+    """Return the connection on which ``server`` forwards calls to the leader."""
+
+    def remote_leader() -> Server | None:
+        return None if server.known_leader is server else server.known_leader
+
+    path = f"{server.path}/forwarding"
+    return RpcConnection(
+        path, server.process, server.network, server.era, remote_leader, do_nothing
+    )

@@ -81,7 +81,10 @@ class Reconciler(Entity):
         if self._agrees(leader, status):
             return
         leader.record(_EVENTS[status], node=self.node.name)
-        at_ns = self.kernel.now + COMMIT_NS + leader.process.host.fsync_ns
+        # Adding a server to the Raft configuration is a commit of its own (``joinConsulServer``).
+        # So clients that return with it are marked healthy before it can depose the leader.
+        rejoins = status == "alive" and self.server is not None and self.server.suffrage == "none"
+        at_ns = self.kernel.now + (1 + rejoins) * (COMMIT_NS + leader.process.host.fsync_ns)
         self.kernel.call_at(at_ns, self.rank, self._write)
 
     def _write(self) -> None:
@@ -89,11 +92,11 @@ class Reconciler(Entity):
         # A leader that has changed its mind meanwhile has a later write under way.
         if wanted is not None and not self._agrees(*wanted):
             leader, status = wanted
-            leader.commit(lambda: self._apply(status))
+            leader.commit(lambda: self._apply(leader, status))
 
-    def _apply(self, status: MemberStatus) -> None:
+    def _apply(self, leader: Server, status: MemberStatus) -> None:
         if self.server is not None and status == "left":
-            self.server.suffrage = "none"
+            self.server.remove(leader)
         elif self.server is not None and status == "alive":
             self.server.rejoin()
         if status == "left":

@@ -33,6 +33,16 @@ if TYPE_CHECKING:
 
 RELEASES: Final = Releases("Consul", {}, oldest="0.5.2", newest="1.19.2")
 
+# Version boundaries, from the tags of hashicorp/consul. 0.7.0 brought ``raft_multiplier``, stale
+# DNS reads, the 7 s hold of RPCs, script timeouts, Lifeguard and ``leave_on_terminate`` on clients.
+_NEW_ERA: Final = RELEASES.since("0.7.0")
+_TEN_YEARS_MAX_STALE: Final = RELEASES.since("0.7.1")
+SMOOTH_SUSPICION: Final = RELEASES.since("0.7.2")
+AUTOPILOT: Final = RELEASES.since("0.8.0")
+_SUSPICION_MULT_4: Final = RELEASES.since("0.9.0")
+# Before, autopilot started and stopped with the leadership (consul pull request 12617).
+AUTOPILOT_ON_FOLLOWERS: Final = RELEASES.since("1.12.0")
+
 Era = Literal["2015", "new"]
 Status = Literal["passing", "warning", "critical"]
 Script = Literal["three-conditions", "role-only", "yield"]
@@ -152,7 +162,7 @@ class GossipSpec(StrictModel):
     """Time between two probes of an agent."""
     suspicion_mult: int | None = Field(default=None, ge=1)
     """Factor on the time for which a silent agent is suspected before it counts as dead; with up to
-    nine agents it is that many seconds. Default: `5` before 1.0, else `4`"""
+    nine agents it is that many seconds. Default: `5` before 0.9, else `4`"""
 
 
 class DnsConfigSpec(StrictModel):
@@ -166,10 +176,10 @@ class DnsConfigSpec(StrictModel):
     }
     allow_stale: YesNo | None = None
     """Let any server answer, also one that has lost the leader; otherwise there are no answers
-    without a leader. Default: no before 1.0, else yes"""
+    without a leader. Default: no before 0.7, else yes"""
     max_stale: PositiveDuration | None = None
     """How long after its last word from the leader such a server still answers. Default: `5s`
-    before 1.0, else ten years"""
+    before 0.7.1, else ten years"""
 
 
 class ConsulServiceSpec(StrictModel):
@@ -211,14 +221,14 @@ class ConsulSpec(StrictModel):
         "era": ("version",),
     }
     version: Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA] = RELEASES.newest
-    """The release. One before 1.0 is simulated like `0.5.2` of the talk, any other like `1.19.2`.
-    It sets all timers that are not options."""
+    """The Consul version, which sets the defaults and all timers that are not options. Versions
+    before 0.7 behave like `0.5.2`, the version of the talk, and later ones like `1.19.2`."""
     era: Era = Field(default="new", json_schema_extra={"deprecated": True})
     """An older way to say `version`: `2015` is 0.5.2, and `new` is 1.19.2."""
     servers: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b", "c"]])
     """The hosts whose agent is a server; the others are clients."""
     raft_multiplier: int | None = Field(default=None, ge=1, le=10)
-    """Factor on all Raft timers. Default: `1` before 1.0, else `5`"""
+    """Factor on all Raft timers. Default: `1` before 0.7, else `5`"""
     datacenter: Name = "dc1"
     """Part of every name."""
     gossip: GossipSpec = GossipSpec()
@@ -235,7 +245,7 @@ class ConsulSpec(StrictModel):
         "max-stale": "it stands in dns-config",
         "bootstrap-expect": "the cluster is taken to be complete; leave it out",
         "retry-join": "the cluster is taken to be complete; leave it out",
-        "leave-on-terminate": "an agent that stops is taken not to leave; leave it out",
+        "leave-on-terminate": "the default is assumed (since 0.7, a client leaves); leave it out",
         "performance": "write raft-multiplier without it",
     }
     services: dict[Name, ConsulServiceSpec] = Field(default={})
@@ -244,7 +254,7 @@ class ConsulSpec(StrictModel):
 
     @model_validator(mode="after")
     def _version_and_era(self) -> ConsulSpec:
-        """Each follows from the other: the models go by the era, and kept studies have only it."""
+        """Derive each from the other. Old studies store only ``era``, which is 2015 before 1.0."""
         given = self.model_fields_set
         if "version" not in given and self.era == "2015":
             object.__setattr__(self, "version", RELEASES.oldest)
@@ -255,11 +265,16 @@ class ConsulSpec(StrictModel):
         return self
 
     @property
+    def simulated_era(self) -> Era:
+        """The set of rules that the models follow: ``new`` since 0.7.0."""
+        return "new" if _NEW_ERA.holds(self.version) else "2015"
+
+    @property
     def multiplier(self) -> int:
         """The factor on all raft timers."""
         if self.raft_multiplier is not None:
             return self.raft_multiplier
-        return 1 if self.era == "2015" else 5
+        return 1 if self.simulated_era == "2015" else 5
 
     @property
     def allows_stale(self) -> bool:
@@ -269,12 +284,12 @@ class ConsulSpec(StrictModel):
         ``agent/config/default.go`` (1.19.2).
         """
         given = self.dns_config.allow_stale
-        return self.era == "new" if given is None else given
+        return self.simulated_era == "new" if given is None else given
 
     @property
     def max_stale_ns(self) -> int:
         """The maximum age of such an answer (same source)."""
-        default_s = 5 if self.era == "2015" else 87600 * 3600
+        default_s = 87600 * 3600 if _TEN_YEARS_MAX_STALE.holds(self.version) else 5
         return self.dns_config.max_stale or from_seconds(default_s)
 
     @property
@@ -282,7 +297,7 @@ class ConsulSpec(StrictModel):
         """The factor on the time for which a member is suspected: 5 in 2015, 4 since 0.9."""
         if self.gossip.suspicion_mult is not None:
             return self.gossip.suspicion_mult
-        return 5 if self.era == "2015" else 4
+        return 4 if _SUSPICION_MULT_4.holds(self.version) else 5
 
     def dns_name_of(self, service: str) -> str:
         """Return the DNS name of a service, under its first tag if it has one."""

@@ -48,7 +48,7 @@ Phase = Literal["asking", "retrying"]
 class Queries(NamedTuple):
     """The blocking queries of a running process, and the current result of each."""
 
-    standing: Literal["off", "answered", "error", "silent"]
+    standing: Literal["off", "answered", "error", "silent", "stale"]
     incarnation: int = 0
     current: Mapping[str, Entries] = MappingProxyType({})
 
@@ -166,6 +166,10 @@ class ConsulTemplate(Entity):
             ]
             if news:
                 self._fetch(news)
+        elif queries.standing == "stale":
+            # Any response resets the retry counter, even one that is too old to use (``successCh``
+            # in ``watch/view.go``). So the backoff does not grow while Consul has no leader.
+            self.attempts = 0
         elif queries.standing == "error":
             # At once. Really a query that is open when Consul loses its leader may last a minute
             # more.

@@ -53,3 +53,8 @@ class ConsulTemplateSpec(StrictModel):
     """Time from a change in Consul to the file on disk, drawn once for each change. The default is
     an estimate."""
     restart: SupervisorDelay = None
+
+    @property
+    def allows_stale(self) -> bool:
+        """Whether queries are stale reads: `max_stale` is 0 in v0.10.0 and 2 s in v0.39.1."""
+        return self.version != "0.10"

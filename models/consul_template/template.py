@@ -34,7 +34,7 @@ class CatalogueView(Protocol):
     def ask(self) -> int:
         """Return a number that distinguishes queries asked now from those asked at other times."""
 
-    def standing(self, asked: int) -> Literal["answered", "error", "silent"]:
+    def standing(self, asked: int) -> Literal["answered", "error", "silent", "stale"]:
         """Return how queries that were asked then fare at this moment; an error stays theirs."""
 
     def nodes(self) -> Entries:

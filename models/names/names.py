@@ -147,7 +147,7 @@ def _put_on(
         table.make("consul-template", host, spec.consul_template.restart),
         spec.consul_template,
         consul.spec.datacenter,
-        consul.listing(host),
+        consul.listing(host, allow_stale=spec.consul_template.allows_stale),
         file.write,
         dnsmasq.restart,
         ranking,

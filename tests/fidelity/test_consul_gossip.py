@@ -75,9 +75,13 @@ def test_relay_saves_a_member_that_the_leader_cannot_reach() -> None:
     assert not world.events("EventMemberFailed")
 
 
-@pytest.mark.parametrize(("era", "mean_s", "max_s"), [("2015", 11.0, 30.0), ("new", 6.2, 30.0)])
+@pytest.mark.parametrize(("era", "mean_s", "max_s"), [("2015", 10.8, 30.0), ("new", 5.9, 30.0)])
 def test_return_after_a_heal(era: Era, mean_s: float, max_s: float) -> None:
-    """If this fails, a healed host is back in the names at another time than serf gives it."""
+    """If this fails, a healed host returns to DNS sooner or later than with serf.
+
+    The host reconnects after U(0, 30 s), and each of four others does with probability 1/4: the
+    first attempt comes after 10.8 s on average. In ``new``, half of the heals take 1 s.
+    """
     world = _world(5, era)
     times = []
     for _ in range(1000):

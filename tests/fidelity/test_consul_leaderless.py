@@ -71,8 +71,8 @@ def test_new_dns_fails_on_a_server_that_has_started_without_a_leader() -> None:
     assert world.cluster.dns.answer(NAME, "c").addresses == ("d",)
 
 
-def test_new_clients_pass_over_a_server_that_may_not_answer() -> None:
-    """If this fails, a restart leaves the clients of one server without names, the others not."""
+def test_new_clients_wait_for_7_s_on_a_server_that_may_not_answer() -> None:
+    """If this fails, clients never try a restarted server, or they stay on it."""
     world = ConsulWorld("abcdef", 5, era="new", redis="ef")
     world.run(50.0)
     for host in "abc":
@@ -83,7 +83,14 @@ def test_new_clients_pass_over_a_server_that_may_not_answer() -> None:
     assert world.cluster.leader is None
     assert world.cluster.dns.answer(NAME, "d").status == "servfail"
     assert world.cluster.dns.answer(NAME, "e").addresses == ("e",)
-    assert world.cluster.dns.answer(NAME, "f").addresses == ("e",)
+    statuses = ""
+    for _ in range(300):
+        world.run(1.0)
+        statuses += world.cluster.dns.answer(NAME, "f").status[0]
+    assert set(statuses) == {"n", "t"}  # noerror and timeout
+    outages = statuses.strip("t").replace("n", " ").split()
+    assert {len(outage) for outage in outages} == {7}
+    assert 8 <= len(outages) <= 11
 
 
 def test_dead_agent_refuses_and_dead_host_is_silent() -> None:

@@ -156,15 +156,16 @@ def test_hosts_files_stay_as_they_are_without_a_leader() -> None:
         assert world.process(f"consul-template@{host}").alive
 
 
-def test_new_versions_end_without_a_leader_and_leave_the_file() -> None:
-    """If this fails, 0.39 outlives 304 s without a leader, or takes the file with it."""
+@pytest.mark.parametrize(("stopped", "survives"), [("ab", True), ("abc", False), ("d", False)])
+def test_new_versions_exit_only_if_no_server_answers(stopped: str, survives: bool) -> None:
+    """If this fails, 0.39 exits for lack of a leader, retries forever, or empties the file."""
     names = {"consul-template": {"version": "0.39"}}
     world = NamesWorld("abcde", {"foo-app": "abd"}, names=names, era="new")
-    for host in "ab":
+    for host in stopped:
         world.process(f"consul@{host}").stop()
     before = world.names.files["d"].lines
     world.run(400.0)
-    assert not world.process("consul-template@d").alive
+    assert world.process("consul-template@d").alive is survives
     assert world.names.files["d"].lines == before
 
 
