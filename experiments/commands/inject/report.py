@@ -15,6 +15,7 @@ from sengu.experiments.simulation.trials.harm import (
     describe_lost_writes,
     harm_of,
 )
+from sengu.experiments.simulation.trials.name_events import trace_names
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.experiments.spec.phrases import join_words
 from sengu.sim.clock import NS_PER_S, to_seconds
@@ -38,7 +39,7 @@ class TrialReport:
     def __init__(self, config: TrialConfig) -> None:
         self._affected = AffectedApplications()
         self._changes: list[Record] = []
-        self.trial = run_trial(config, self._affected.attach, self._watch_users)
+        self.trial = run_trial(config, self._affected.attach, self._watch_users, trace_names)
 
     def _watch_users(self, trial: Trial) -> None:
         kernel, service = trial.world.kernel, trial.world.service
