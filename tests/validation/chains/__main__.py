@@ -20,19 +20,22 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, Final
 
+from tests.validation.chains.consul import PROGRAMS as CONSUL_PROGRAMS
+from tests.validation.chains.name_metrics import name_columns
 from tests.validation.chains.outcomes import (
     Chain,
     Outcome,
     chain_of,
     differences,
+    predict,
     read_trials,
-    simulate,
 )
 from tests.validation.chains.trial import LabTrial
 
-_SIMULATED: Final = 20
 # A trial in which a timer of the lab was later than this does not count: its writer was starved.
 _LATEST_S: Final = 0.3
+# Chains of over ten minutes are compared by totals of minutes, so they tolerate a longer delay.
+_LONG_CHAIN_S, _LATEST_IN_LONG_CHAIN_S = 600.0, 1.0
 _UNSHARE: Final = "unshare --net --ipc --pid --mount-proc --kill-child"
 _COLUMNS: Final = ("chain", *Chain._fields, *Outcome._fields)
 
@@ -52,8 +55,9 @@ def write_rows(file: Path, rows: Iterable[Mapping[str, Any]], *more: str) -> Non
 
 def measure(name: str, chain: Chain, out: Path) -> dict[str, Any] | None:
     """Return the truth of a real trial, which runs unless ``out`` has a valid one; None if none."""
+    latest_s = _LATEST_IN_LONG_CHAIN_S if chain.until_s > _LONG_CHAIN_S else _LATEST_S
     truth = _read_truth(out)
-    if truth is None or truth["late_s"] > _LATEST_S:
+    if truth is None or truth["late_s"] > latest_s:
         shutil.rmtree(out, ignore_errors=True)
         out.mkdir()
         (out / "chain.json").write_text(json.dumps(chain), encoding="utf-8")
@@ -63,7 +67,7 @@ def measure(name: str, chain: Chain, out: Path) -> dict[str, Any] | None:
         truth = _read_truth(out)
     if truth is None:
         print(f"{out.name}: the lab failed, see {out / 'lab.log'}", file=sys.stderr)
-    elif truth["late_s"] > _LATEST_S:
+    elif truth["late_s"] > latest_s:
         print(f"{out.name}: the machine was overloaded; repeat with fewer --jobs", file=sys.stderr)
     else:
         return {"chain": name, **truth}
@@ -94,7 +98,10 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("--fault", action="append", default=[], help="as for sengu inject")
     parser.add_argument("--until", type=float, default=120.0, help="seconds, for a design")
     parser.add_argument("--out", type=Path, required=True, help="a directory for the results")
-    parser.add_argument("--runs", type=int, default=1, help="real trials of each chain")
+    parser.add_argument(
+        "--runs", type=int, default=1, help="real trials of each chain; 0 predicts only"
+    )
+    parser.add_argument("--simulated", type=int, default=20, help="simulated trials of each chain")
     parser.add_argument("--jobs", type=int, default=3, help="clusters side by side")
     return parser
 
@@ -114,6 +121,9 @@ def _read_chains(arguments: argparse.Namespace) -> dict[str, Chain]:
     for chain in chains.values():
         LabTrial(chain)
         needed |= {"redis-server"} if chain.spec.redis else {"patroni", "etcd", "haproxy"}
+        needed |= {*CONSUL_PROGRAMS} if chain.spec.consul else set()
+    if not arguments.runs:
+        return chains
     if missing := sorted(program for program in needed if shutil.which(program) is None):
         raise ValueError(f"not on the PATH: {', '.join(missing)}")
     if os.geteuid():
@@ -131,15 +141,18 @@ def main() -> int:
         parser.error(str(error))
     out: Path = arguments.out
     out.mkdir(parents=True, exist_ok=True)
+    names = name_columns(sorted({host for chain in chains.values() for host in chain.lookups}))
     if not (out / "predicted.csv").exists():
         predictions = [
-            {"chain": name, **chain._asdict(), **outcome._asdict()}
+            {"chain": name, **predict(chain, replication)}
             for name, chain in chains.items()
-            for outcome in simulate(chain, _SIMULATED)
+            for replication in range(arguments.simulated)
         ]
-        write_rows(out / "predicted.csv", predictions)
+        write_rows(out / "predicted.csv", predictions, *names)
     elif chains != {name: one[0] for name, one in read_trials(out / "predicted.csv").items()}:
         parser.error(f"{out} holds the results of other chains")
+    if not arguments.runs:
+        return 0
     with ThreadPoolExecutor(arguments.jobs) as pool:
         trials = [
             pool.submit(measure, name, chain, out / f"{name}-{run + 1}")
@@ -147,7 +160,7 @@ def main() -> int:
             for run in range(arguments.runs)
         ]
     truths = [truth for trial in trials if (truth := trial.result()) is not None]
-    write_rows(out / "measured.csv", truths, "acked", "late_s")
+    write_rows(out / "measured.csv", truths, *names, "acked", "late_s")
     return 0 if report(out) and len(truths) == len(trials) else 1
 
 

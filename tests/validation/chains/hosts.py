@@ -98,7 +98,7 @@ class Hosts:
         name, _, host = target.rpartition("@")
         if name and name != "postgresql":
             return [pid for pid, program in self._running.items() if program.process == target]
-        return [pid for pid in self.network.pids(host) if not name or _is_postgres(pid)]
+        return [pid for pid in self.network.pids(host) if not name or _runs(pid, "postgres")]
 
     async def supervise(self) -> None:
         """Reap what has died, as an init does, and start what is due."""
@@ -154,7 +154,8 @@ class Hosts:
             self.due_s |= {program.process: time.time() + boot_s for program in own}
 
     def terminate(self, host: str) -> None:
-        """Send SIGTERM to each supervised program of a host."""
+        """Send SIGTERM to each supervised program of a host, and to its dnsmasq daemon."""
+        send((pid for pid in self.network.pids(host) if _runs(pid, "dnsmasq")), signal.SIGTERM)
         send(
             (pid for pid, program in self._running.items() if program.host == host), signal.SIGTERM
         )
@@ -164,12 +165,12 @@ class Hosts:
         for host in self.network.addresses:
             send(self.pids(host), signal.SIGSTOP)
         for file in WORK.glob("*/*"):
-            if file.suffix in (".log", ".conf", ".cfg", ".yml"):
+            if file.suffix in (".log", ".conf", ".cfg", ".yml", ".json"):
                 (out / file.parent.name).mkdir(exist_ok=True)
                 shutil.copyfile(file, out / file.parent.name / file.name)
 
 
-def _is_postgres(pid: int) -> bool:
+def _runs(pid: int, executable: str) -> bool:
     with suppress(OSError):
-        return Path(f"/proc/{pid}/exe").readlink().name == "postgres"
+        return Path(f"/proc/{pid}/exe").readlink().name == executable
     return False

@@ -33,8 +33,10 @@ def run(command: str, typed: str | None = None) -> None:
 
 
 def require_own_namespaces() -> None:
-    """Exit unless this is the first process of its PID namespace, in an empty network."""
-    if os.getpid() != 1 or [name for _, name in socket.if_nameindex()] != ["lo"]:
+    """Exit unless this is PID 1, with its own /proc mount and an empty network."""
+    if Path("/proc/self").resolve().name != "1" or [name for _, name in socket.if_nameindex()] != [
+        "lo"
+    ]:
         raise SystemExit("this starts servers: run it by `python -m tests.validation.chains`")
 
 
@@ -96,7 +98,7 @@ class Network:
 
     async def connect(self, host: str, address: str, port: int) -> Streams:
         """Open a TCP connection from a host."""
-        with _inside(host):
+        with inside(host):
             end = socket.socket()
         try:
             end.setblocking(False)
@@ -105,6 +107,11 @@ class Network:
             end.close()
             raise
         return await asyncio.open_connection(sock=end)
+
+    def udp_socket(self, host: str) -> socket.socket:
+        """Return a non-blocking UDP socket on a host."""
+        with inside(host):
+            return socket.socket(type=socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
 
     def _port(self, host: str) -> str:
         return f"port{self._numbers[host]}"
@@ -123,8 +130,9 @@ class Network:
 
 
 @contextmanager
-def _inside(host: str) -> Iterator[None]:
-    with open("/proc/self/ns/net", "rb") as home, open(f"/run/netns/{host}", "rb") as there:
+def inside(host: str) -> Iterator[None]:
+    """Move the calling thread into a host's network namespace."""
+    with open("/proc/thread-self/ns/net", "rb") as home, open(f"/run/netns/{host}", "rb") as there:
         _enter(there.fileno())
         try:
             yield

@@ -9,12 +9,15 @@ from functools import cache
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from sengu.experiments.simulation.trials.event_log import as_events
 from sengu.experiments.simulation.trials.harm import harm_of
+from sengu.experiments.simulation.trials.name_events import looked_up_names, trace_names
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import from_seconds
 from sengu.sim.engine import Engine
+from tests.validation.chains.name_metrics import name_metrics
 
 DATA: Final = Path(__file__).parents[2] / "fidelity" / "data" / "chains"
 HARMS: Final = ("split-brain", "lost-writes", "outage")
@@ -36,6 +39,14 @@ class Chain(NamedTuple):
     def spec(self) -> DesignSpec:
         """The design."""
         return _design(self.design)
+
+    @property
+    def lookups(self) -> dict[str, str]:
+        """The name that each host looks up; raises ValueError if a host looks up several."""
+        pairs = looked_up_names(self.spec)
+        if len(dict(pairs)) < len(pairs):
+            raise ValueError("the lab probes one name on each host")
+        return dict(pairs)
 
     def order(self, replication: int = 0, engine: Engine = "fast") -> TrialConfig:
         """Return the order for one simulated trial; raises ValueError for a wrong fault."""
@@ -94,6 +105,14 @@ def outcome_of(trial: Trial) -> Outcome:
 def simulate(chain: Chain, trials: int) -> list[Outcome]:
     """Return the outcomes of seeded trials."""
     return [outcome_of(run_trial(chain.order(replication))) for replication in range(trials)]
+
+
+def predict(chain: Chain, replication: int) -> dict[str, object]:
+    """Return one simulated trial as a row: the chain, its outcome and its name metrics."""
+    trial = run_trial(chain.order(replication), trace_names)
+    events = as_events(trial.world.trace.records, trial.start_ns)
+    metrics = name_metrics(events, chain.lookups, chain.until_s)
+    return {**chain._asdict(), **outcome_of(trial)._asdict(), **metrics}
 
 
 def differences(measured: Sequence[Outcome], simulated: Sequence[Outcome]) -> list[str]:

@@ -144,6 +144,10 @@ class RedisSentinel:
             raise
         return client
 
+    async def connect_to(self, host: str, address: str) -> Client:
+        """Connect from a host to the server at an address, whatever its role."""
+        return RedisClient(await self.hosts.network.connect(host, address, _PORT))
+
     async def _look_up(self, host: str, sentinel: str) -> str:
         there = self.addresses[self.sentinels[sentinel]], self.ports[sentinel]
         with suppress(*NO_ANSWER):

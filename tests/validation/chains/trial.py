@@ -19,12 +19,15 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import to_seconds
 from sengu.sim.streams import Streams
 from tests.validation.chains.cluster import NO_ANSWER, Client, Cluster, ServerError
+from tests.validation.chains.consul import ConsulNames
 from tests.validation.chains.faults import Fault
 from tests.validation.chains.hosts import Hosts
+from tests.validation.chains.name_metrics import name_metrics
 from tests.validation.chains.network import require_own_namespaces, run
 from tests.validation.chains.outcomes import Chain
 from tests.validation.chains.patroni import Patroni
 from tests.validation.chains.redis_sentinel import RedisSentinel
+from tests.validation.chains.resolver import Event, look_up, probe_name
 from tests.validation.chains.truth import PROBE_S, Ack, Observations
 
 # The script starts at a random time, so that faults meet each timer anywhere in its cycle.
@@ -51,10 +54,15 @@ class LabTrial:
         design = chain.spec
         if len(design.stores) != 1 or not (design.redis or design.postgresql):
             raise ValueError("the lab runs one data store: Redis or PostgreSQL")
+        if design.consul is not None and not design.redis:
+            raise ValueError("the lab runs Consul only with Redis")
         (store,) = design.stores
         self.chain, self.hosts = chain, Hosts(design, Streams(0, 0).stream("lab", name))
         system = RedisSentinel if design.redis else Patroni
         self.cluster: Cluster = system(design, store, self.hosts)
+        self.names = ConsulNames(design, store, self.hosts) if design.consul else None
+        self.lookups = chain.lookups
+        self.events: list[Event] = []
         self.writers = [*_writers(design, store)]
         if not self.writers:
             raise ValueError(f"no application writes to {store}")
@@ -77,9 +85,16 @@ class LabTrial:
         async with asyncio.TaskGroup() as group:
             tasks = [group.create_task(self.hosts.supervise())]
             await self.cluster.set_up()
+            if self.names is not None:
+                versions |= self.names.versions()
+                await self.names.set_up()
             rest_s = _LEAST_REST_S + _RANDOM_REST_S * self.hosts.draws.uniform()
             self.zero_s, self.hosts.late_s = time.time() + rest_s, 0.0
             clients = [*map(self._write, self.writers), *map(self._observe, self.probes)]
+            clients += [
+                probe_name(self.hosts.network, host, name, self._now_s, self.events)
+                for host, name in self.lookups.items()
+            ]
             tasks += map(group.create_task, clients)
             tasks += [group.create_task(fault.strike(self.zero_s)) for fault in self.faults]
             await asyncio.sleep(self.chain.until_s - self._now_s())
@@ -89,6 +104,7 @@ class LabTrial:
         return {
             **self.chain._asdict(),
             **seen.outcome._asdict(),
+            **name_metrics(self.events, self.lookups, self.chain.until_s),
             "acked": len(seen.acks),
             "late_s": round(late_s, 2),
             "zero": datetime.fromtimestamp(self.zero_s, UTC).isoformat(),
@@ -97,6 +113,7 @@ class LabTrial:
             "accepting": seen.accepting,
             "gaps": seen.gaps,
             "first_and_last_lost": seen.lost[:1] + seen.lost[-1:],
+            "events": self.events,
         }
 
     def _now_s(self) -> float:
@@ -118,8 +135,7 @@ class LabTrial:
         with self.hosts.write(writer.host, f"{writer.name}.log", "").open("a", 1) as log:
             while True:
                 try:
-                    async with asyncio.timeout(to_seconds(use.connect_timeout)):
-                        client = await self.cluster.connect(writer.host, use)
+                    client = await self._connect(writer)
                     print(datetime.now(UTC).isoformat(), "INFO connected", file=log)
                     with closing(client):
                         await self._write_to(client, writer)
@@ -127,6 +143,15 @@ class LabTrial:
                     reason = str(error) or "timed out"
                     print(datetime.now(UTC).isoformat(), "ERROR", reason, file=log)
                 await asyncio.sleep(to_seconds(use.retry_interval))
+
+    async def _connect(self, writer: Writer) -> Client:
+        """Connect to the master. As in glibc clients, the timeout does not cover the lookup."""
+        host, use, cluster = writer.host, writer.use, self.cluster
+        if use.resolver == "system" and isinstance(cluster, RedisSentinel):
+            connecting = cluster.connect_to(host, await look_up(host, self.lookups[host]))
+        else:
+            connecting = cluster.connect(host, use)
+        return await asyncio.wait_for(connecting, to_seconds(use.connect_timeout))
 
     async def _write_to(self, client: Client, writer: Writer) -> None:
         use, due_s = writer.use, time.time()
@@ -160,8 +185,12 @@ def _writers(design: DesignSpec, store: str) -> Iterator[Writer]:
             continue
         for name, host in group.instances.items():
             by_proxy = use.haproxy is not None and host in proxies
-            if not (use.resolver == "sentinel" if design.redis else by_proxy):
-                raise ValueError(f"{name} must ask the Sentinels, or a HAProxy on its own host")
+            by_name = (
+                use.resolver == "system" and use.runtime == "libc" and design.consul is not None
+            )
+            if not (by_name or use.resolver == "sentinel" if design.redis else by_proxy):
+                ways = "the Sentinels, glibc with Consul, or a HAProxy on its own host"
+                raise ValueError(f"{name} must find the master through {ways}")
             yield Writer(name, host, use)
 
 
