@@ -50,7 +50,7 @@ class EtcdSpec(StrictModel):
     restart: SupervisorDelay = None
 
     @model_validator(mode="after")
-    def _check_timers(self) -> EtcdSpec:
+    def _validate_timers(self) -> EtcdSpec:
         """Reject what etcd rejects at startup (``Validate`` in ``embed/config.go``)."""
         if 5 * self.heartbeat_interval > self.election_timeout:
             minimum = format_duration(5 * self.heartbeat_interval)

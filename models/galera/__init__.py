@@ -1,4 +1,4 @@
-"""Galera (MariaDB, Percona XtraDB Cluster): who belongs to the cluster, and who takes writes.
+"""Galera (MariaDB, Percona XtraDB Cluster): membership, quorum and writes.
 
 Source: ``gcomm/src`` of codership/galera, and 72 failures of real clusters
 (``tests/fidelity/data/galera``).

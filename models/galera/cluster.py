@@ -27,8 +27,8 @@ from sengu.sim.tcp import resumes_at
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
-_CONNECTS: Final[Distribution] = Uniform(0.1, 1.0)
-"""Measured: from the end of a silence until there is a new connection."""
+_CONNECT_DELAY: Final[Distribution] = Uniform(0.1, 1.0)
+"""Measured time from the end of a partition until a new connection is established."""
 
 
 class Link(Entity):
@@ -46,17 +46,17 @@ class Link(Entity):
     cut_ns: int = hidden(0)
     step: Final[Timer]
 
-    def __init__(self, cluster: Cluster, one: Member, other: Member) -> None:
-        path = f"{cluster.path}/{one.process.host.name}={other.process.host.name}"
+    def __init__(self, cluster: Cluster, first: Member, second: Member) -> None:
+        path = f"{cluster.path}/{first.process.host.name}={second.process.host.name}"
         super().__init__(cluster.kernel, path)
-        self.cluster, self.ends = cluster, (one, other)
+        self.cluster, self.ends = cluster, (first, second)
         self.step = Timer(cluster.kernel, f"{path}/step")
         Watch(cluster.kernel, f"{path}/cut", self._cut, self._changed, initial=False)
 
     def _cut(self) -> bool:
-        one, other = (end.process for end in self.ends)
-        open_ = self.cluster.network.route(one.host.name, other.host.name).open
-        return not (one.running and other.running and open_)
+        first, second = (end.process for end in self.ends)
+        open_ = self.cluster.network.route(first.host.name, second.host.name).open
+        return not (first.running and second.running and open_)
 
     def _changed(self, cut: bool) -> None:
         now, timeout_ns = self.kernel.now, self.cluster.spec.gmcast_peer_timeout
@@ -68,7 +68,7 @@ class Link(Entity):
         elif now - self.cut_ns < timeout_ns:
             self.step.set(resumes_at(now, self.cut_ns, None), self._resume)
         else:
-            drawn_ns = _CONNECTS.sample_ns(self.kernel.stream(self.path, "connects"))
+            drawn_ns = _CONNECT_DELAY.sample_ns(self.kernel.stream(self.path, "connects"))
             self.step.set(now + drawn_ns, self._connect)
 
     def _close(self) -> None:
@@ -76,11 +76,11 @@ class Link(Entity):
 
     def _connect(self) -> None:
         """Reconnect. Messages that the old connection lost are requested at the next keepalive."""
-        one, other = self.ends
+        first, second = self.ends
         lost = (
-            one.view is not None
-            and one.view == other.view
-            and other.address not in one.reachable_members
+            first.view is not None
+            and first.view == second.view
+            and second.address not in first.reachable_members
         )
         self.carries, self.stalls = True, lost
         if lost:
@@ -90,7 +90,7 @@ class Link(Entity):
         self.carries, self.stalls = True, False
 
 
-_NOBODY: Final = View(0, (), primary=False)
+_NO_VIEW: Final = View(0, (), primary=False)
 
 
 def _has_data(members: Iterable[Member]) -> bool:
@@ -142,13 +142,13 @@ class Cluster(Entity):
         """Return the members that a member hears, directly or by relay, including itself."""
         if member.view is None or not member.process.running:
             return ()
-        found = [member]
-        for relay in found:
-            found += [peer for peer in self._neighbours(relay) if peer not in found]
-        return tuple(address for address, peer in self.members.items() if peer in found)
+        component = [member]
+        for relay in component:
+            component += [peer for peer in self._neighbours(relay) if peer not in component]
+        return tuple(address for address, peer in self.members.items() if peer in component)
 
     def _neighbours(self, member: Member) -> Iterator[Member]:
-        """Yield the peers whose messages it accepts: not while only one of them lists the other."""
+        """Yield the peers whose messages it accepts; not if only one of the two lists the other."""
         for address, peer in self.members.items():
             if peer is member or peer.view is None or member.view is None:
                 continue
@@ -162,7 +162,7 @@ class Cluster(Entity):
 
     def view_of(self, address: str) -> View:
         """Return the view of a member; an empty one if it is not connected."""
-        return self.members[address].view or _NOBODY
+        return self.members[address].view or _NO_VIEW
 
     def stalls(self, view: View) -> bool:
         """Whether data between two members of a view awaits retransmission."""
@@ -213,10 +213,14 @@ class Cluster(Entity):
         known = [member.last_primary for member in members if member.last_primary is not None]
         return bool(known) and {*max(known).members} <= present
 
-    def has_quorum(self, view: View, left: Iterable[str], gone: Iterable[str] = ()) -> bool:
-        """Whether ``left`` have quorum in a view; ``gone`` have left gracefully, and count half."""
+    def has_quorum(
+        self, view: View, remaining: Iterable[str], departed: Iterable[str] = ()
+    ) -> bool:
+        """Return whether ``remaining`` has quorum; graceful leavers (``departed``) count half."""
         votes = {address: self._votes(address) for address in view.members}
-        present = 2 * sum(votes.get(peer, 0) for peer in left) + sum(votes[peer] for peer in gone)
+        present = 2 * sum(votes.get(peer, 0) for peer in remaining) + sum(
+            votes[peer] for peer in departed
+        )
         total = sum(votes.values())
         is_split = present == total and self.spec.pc_ignore_sb
         return present > total or is_split or self.spec.pc_ignore_quorum
@@ -224,7 +228,7 @@ class Cluster(Entity):
     def _votes(self, address: str) -> int:
         return self.spec.weights.get(self.members[address].process.host.name, 1)
 
-    def part(self, member: Member, view: View) -> None:
+    def remove_member(self, member: Member, view: View) -> None:
         """Remove a member that leaves gracefully, without any timeout."""
         peers = [peer for peer in self.members.values() if peer.view == view]
         if not peers:

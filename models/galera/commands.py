@@ -11,8 +11,8 @@ from sengu.models.galera.runbook import GaleraRunbook
 NodeCalled: TypeAlias = ServerTarget[GaleraNode, GaleraRunbook]
 
 
-def _status(at: NodeCalled) -> dict[str, object]:
-    node, view = at.server, at.server.member.view
+def _status(target: NodeCalled) -> dict[str, object]:
+    node, view = target.server, target.server.member.view
     primary = view is not None and view.primary
     return {
         "wsrep_cluster_size": len(view.members) if view is not None else 0,
@@ -22,12 +22,12 @@ def _status(at: NodeCalled) -> dict[str, object]:
     }
 
 
-def _desync(at: NodeCalled, setting: str) -> None:
-    at.server.desynced = setting.lower() in ("on", "1")
+def _desync(target: NodeCalled, setting: str) -> None:
+    target.server.desynced = setting.lower() in ("on", "1")
 
 
 GALERA_COMMANDS: Final = (
-    Command("SELECT 1", lambda at: 1, "`1`"),
+    Command("SELECT 1", lambda target: 1, "`1`"),
     Command(
         "SHOW STATUS LIKE 'wsrep_%'",
         _status,

@@ -22,12 +22,13 @@ if TYPE_CHECKING:
     from sengu.models.galera.cluster import Cluster
 
 _MERGE_NS: Final = from_seconds(0.05)
-_MOST_ROUNDS: Final = 3
+_MAX_ROUNDS: Final = 3
 """Measured: the merge of a partitioned node takes 0 to 3 rounds of join messages."""
 _P_JOIN_ROUND: Final = 0.25
 _P_KEEPALIVE: Final = 0.55
-"""Measured: how often a new process also waits for the next join messages, and for the next
-keepalive (``tests/fidelity/data/mysql-sheets``). With a single peer it waits for neither."""
+"""Measured probabilities that a new process also waits for the next join messages, and for the next
+keepalive (``tests/fidelity/data/mysql-sheets``). With a single peer it waits for neither.
+"""
 
 
 class View(NamedTuple):
@@ -42,7 +43,7 @@ class View(NamedTuple):
 
 
 class Outlook(NamedTuple):
-    """A member's picture of the cluster: reachable members, their views, and who is missing."""
+    """A member's picture of the cluster: reachable members, their views, and missing members."""
 
     reachable_members: tuple[str, ...] = ()
     views: tuple[View, ...] = ()
@@ -52,10 +53,13 @@ class Outlook(NamedTuple):
 class Member(Entity):
     """One member's protocol state.
 
-    ``view``: the current one; None while it is not connected. ``last_primary``: the last primary
-    view, which survives a crash (``gvwstate.dat``). ``suspects``: whom it is about to remove.
-    ``merging``: it is merging components, and all writes wait. ``silent_since``: the members from
-    which nothing arrives. ``on_view``: called with each new view.
+    Attributes:
+        view: the current view; None while it is not connected.
+        last_primary: the last primary view, which survives a crash (``gvwstate.dat``).
+        suspects: the members that it is about to remove.
+        merging: whether it is merging components, which blocks all writes.
+        silent_since: the unresponsive members, each with the start of its silence.
+        on_view: called with each new view.
     """
 
     process: Final[Process]
@@ -101,7 +105,7 @@ class Member(Entity):
         return Outlook(self.reachable_members, views, tuple(sorted(missing)))
 
     @computed
-    def operates(self) -> bool:
+    def is_operational(self) -> bool:
         """Whether its view is primary, and all members of the view acknowledge writes now."""
         view, reachable_members = self.view, self.reachable_members
         if view is None or not view.primary or not {*view.members} <= {*reachable_members}:
@@ -149,7 +153,7 @@ class Member(Entity):
         spec, draws = self.cluster.spec, self.kernel.stream(self.path, "rounds")
         soonest_ns = self.kernel.now + _MERGE_NS
         if len({view for view in outlook.views if view.number}) > 1:
-            rounds = int(draws.uniform() * (_MOST_ROUNDS + 1))
+            rounds = int(draws.uniform() * (_MAX_ROUNDS + 1))
             peers = (self.cluster.members[peer] for peer in outlook.reachable_members)
             deadlocks_ns = (peer.time_wait.deadlock_end_ns for peer in peers)
             due_ns = max(soonest_ns + rounds * spec.evs_join_retrans_period, *deadlocks_ns)
@@ -185,7 +189,7 @@ class Member(Entity):
         view, self.view, self.last_primary = self.view, None, None
         self.time_wait.clear()
         if view is not None:
-            self.cluster.part(self, view)
+            self.cluster.remove_member(self, view)
 
     def stopped(self) -> None:
         """Reset: the process has ended."""
@@ -197,7 +201,7 @@ class Member(Entity):
             self.last_primary = None
 
     def resumed(self, paused_ns: int) -> None:
-        """Continue after a pause, during which it has heard nobody."""
+        """Continue after a pause, during which it received no messages."""
         self.heard_until_ns = self.kernel.now - paused_ns
 
 

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from sengu.models.galera.store import GaleraStore
 
 _IST_TIME: Final[Distribution] = Uniform(0.03, 0.3)
-"""Measured: how long a node that runs takes to receive the writes that it has missed (IST)."""
+"""Measured time for a running node to receive the writes that it has missed (IST)."""
 _EXIT_DELAY: Final[Distribution] = Uniform(1.0, 1.2)
 """Measured: from SIGTERM to the end of the process."""
 
@@ -28,9 +28,8 @@ _EXIT_DELAY: Final[Distribution] = Uniform(1.0, 1.2)
 class GaleraNode(ConsensusData):
     """A database node of a Galera cluster.
 
-    ``synced``: it is a full member of the primary view (``wsrep_ready``), and accepts writes.
-    ``synced_in``: the number of the view in which it became one. ``desynced``: ``wsrep_desync`` is
-    on.
+    ``synced`` is whether it is a full member of the primary view (``wsrep_ready``), and
+    ``synced_in`` the number of the view in which it became one. ``desynced`` is ``wsrep_desync``.
     """
 
     spec: Final[GaleraSpec]
@@ -48,7 +47,7 @@ class GaleraNode(ConsensusData):
         member.on_view = self._handle_view
         member.process.program = self
 
-    # State seen by clients----------------------------------------------------------------------
+    # State seen by clients ---------------------------------------------------------------------
 
     @property
     def answers_reads(self) -> bool:
@@ -62,7 +61,7 @@ class GaleraNode(ConsensusData):
 
     @property
     def is_master(self) -> bool:
-        """Whether it takes writes, or would if all others agreed."""
+        """Whether it accepts writes, or would if all other nodes acknowledged them."""
         return self.answers_reads
 
     @property
@@ -76,20 +75,20 @@ class GaleraNode(ConsensusData):
 
     @property
     def accepts_writes(self) -> bool:
-        """Whether a write that reaches it is acknowledged: each other node has it by then."""
-        return self._may_write and self.member.operates
+        """Whether a write that reaches it is acknowledged, after every other node has it."""
+        return self._may_write and self.member.is_operational
 
     @property
     def holds_writes(self) -> bool:
-        """Whether a write waits until a silent node answers, or is removed."""
-        return self._may_write and not self.member.operates
+        """Whether writes block until an unresponsive node responds or is removed."""
+        return self._may_write and not self.member.is_operational
 
     @property
     def refusal(self) -> tuple[str, str]:
-        """Why it acknowledges no write though it runs, and the option responsible, if any."""
+        """The reason why a running node acknowledges no writes, and the option responsible."""
         if not self.synced:
             return "has no majority (error 1047)", ""
-        if not self.member.operates:
+        if not self.member.is_operational:
             return "waits for a silent node", "evs_suspect_timeout"
         return super().refusal
 
@@ -104,13 +103,13 @@ class GaleraNode(ConsensusData):
 
     @property
     def display_state(self) -> str:
-        """Whether it takes writes, or why not."""
+        """Its state in timelines: synced, or the reason why it accepts no writes."""
         if self.phase != "open":
             return self.phase
         if not self.synced:
             view = self.member.view
             return "joining" if view is not None and view.primary else "non-primary"
-        return "synced" if self.member.operates else "waits"
+        return "synced" if self.member.is_operational else "waits"
 
     # Membership --------------------------------------------------------------------------------
 
@@ -137,7 +136,7 @@ class GaleraNode(ConsensusData):
             self.announce_role()
 
     def _sync(self) -> None:
-        """Synchronized with group, ready for connections."""
+        """Finish joining: "Synchronized with group, ready for connections"."""
         view = self.member.view
         donor = self.store.donor(view) if self.store is not None and view is not None else None
         if donor is not None:

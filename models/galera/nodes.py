@@ -1,4 +1,4 @@
-"""The nodes of a cluster as those who see to it that some of them take writes."""
+"""The nodes of a Galera cluster, as their own failover manager."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from sengu.models.galera.store import GaleraStore
 
 
 class GaleraManager(ManagerOf[GaleraStore]):
-    """All nodes and arbitrators together."""
+    """The membership protocol of all nodes and arbitrators."""
 
     title: ClassVar[str] = "Galera"
     needs_bootstrap: ClassVar[bool] = True
@@ -20,26 +20,28 @@ class GaleraManager(ManagerOf[GaleraStore]):
     # For meters --------------------------------------------------------------------------------
 
     def would_promote(self, stand_by: Server, without: str) -> bool:
-        """Whether the others go on if that host crashes now."""
+        """Return whether the other nodes keep a quorum if that host crashes now."""
         node = self.store.servers[stand_by.address]
         view, members = node.member.view, self.store.cluster.members
         if view is None or node.process.host.name == without:
             return False
-        left = [one for one in view.members if members[one].process.host.name != without]
-        return self.store.cluster.has_quorum(view, left)
+        remaining = [
+            address for address in view.members if members[address].process.host.name != without
+        ]
+        return self.store.cluster.has_quorum(view, remaining)
 
     @property
     def stage(self) -> Stage:
-        """How far the nodes are that may go on."""
+        """The failover stage of the primary component, if there is one."""
         members = self.store.cluster.members.values()
-        views = [one.view for one in members if one.process.running]
+        views = [member.view for member in members if member.process.running]
         if not any(view is not None and view.primary for view in views):
             return "repair"
-        return "agree" if any(one.suspects for one in members) else "detect"
+        return "agree" if any(member.suspects for member in members) else "detect"
 
     @property
     def obstacle(self) -> str:
-        """No primary component is left."""
+        """The reason why no primary component is left."""
         processes = [member.process for member in self.store.cluster.members.values()]
         if all(process.running for process in processes):
             return "no Galera node is in a primary component"
@@ -47,45 +49,48 @@ class GaleraManager(ManagerOf[GaleraStore]):
 
     @property
     def fencing_gap(self) -> str:
-        """Both sides of a partition go on only if they ignore the quorum, or by a bootstrap."""
+        """The reason why both sides of a partition can write: an ignored quorum, or a bootstrap."""
         spec = self.store.spec
         if spec.pc_ignore_quorum or spec.pc_ignore_sb:
             option = "pc.ignore_quorum" if spec.pc_ignore_quorum else "pc.ignore_sb"
-            return f"{option} lets both sides go on"
+            return f"{option} lets both sides accept writes"
         return "a bootstrapped node forms a second primary component"
 
     @property
     def detection_ns(self) -> int:
-        """Until a silent node is given up."""
+        """The time until an unresponsive node is removed."""
         spec = self.store.spec
-        patience_ns = min(spec.evs_suspect_timeout, spec.evs_inactive_timeout)
-        return patience_ns + spec.evs_inactive_check_period + spec.evs_join_retrans_period
+        timeout_ns = min(spec.evs_suspect_timeout, spec.evs_inactive_timeout)
+        return timeout_ns + spec.evs_inactive_check_period + spec.evs_join_retrans_period
 
     @property
     def remembered(self) -> Mapping[str, object]:
-        """Who is in which part."""
+        """The view of each member."""
         members = self.store.cluster.members.values()
-        return {one.address: one.view and (one.view.members, one.view.primary) for one in members}
+        return {
+            member.address: member.view and (member.view.members, member.view.primary)
+            for member in members
+        }
 
     # For operators --------------------------------------------------------------------------------
 
     def hand_over(self, stand_by: Server) -> bool:
-        """Have proxies lead elsewhere: clustercheck and ProxySQL leave a desynced node out.
+        """Desync the other writers, so that clustercheck and ProxySQL route around them.
 
-        It goes on to take writes, and is in step again after its next start.
+        A desynced node still accepts writes, and is synced again after its next start.
         """
         for node in self.store.accepting:
             node.desynced = node.address != stand_by.address
         return True
 
     def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
-        """Return what is typed at the node that is to be left alone."""
-        sets = "SET GLOBAL wsrep_desync = ON"
+        """Return the commands that desync the current writers."""
+        sql = "SET GLOBAL wsrep_desync = ON"
         return tuple(
-            f'mysql -h {node.process.host.name} -e "{sets}"' for node in self.store.accepting
+            f'mysql -h {node.process.host.name} -e "{sql}"' for node in self.store.accepting
         )
 
     @property
     def demotes(self) -> bool:
-        """Yes: of two parts that meet, the older one aborts, and copies the other."""
+        """True: when two primary components meet, the older one aborts and copies the newer."""
         return True

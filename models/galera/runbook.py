@@ -15,61 +15,61 @@ from sengu.models.mysql.runbook import CLIENTS
 
 
 class GaleraRunbook(RunbookOf[GaleraStore]):
-    """The runbook of a cluster."""
+    """An operator's actions on a Galera cluster."""
 
     def promotable_replicas(self) -> list[GaleraNode]:
-        """Return the other nodes that run."""
-        return [one for one in self.store.spares if one not in self.store.accepting]
+        """Return the running nodes other than the writer."""
+        return [node for node in self.store.spares if node not in self.store.accepting]
 
     def caught_up(self, server: Server) -> bool:
-        """Whether it is synced."""
+        """Return whether it is synced."""
         return self.store.servers[server.address].synced
 
     def stop_writes(self) -> None:
-        """Nothing is to do: each node has what the others take."""
+        """Do nothing: every node already has all writes."""
 
     def resume_writes(self) -> None:
-        """Nothing was stopped."""
+        """Do nothing: writes were never stopped."""
 
     def promote(self, server: Server) -> None:
-        """Have proxies lead to the others."""
+        """Have the proxies route to this node."""
         self.hand_over(server)
 
     def drop_clients(self, old: Server) -> None:
-        """KILL the connections of its clients: a proxy leaves them where they are."""
+        """KILL its client connections, which a proxy would leave open."""
         cli, node = f"mysql -h {old.process.host.name}", self.store.servers[old.address]
         self.execute(partial(_kill, node), f'{cli} --force <<< "$({cli} -Ne "{CLIENTS}")"')
 
     def restore_service(self) -> None:
-        """Go on with the nodes that are left, if none of them has a majority."""
-        nodes = [one for one in self.store.servers.values() if one.member.reachable_members]
-        views = [one.member.view for one in nodes]
+        """Bootstrap a primary component from the remaining nodes, if there is none."""
+        nodes = [node for node in self.store.servers.values() if node.member.reachable_members]
+        views = [node.member.view for node in nodes]
         if not nodes or any(view is not None and view.primary for view in views):
             return
         first = max(
-            nodes, key=lambda one: (len(one.member.reachable_members), one.head_now().offset)
+            nodes, key=lambda node: (len(node.member.reachable_members), node.head_now().offset)
         )
         host = first.process.host.name
         if first.listening:
-            sets = "SET GLOBAL wsrep_provider_options='pc.bootstrap=YES'"
-            boots = [f'mysql -h {host} -e "{sets}"']
+            statement = "SET GLOBAL wsrep_provider_options='pc.bootstrap=YES'"
+            commands = [f'mysql -h {host} -e "{statement}"']
         else:
             state = "/var/lib/mysql/grastate.dat"
-            sets = f"sed -i 's/^safe_to_bootstrap: 0/safe_to_bootstrap: 1/' {state}"
-            arbitrators = self.store.spec.garbd  # one that was left alone makes nodes abort
-            boots = [
+            statement = f"sed -i 's/^safe_to_bootstrap: 0/safe_to_bootstrap: 1/' {state}"
+            arbitrators = self.store.spec.garbd  # a lone arbitrator makes joining nodes abort
+            commands = [
                 *(f"ssh {other} systemctl stop garb" for other in arbitrators),
-                f"ssh {host} '{sets} && systemctl stop mysql && galera_new_cluster'",
+                f"ssh {host} '{statement} && systemctl stop mysql && galera_new_cluster'",
                 *(f"ssh {other} systemctl start garb" for other in arbitrators),
             ]
-        self.execute(partial(_bootstrap, first), *boots)
+        self.execute(partial(_bootstrap, first), *commands)
 
     def misconfigured(self) -> tuple[str, ...]:
-        """Nobody: a node that runs comes back by itself."""
+        """Return no servers: a running node rejoins by itself."""
         return ()
 
     def reconfigure(self) -> None:
-        """Nothing is to do."""
+        """Do nothing: a running node rejoins by itself."""
 
 
 def _kill(node: GaleraNode) -> None:

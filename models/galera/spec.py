@@ -1,7 +1,8 @@
-"""Options of a Galera cluster, by the names of ``wsrep_provider_options``; dots are signs here.
+"""Options of a Galera cluster, named as in ``wsrep_provider_options``, with hyphens for dots.
 
-Source of the defaults: ``gcomm/src/defaults.cpp`` of Galera 4. The distributions are no options of
-Galera: measured with MariaDB 10.11 and a small database (``tests/fidelity/data/galera``).
+The defaults are from ``gcomm/src/defaults.cpp`` of Galera 4. The distributions are not Galera
+options; they were measured with MariaDB 10.11 and a small database
+(``tests/fidelity/data/galera``).
 """
 
 from __future__ import annotations
@@ -33,16 +34,16 @@ Weight = Annotated[int, Field(ge=0, le=255)]
 
 
 class GaleraSpec(StrictModel):
-    """A Galera cluster of MariaDB servers, or a Percona XtraDB Cluster. Each node takes writes.
+    """A Galera cluster of MariaDB servers, or a Percona XtraDB Cluster. Every node accepts writes.
 
-    Defaults are those of Galera 4.
+    The defaults are those of Galera 4.
     """
 
     kind: ClassVar[str] = "galera"
     short_form: ClassVar[tuple[str, ...] | None] = ("members",)
     tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "evs_suspect_timeout": ("3s", "30s"),
-        "evs_keepalive_period": ("1s", "1s"),  # a longer one keeps the other from being short
+        "evs_keepalive_period": ("1s", "1s"),  # a longer one rules out a short suspect timeout
     }
     other_names: ClassVar[Mapping[str, str]] = {
         "nodes": "members",
@@ -50,7 +51,7 @@ class GaleraSpec(StrictModel):
         "hosts": "members",
         "arbitrator": "garbd",
         "arbitrators": "garbd",
-        "pc-weight": "write weights, such as {a: 2}",
+        "pc-weight": "use weights, such as {a: 2}",
         **{
             name: name.replace(".", "-").replace("_", "-")
             for name in (
@@ -61,41 +62,50 @@ class GaleraSpec(StrictModel):
         },
     }
     members: tuple[Name, ...] = Field(min_length=1, max_length=16, examples=[["a", "b", "c"]])
-    """The hosts of its nodes. Clients that may choose write to the first one that works."""
+    """The hosts of the nodes. Clients that can choose write to the first available one."""
     garbd: tuple[Name, ...] = ()
-    """The hosts of arbitrators (`garbd`), which vote and have no data."""
+    """The hosts of arbitrators (`garbd`), which vote but store no data."""
     weights: dict[Name, Weight] = Field(default={}, examples=[{"a": 2}])
-    """`pc.weight` by host: how many votes a node has. Default: 1 for each"""
+    """`pc.weight` by host: the number of votes of each node. Default: 1 for each"""
     evs_suspect_timeout: PositiveDuration = from_seconds(5)
-    """After so long a silence a node is suspected. All writes wait until it is given up."""
+    """How long a node may be unresponsive before it is suspected. All writes block until it is
+    removed.
+    """
     evs_inactive_timeout: PositiveDuration = from_seconds(15)
-    """After so long a silence a node is given up whatever the others hold of it: it matters where
-    it is the shorter one."""
+    """How long a node may be unresponsive before it is removed unconditionally. It matters only if
+    it is shorter than `evs-suspect-timeout`.
+    """
     evs_inactive_check_period: PositiveDuration = from_seconds(0.5)
-    """How often a node looks for silent ones: at most half of `evs-suspect-timeout`."""
+    """How often a node checks for unresponsive nodes; at most half of `evs-suspect-timeout`."""
     evs_keepalive_period: PositiveDuration = from_seconds(1)
-    """How often a node speaks if it has nothing to say. Galera does not start if it is more than a
-    third of `evs-suspect-timeout`."""
+    """How often an idle node sends a keepalive. Galera does not start if this is more than a third
+    of `evs-suspect-timeout`.
+    """
     evs_join_retrans_period: PositiveDuration = from_seconds(1)
-    """How long the nodes wait for each other when they agree on who is left."""
+    """The interval between join messages while the nodes agree on a new view."""
     gmcast_peer_timeout: PositiveDuration = from_seconds(3)
-    """After so long a silence a connection is closed. If others reach both ends, they pass the
-    messages on."""
+    """How long a connection may be silent before it is closed. Nodes that reach both ends then
+    relay the messages.
+    """
     pc_ignore_sb: YesNo = False
-    """Go on to take writes with exactly half of the votes. Then both halves do."""
+    """Keep accepting writes with exactly half of the votes. In a partition, both halves then do."""
     pc_ignore_quorum: YesNo = False
-    """Go on to take writes with any number of votes."""
+    """Keep accepting writes with any number of votes."""
     pc_recovery: YesNo = True
-    """Whether a node that has crashed knows the last members of the cluster, so that they go on by
-    themselves when all of them are back."""
+    """Remember the last primary view across a crash, so that the cluster recovers by itself once
+    all its members are back.
+    """
     begins_alone: tuple[Name, ...] = ()
-    """The hosts whose `wsrep_cluster_address` names no other node (`gcomm://`). Such a node does
-    not start again after a crash: it would begin a new cluster."""
+    """The hosts whose `wsrep_cluster_address` lists no other node (`gcomm://`). Such a node does
+    not restart after a crash, because it would bootstrap a new cluster.
+    """
     restart: SupervisorDelay = None
     start_time: DistributionField = Uniform(0.9, 1.5)
-    """Time from a start until a node has found the others."""
+    """Time from a start until a node has connected to the others."""
     ist_time: DistributionField = Uniform(1.0, 1.9)
-    """Time until a node that was started has what it has missed. It grows with that."""
+    """Time for a restarted node to receive the writes that it missed (IST). It grows with their
+    number.
+    """
 
     @property
     def hosts(self) -> tuple[str, ...]:
@@ -103,18 +113,18 @@ class GaleraSpec(StrictModel):
         return tuple(sorted(self.members))
 
     @model_validator(mode="after")
-    def _speaks_often_enough(self) -> GaleraSpec:
-        """``check_range`` of both periods in ``evs_proto.cpp``."""
+    def _validate_periods(self) -> GaleraSpec:
+        """Apply ``check_range`` of ``evs_proto.cpp`` to both periods."""
         if self.evs_inactive_check_period > self.evs_suspect_timeout // 2 + 1:
             problem = "more than half of evs-suspect-timeout: Galera does not start"
             raise FieldError(("evs_inactive_check_period",), problem)
         if self.evs_keepalive_period > self.evs_suspect_timeout // 3 + 1:
-            told = "more than a third of evs-suspect-timeout: Galera does not start"
-            raise FieldError(("evs_keepalive_period",), told)
+            message = "more than a third of evs-suspect-timeout: Galera does not start"
+            raise FieldError(("evs_keepalive_period",), message)
         return self
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Where its servers and arbitrators run."""
+        """Yield its servers and arbitrators, each with its host."""
         first = self.members[0]
         for number, host in enumerate(self.members):
             yield PlacedProgram(
@@ -130,7 +140,7 @@ class GaleraSpec(StrictModel):
             yield PlacedProgram(GARBD, ("garbd", number), "garbd", host, text)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError if two of its nodes share a host, or a weight is nobody's."""
+        """Raise FieldError if two nodes share a host, or an option names an unknown node."""
         voters = (*self.members, *self.garbd)
         require_distinct_hosts(self.members, (*place, "members"))
         require_distinct_hosts(voters, (*place, "garbd"))

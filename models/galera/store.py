@@ -1,7 +1,7 @@
-"""A Galera cluster as a data store of a world: several servers that all take writes.
+"""A Galera cluster as a data store, in which several servers accept writes.
 
-Those that agree with each other count as one master, for which the first of them stands: all writes
-of the others are counted there. Two masters are two parts that both go on.
+The nodes of one component count as a single master. Its first node represents them, and all their
+writes are counted there. A split brain is two components that both accept writes.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ from sengu.sim.watch import Watch
 
 
 class GaleraStore(BranchingStore[GaleraNode]):
-    """All nodes of a cluster; its arbitrators have no data.
+    """The nodes of a cluster, without its arbitrators.
 
-    ``writers`` are their hosts in the order in which clients choose them: ProxySQL's, or as listed.
+    ``writers`` has their hosts in the order in which clients choose them: ProxySQL's, or as listed.
     """
 
     lane: ClassVar[str] = "galera"
@@ -36,88 +36,97 @@ class GaleraStore(BranchingStore[GaleraNode]):
     def __init__(self, ground: Infrastructure, name: str) -> None:
         """Build the cluster in its steady state, all nodes synced."""
         spec, branches, network = ground.design.galera[name], Branches(), ground.network
-        own = [ground.server_process("mysql", host, name, spec.restart) for host in spec.members]
-        votes = [ground.table.make("garbd", host, spec.restart) for host in spec.garbd]
-        cluster = Cluster(ground.kernel, name, spec, network, [*own, *votes])
+        processes = [
+            ground.server_process("mysql", host, name, spec.restart) for host in spec.members
+        ]
+        arbitrators = [ground.table.make("garbd", host, spec.restart) for host in spec.garbd]
+        cluster = Cluster(ground.kernel, name, spec, network, [*processes, *arbitrators])
         members = cluster.members
-        for process in votes:
+        for process in arbitrators:
             Arbitrator(members[process.path])
-        nodes = {one.path: GaleraNode(members[one.path], spec, branches, network) for one in own}
+        nodes = {
+            process.path: GaleraNode(members[process.path], spec, branches, network)
+            for process in processes
+        }
         servers = dict(sorted(nodes.items()))
-        super().__init__(ground.kernel, name, servers, nodes[own[0].path], branches)
+        super().__init__(ground.kernel, name, servers, nodes[processes[0].path], branches)
         self.spec, self.cluster = spec, cluster
         proxy = ground.design.proxysql.get(name)
         self.writers = tuple(proxy.writer_order(spec.members)) if proxy else spec.members
-        for process in (*own, *votes):
+        for process in (*processes, *arbitrators):
             process.start()
         for node in nodes.values():
             node.store = self
             node.settle()
         cluster.settle()
-        nobody: GaleraNode | None = None
+        no_source: GaleraNode | None = None
         for node in nodes.values():
             path = f"{node.path}/receives"
-            Watch(ground.kernel, path, self._source_of(node), node.receive, nobody)
+            Watch(ground.kernel, path, self._source_of(node), node.receive, no_source)
 
-    # Who takes writes --------------------------------------------------------------------------
+    # Writers -----------------------------------------------------------------------------------
 
     def _in_order(self) -> Iterator[GaleraNode]:
         return (self.on_hosts[host] for host in self.spec.members)
 
     @computed
     def accepting(self) -> tuple[GaleraNode, ...]:
-        """The first node of each part that acknowledges writes; two are a split brain."""
-        parts: dict[View | None, GaleraNode] = {}
+        """The first writable node of each component; two of them are a split brain."""
+        components: dict[View | None, GaleraNode] = {}
         nodes = (self.on_hosts[host] for host in self.writers)
-        for node in sorted(nodes, key=lambda one: one.desynced):
+        for node in sorted(nodes, key=lambda node: node.desynced):
             if node.accepts_writes:
-                parts.setdefault(node.member.view, node)
-        return tuple(parts.values())
+                components.setdefault(node.member.view, node)
+        return tuple(components.values())
 
     def co_writers(self, master: Server) -> tuple[GaleraNode, ...]:
-        """Return all nodes that take the same writes as that one."""
+        """Return all writable nodes in the same component as this one."""
         view = self.servers[master.address].member.view
         return tuple(
-            one for one in self._in_order() if one.member.view == view and one.accepts_writes
+            node for node in self._in_order() if node.member.view == view and node.accepts_writes
         )
 
     def in_sync(self, master: Server) -> list[GaleraNode]:
-        """Return the other nodes that have what that one writes."""
-        return [one for one in self.co_writers(master) if one.address != master.address]
+        """Return the other nodes that receive this one's writes."""
+        return [node for node in self.co_writers(master) if node.address != master.address]
 
     def promoted(self, address: str) -> bool:
-        """No: nobody is made a master, as all are."""
+        """Return False: every node is a master, so none is ever promoted."""
         return False
 
     # Data --------------------------------------------------------------------------------------
 
     def donor(self, view: View) -> GaleraNode | None:
-        """Return the node that counts the writes of a view: the first that is synced.
+        """Return the node that has the data of a view: the first synced one.
 
-        After a start of all of them, that with the latest write.
+        After a restart of all nodes, this is the one with the latest write.
         """
-        nodes = [one for one in self._in_order() if one.address in view.members]
-        synced = next((one for one in nodes if one.synced), None)
-        return synced or max(nodes, key=lambda one: one.head_now().offset, default=None)
+        nodes = [node for node in self._in_order() if node.address in view.members]
+        synced = next((node for node in nodes if node.synced), None)
+        return synced or max(nodes, key=lambda node: node.head_now().offset, default=None)
 
     def _source_of(self, node: GaleraNode) -> Callable[[], GaleraNode | None]:
         def find() -> GaleraNode | None:
             view = node.member.view
             if view is None or not node.synced:
                 return None
-            first = next(one for one in self._in_order() if one.synced and one.member.view == view)
+            first = next(
+                peer for peer in self._in_order() if peer.synced and peer.member.view == view
+            )
             return None if first is node else first
 
         return find
 
     def meter_writes(self, offered_per_s: Callable[[Server], float]) -> None:
-        """Count the writes of all nodes of a part where its data are counted."""
+        """Count the writes of a whole component at the node that represents it."""
         for node in self.servers.values():
             source = self._source_of(node)
 
             def offered(
                 node: GaleraNode = node, source: Callable[[], GaleraNode | None] = source
             ) -> float:
-                return 0.0 if source() else sum(offered_per_s(one) for one in self.co_writers(node))
+                return (
+                    0.0 if source() else sum(offered_per_s(peer) for peer in self.co_writers(node))
+                )
 
             WriteMeter(node, offered)

@@ -19,8 +19,9 @@ if TYPE_CHECKING:
     from sengu.models.galera.member import Member
 
 CONNECT_LOOP_NS: Final = from_seconds(0.5)
-"""The period of the loop in ``PC::connect`` (``pc.cpp``). A new process is heard one period after
-it has connected, and sends its state, for which all nodes wait, one period after the view."""
+"""The period of the loop in ``PC::connect`` (``pc.cpp``). A new process is seen one period after it
+connects. It sends its state, which all nodes wait for, one period after the view.
+"""
 _REFUSED_NS: Final = from_seconds(2.5)
 _RECONNECT_DELAY: Final[Distribution] = Uniform(0.25, 1.75)
 """It retries after 1 s, and both sides check every 0.5 s (``handle_failed``, ``reconnect``)."""
@@ -29,10 +30,13 @@ _REGATHER_TIME: Final[Distribution] = Uniform(1.0, 4.5)
 
 
 class TimeWait(Entity):
-    """The exclusion of one new process.
+    """The temporary exclusion of one new process.
 
-    ``active``: nobody hears it. ``connected_ns``: when it first connected to its peers.
-    ``deadlock_end_ns``: no merge with it succeeds before then, and all writes wait for the merge.
+    Attributes:
+        active: whether the other members ignore it.
+        connected_ns: when it first connected to its peers.
+        deadlock_end_ns: the earliest time at which a merge with it can succeed; writes block until
+            the merge.
     """
 
     member: Final[Member]
@@ -47,7 +51,7 @@ class TimeWait(Entity):
         self.expiry = Timer(self.kernel, f"{self.path}/expiry")
 
     def connect(self) -> None:
-        """Begin a new process's life, and exclude it if a view was installed before it is heard."""
+        """Register a new process, and exclude it if a view was installed before it is seen."""
         now, view_ns = self.kernel.now, self.member.cluster.primary_view_ns
         self.connected_ns, self.deadlock_end_ns = now - CONNECT_LOOP_NS, 0
         if view_ns is not None and self.connected_ns < view_ns <= now:

@@ -11,18 +11,18 @@ from sengu.models.group_replication.runbook import GroupRunbook
 MemberCalled: TypeAlias = ServerTarget[GroupMember, GroupRunbook]
 
 
-def _members(at: MemberCalled) -> list[dict[str, str]]:
-    """The view of this server; itself alone if it is in no group."""
-    server, group = at.server, at.runbook.store.group
+def _members(target: MemberCalled) -> list[dict[str, str]]:
+    """Return the members in this server's view; only itself if it is in no group."""
+    server, group = target.server, target.runbook.store.group
     listed = server.view.members if server.view is not None else (server.address,)
     primary = server.view.primary if server.view is not None else ""
     return [
         {
-            "MEMBER_HOST": group.members[one].process.host.name,
-            "MEMBER_STATE": _state(server, group.members[one]),
-            "MEMBER_ROLE": "PRIMARY" if one == primary else "SECONDARY",
+            "MEMBER_HOST": group.members[address].process.host.name,
+            "MEMBER_STATE": _state(server, group.members[address]),
+            "MEMBER_ROLE": "PRIMARY" if address == primary else "SECONDARY",
         }
-        for one in listed
+        for address in listed
     ]
 
 
@@ -30,15 +30,15 @@ def _state(server: GroupMember, other: GroupMember) -> str:
     return "UNREACHABLE" if other.address in server.suspects else other.member_state
 
 
-def _read_only(at: MemberCalled, setting: str) -> None:
-    at.server.super_read_only = setting.lower() in ("on", "1")
+def _read_only(target: MemberCalled, setting: str) -> None:
+    target.server.super_read_only = setting.lower() in ("on", "1")
 
 
 GROUP_COMMANDS: Final = (
-    Command("SELECT 1", lambda at: 1, "`1`"),
+    Command("SELECT 1", lambda target: 1, "`1`"),
     Command(
         "SELECT @@super_read_only",
-        lambda at: int(at.server.super_read_only),
+        lambda target: int(target.server.super_read_only),
         "`1` if it refuses writes",
     ),
     Command(

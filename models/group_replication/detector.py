@@ -33,8 +33,10 @@ TERMINATE_DELAY_NS: Final = 3 * NS_PER_S
 class Detector(Entity):
     """The failure detector of one member.
 
-    ``silent_since``: the members from which nothing arrives. ``suspected_at``: those that it has
-    marked UNREACHABLE. ``checked_ns``: when it last checked whether to expel a suspect.
+    Attributes:
+        silent_since: the unresponsive members, each with the start of its silence.
+        suspected_at: the members that it has marked UNREACHABLE, each with the time.
+        checked_ns: when it last checked whether to expel a suspect.
     """
 
     member: Final[GroupMember]
@@ -57,11 +59,11 @@ class Detector(Entity):
         self.removing = Timer(kernel, f"{path}/remove")
         self.terminating = Timer(kernel, f"{path}/learn")
         self.leaving = Timer(kernel, f"{path}/leave")
-        nobody: tuple[str, ...] = ()
-        nothing: View | None = None
-        Watch(kernel, f"{path}/unheard", self._silent_peers, self._track_silence, initial=nobody)
+        no_peers: tuple[str, ...] = ()
+        no_view: View | None = None
+        Watch(kernel, f"{path}/unheard", self._silent_peers, self._track_silence, initial=no_peers)
         Watch(kernel, f"{path}/majority", self._is_minority, self._track_majority, initial=False)
-        Watch(kernel, f"{path}/news", self._newer_view, self._receive_view, initial=nothing)
+        Watch(kernel, f"{path}/news", self._newer_view, self._receive_view, initial=no_view)
 
     # Suspicions --------------------------------------------------------------------------------
 
@@ -79,9 +81,9 @@ class Detector(Entity):
         known = dict(self.silent_since)
         self.silent_since = tuple((peer, known.get(peer, self.kernel.now)) for peer in silent)
         self.suspected_at = tuple(entry for entry in self.suspected_at if entry[0] in silent)
-        back = self.member.suspects - frozenset(silent)
-        self.member.suspects -= back
-        for peer in sorted(back):
+        recovered = self.member.suspects - frozenset(silent)
+        self.member.suspects -= recovered
+        for peer in sorted(recovered):
             self.member.record("reachable", member=peer)
         self._plan_suspicion()
 
@@ -137,7 +139,7 @@ class Detector(Entity):
         yet reachable: then the view, and with it the election, waits until it has joined.
         """
         now, joining = self.kernel.now, self.group.joining[expelled[0]]
-        reachable = self.group.in_touch(self.member, joining.member)
+        reachable = self.group.is_connected(self.member, joining.member)
         if reachable and joining.requests_between(now - DETECTOR_NS, now):
             admitted_ns = max(now, joining.admission_ns(now - DETECTOR_NS))
             self.removing.set(admitted_ns, partial(self._readmit, expelled))
@@ -179,7 +181,7 @@ class Detector(Entity):
             self.leaving.set(self.kernel.now + steps * _PARTITION_STEP_NS, leave)
 
     def _resume_checks(self) -> None:
-        """The real thread has kept its 15 s period in the meantime."""
+        """Resume the checks on the 15 s schedule that the real thread has kept meanwhile."""
         if self.suspected_at and not self.checking.pending:
             checks = Regular(self.checked_ns, EXPEL_PERIOD_NS)
             self.checking.set(checks.after(self.kernel.now), self._check_suspects)
@@ -206,7 +208,7 @@ class Detector(Entity):
     def _drop_out(self, event: str) -> None:
         self.member.record(event)
         self.group.disconnect(self.member)
-        self.member.fall_out()
+        self.member.enter_error_state()
         self.group.joining[self.member.address].rejoin()
 
     def forget(self) -> None:

@@ -27,10 +27,11 @@ from sengu.sim.watch import Watch
 
 T = TypeVar("T")
 
-_NOBODY: Final = View(0, (), "")
+_NO_VIEW: Final = View(0, (), "")
 _FIRST_RTO_S: Final = (0.218, 0.226, 0.234)
-"""Fitted: least, median and greatest retransmission timeout of the slowest connection to a peer.
-XCom replies on another connection, so delayed ACKs inflate it; ``ss`` showed 204 to 228 ms."""
+"""Fitted minimum, median and maximum retransmission timeout of the slowest connection to a peer.
+XCom replies on another connection, so delayed ACKs inflate it; ``ss`` showed 204 to 228 ms.
+"""
 
 
 class Group(Entity):
@@ -48,7 +49,7 @@ class Group(Entity):
     leaving: Final[Mapping[str, Leaving]]
     detectors: Final[Mapping[str, Detector]]
     dialling: Final[Mapping[str, Dialling]]
-    agreed: View = state(_NOBODY)
+    agreed: View = state(_NO_VIEW)
 
     def __init__(self, kernel: Kernel, name: str, members: Mapping[str, GroupMember]) -> None:
         super().__init__(kernel, f"group/{name}")
@@ -64,10 +65,10 @@ class Group(Entity):
         self.leaving = self._per_member(Leaving)
         self.detectors = self._per_member(Detector)
         self.dialling = self._per_member(Dialling)
-        nobody: GroupMember | None = None
+        no_source: GroupMember | None = None
         for member in members.values():
             source = partial(self._source_of, member)
-            Watch(kernel, f"{member.path}/receives", source, member.receive, nobody)
+            Watch(kernel, f"{member.path}/receives", source, member.receive, no_source)
 
     def _per_member(self, part: Callable[[Group, GroupMember], T]) -> Mapping[str, T]:
         return MappingProxyType({key: part(self, member) for key, member in self.members.items()})
@@ -77,19 +78,19 @@ class Group(Entity):
 
         It always carries heartbeats, and a member that hears nothing keeps it open.
         """
-        here, there = self.members[address].process.host, self.members[peer].process.host
+        local, remote = self.members[address].process.host, self.members[peer].process.host
 
         def route() -> Route:
-            return self.network.route(here.name, there.name)
+            return self.network.route(local.name, remote.name)
 
         def cut() -> bool:
-            return not (here.running and there.running and route().open)
+            return not (local.running and remote.running and route().open)
 
         def now_ns() -> int:
             return self.kernel.now
 
         sender = Sender(cut, now_ns, replaced_ns=lambda cut_ns: None, first_waits_s=_FIRST_RTO_S)
-        return TcpDirection(self.kernel, f"{self.path}/{here.name}={there.name}", route, sender)
+        return TcpDirection(self.kernel, f"{self.path}/{local.name}={remote.name}", route, sender)
 
     def settle(self, members: Iterable[str]) -> None:
         """Begin in the steady state; the first member is primary."""
@@ -99,7 +100,7 @@ class Group(Entity):
             member.process.start()
             member.settle(self.agreed)
 
-    def connect_anew(self, member: GroupMember) -> None:
+    def renew_links(self, member: GroupMember) -> None:
         """Give a new process new connections, without any retransmission backoff."""
         for pair, link in self.links.items():
             if member.address in pair and not link.sender.cut():
@@ -115,7 +116,7 @@ class Group(Entity):
 
     # Reachability ------------------------------------------------------------------------------
 
-    def in_touch(self, member: GroupMember, peer: GroupMember) -> bool:
+    def is_connected(self, member: GroupMember, peer: GroupMember) -> bool:
         """Whether both servers run, and the connection between them carries messages."""
         if not (member.process.running and peer.process.running):
             return False
@@ -123,17 +124,17 @@ class Group(Entity):
 
     def hears(self, member: GroupMember, peer: GroupMember) -> bool:
         """Whether heartbeats arrive from a peer, which sends them as a member of any view."""
-        return peer.view is not None and self.in_touch(member, peer)
+        return peer.view is not None and self.is_connected(member, peer)
 
     def is_silent(self, member: GroupMember, peer: GroupMember) -> bool:
         """Whether an attempt to connect to another member's host times out."""
-        here, there = member.process.host, peer.process.host
-        if member is peer or self.network.refuses(here.name, there.name):
+        local, remote = member.process.host, peer.process.host
+        if member is peer or self.network.refuses(local.name, remote.name):
             return False
-        return not (there.running and self.network.route(here.name, there.name).open)
+        return not (remote.running and self.network.route(local.name, remote.name).open)
 
     def reached(self, member: GroupMember) -> int:
-        """How many members of its view a member reaches, including itself."""
+        """Return how many members of its view a member reaches, including itself."""
         view = member.view
         return 0 if view is None else sum(self.hears(member, self.members[a]) for a in view.members)
 
@@ -147,28 +148,31 @@ class Group(Entity):
         if not self.has_quorum(primary) or self.dialling[primary.address].busy:
             return False
         members = self.agreed.members
-        agree = [peer for peer in members if self.hears(primary, self.members[peer])]
-        if primary.spec.waits_for_all and len(agree) < len(members):
+        reachable = [peer for peer in members if self.hears(primary, self.members[peer])]
+        if primary.spec.waits_for_all and len(reachable) < len(members):
             return False
-        return 2 * sum(not self.dialling[peer].busy for peer in agree) > len(members)
+        return 2 * sum(not self.dialling[peer].busy for peer in reachable) > len(members)
 
-    def speaker(self, member: GroupMember) -> GroupMember | None:
+    def find_quorum_peer(self, member: GroupMember) -> GroupMember | None:
         """Return a member with quorum that a server reaches; another one if possible."""
         peers = sorted(self.members.values(), key=lambda peer: peer is member)
-        return next(filter(partial(self.in_touch, member), filter(self.has_quorum, peers)), None)
+        return next(
+            filter(partial(self.is_connected, member), filter(self.has_quorum, peers)), None
+        )
 
     def admits(self, member: GroupMember) -> bool:
-        """Whether a server may become a member now: not while the group still lists it.
+        """Return whether a server may join now.
 
-        Nor while the first member does not hear it: that one sends the views (``detector_task``).
+        It may not while the group still lists it, or while it cannot reach the first member, which
+        sends the views (``detector_task``).
         """
         listed = (self.members[peer] for peer in self.agreed.members)
         first = next((peer for peer in listed if self.has_quorum(peer)), None)
         is_new = member.address not in self.agreed.members
-        return is_new and first is not None and self.in_touch(member, first)
+        return is_new and first is not None and self.is_connected(member, first)
 
     @computed
-    def lives(self) -> bool:
+    def is_alive(self) -> bool:
         """Whether any member has quorum."""
         return any(self.has_quorum(peer) for peer in self.members.values())
 
@@ -176,15 +180,15 @@ class Group(Entity):
 
     def install(self, by: GroupMember, members: Iterable[str], primary: str = "") -> None:
         """Agree on a new view; the others receive it from ``by``."""
-        listed, before = tuple(members), self.agreed.primary
-        leads = primary or (before if before in listed else self._elect(listed))
+        listed, old_primary = tuple(members), self.agreed.primary
+        new_primary = primary or (old_primary if old_primary in listed else self._elect(listed))
         for address in self.agreed.members:
             if address not in listed and self.members[address].view is not None:
                 # Nothing is sent to it any more, so its connections will time out.
                 self.joining[address].restart_backoff(self.kernel.now + IDLE_TIMEOUT_NS)
-        self.agreed = View(self.agreed.number + 1, listed, leads)
-        if leads != before and leads:
-            by.record("primary-elected", member=leads)
+        self.agreed = View(self.agreed.number + 1, listed, new_primary)
+        if new_primary != old_primary and new_primary:
+            by.record("primary-elected", member=new_primary)
         by.adopt(self.agreed)
 
     def _elect(self, members: Iterable[str]) -> str:
@@ -193,9 +197,9 @@ class Group(Entity):
         ``sort_members_for_election`` in ``primary_election_utils.cc``; the lowest version ranks
         first there, but all simulated members have the same.
         """
-        fit = [self.members[peer] for peer in members]
-        fit = [peer for peer in fit if peer.member_state == "ONLINE"]
-        return min(fit, key=lambda peer: (-peer.weight, peer.uuid)).address if fit else ""
+        eligible = [self.members[peer] for peer in members]
+        eligible = [peer for peer in eligible if peer.member_state == "ONLINE"]
+        return min(eligible, key=lambda peer: (-peer.weight, peer.uuid)).address if eligible else ""
 
     def fill_primary(self, member: GroupMember) -> None:
         """Elect a primary if the group has none because no member was ONLINE."""
@@ -213,8 +217,8 @@ class Group(Entity):
         """``group_replication_force_members``: continue with the members that this one reaches."""
         view = member.view
         if view is not None:
-            left = [peer for peer in view.members if self.hears(member, self.members[peer])]
-            self.install(member, left)
+            reachable = [peer for peer in view.members if self.hears(member, self.members[peer])]
+            self.install(member, reachable)
 
     def bootstrap(self, member: GroupMember) -> None:
         """``group_replication_bootstrap_group``: begin a new group with this server's data."""

@@ -1,4 +1,4 @@
-"""The group as the one that replaces its own primary."""
+"""A replication group as its own failover manager."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from sengu.sim.distributions import Distribution, Uniform
 from sengu.sim.state import hidden
 from sengu.sim.timer import Timer
 
-_SWITCHES: Final[Distribution] = Uniform(0.05, 0.6)
-"""Measured: from ``group_replication_set_as_primary()`` until the new primary takes writes."""
+_SWITCHOVER_TIME: Final[Distribution] = Uniform(0.05, 0.6)
+"""Measured time from ``group_replication_set_as_primary()`` until writes resume."""
 
 
 class GroupManager(ManagerOf[GroupStore]):
-    """All members together; ``chosen``: whom an operator has asked them to make the primary."""
+    """The members of a group; ``chosen`` is the target of an operator's switchover."""
 
     hands_over_to_newer: ClassVar[bool] = False
     """Measured from 8.0.33 to 8.4.2: error 3910, "not the lowest version in the group"."""
@@ -40,66 +40,76 @@ class GroupManager(ManagerOf[GroupStore]):
     # For meters --------------------------------------------------------------------------------
 
     def would_promote(self, stand_by: Server, without: str) -> bool:
-        """Whether a majority of the members is on other hosts than that."""
+        """Return whether a majority of the members runs on other hosts."""
         if stand_by.process.host.name == without:
             return False
-        members = [self.store.servers[one] for one in self.group.agreed.members]
-        left = [one for one in members if one.process.running and one.process.host.name != without]
-        return 2 * len(left) > len(members)
+        members = [self.store.servers[address] for address in self.group.agreed.members]
+        remaining = [
+            member
+            for member in members
+            if member.process.running and member.process.host.name != without
+        ]
+        return 2 * len(remaining) > len(members)
 
     @property
     def stage(self) -> Stage:
-        """How far the members are that have a majority."""
-        speakers = [one for one in self.store.servers.values() if self.group.has_quorum(one)]
-        if not speakers:
+        """The failover stage of the members that have quorum."""
+        with_quorum = [
+            member for member in self.store.servers.values() if self.group.has_quorum(member)
+        ]
+        if not with_quorum:
             return "repair"
         primary = self.group.agreed.primary
-        if any(primary in one.suspects for one in speakers):
+        if any(primary in member.suspects for member in with_quorum):
             return "agree"
         leader = self.store.servers.get(primary)
-        return "promote" if leader is not None and leader in speakers else "detect"
+        return "promote" if leader is not None and leader in with_quorum else "detect"
 
     @property
     def obstacle(self) -> str:
-        """The group has no majority."""
+        """The reason why the group has no majority."""
         members = [self.store.servers[address].process for address in self.group.agreed.members]
         return describe_lost_majority(members, "group members")
 
     @property
     def fencing_gap(self) -> str:
-        """A replaced primary cannot commit, so a second writable server is outside the group."""
+        """The reason for a second writable server, which can only be outside the group."""
         if self.store.spec.super_read_only:
             return "an operator has started a second group"
         return "a member that finds no group becomes writable, as my.cnf lacks super_read_only"
 
     @property
     def detection_ns(self) -> int:
-        """5 s of silence, and the first look after ``member_expel_timeout``."""
+        """The suspicion time of 5 s, plus the first check after ``member_expel_timeout``."""
         expel_ns = self.store.spec.group_replication_member_expel_timeout
         return SUSPECTED_AFTER_NS + -(-expel_ns // EXPEL_PERIOD_NS) * EXPEL_PERIOD_NS
 
     @property
     def remembered(self) -> Mapping[str, object]:
-        """Who is a member, and what each says of itself."""
+        """The state, membership and role of each server."""
         servers = self.store.servers.values()
         return {
-            one.address: (one.member_state, one.address in self.group.agreed.members, one.leads)
-            for one in servers
+            server.address: (
+                server.member_state,
+                server.address in self.group.agreed.members,
+                server.leads,
+            )
+            for server in servers
         }
 
     # For operators --------------------------------------------------------------------------------
 
     def accepts(self, stand_by: Server) -> bool:
-        """Whether that member could be made the primary."""
+        """Return whether this member can become the primary."""
         return self.store.servers[stand_by.address].member_state == "ONLINE"
 
     @property
     def at_work(self) -> bool:
-        """Whether it is changing the primary because an operator asked for it."""
+        """Whether a switchover is in progress."""
         return self.switching.pending
 
     def hand_over(self, stand_by: Server) -> bool:
-        """``group_replication_set_as_primary()``: the old primary refuses writes from then on.
+        """Run ``group_replication_set_as_primary()``, which makes the old primary read-only.
 
         It fails while a member is unreachable or recovering (``udf_single_primary.cc``).
         """
@@ -111,7 +121,7 @@ class GroupManager(ManagerOf[GroupStore]):
         if old is not None:
             old.super_read_only = True
         self.chosen = member
-        drawn_ns = _SWITCHES.sample_ns(self.kernel.stream(self.path, "switch"))
+        drawn_ns = _SWITCHOVER_TIME.sample_ns(self.kernel.stream(self.path, "switch"))
         self.switching.set(self.kernel.now + drawn_ns, self._switch)
         return True
 
@@ -121,7 +131,7 @@ class GroupManager(ManagerOf[GroupStore]):
             self.group.install(member, self.group.agreed.members, member.address)
 
     def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
-        """Return that; any member takes the order."""
+        """Return the switchover command, which any member accepts."""
         host = stand_by.process.host.name
         uuid = f"$(mysql -h {host} -Ne 'SELECT @@server_uuid')"
         return (f"mysql -h {host} -e \"SELECT group_replication_set_as_primary('{uuid}')\"",)

@@ -39,8 +39,9 @@ _POLLS_NS: Final = tuple(accumulate(from_seconds(0.1 + step) for step in range(1
 _LONGEST_POLL_NS: Final = 10 * NS_PER_S
 """``INITIAL_CONNECT_WAIT``, ``CONNECT_WAIT_INCREASE`` and ``MAX_CONNECT_WAIT``."""
 _P_MISSED_POLL: Final = 0.75
-"""Fitted. After a crash ``sender_task`` redials on the same schedule as the polls, as a rule a few
-milliseconds behind them, so that only the following poll finds the connection."""
+"""Fitted. After a crash, ``sender_task`` redials on the same schedule as the polls, but usually a
+few milliseconds later, so only the following poll finds the connection.
+"""
 
 
 class Joining(Entity):
@@ -111,7 +112,7 @@ class Joining(Entity):
 
     def _give_up(self) -> None:
         self.automatic = False
-        self.member.exit_for_good()
+        self.member.run_exit_action()
 
     def forget(self) -> None:
         """Abort: the process has ended, or an operator runs STOP GROUP_REPLICATION."""
@@ -159,14 +160,14 @@ class Joining(Entity):
 
     def join(self) -> None:
         """Enter the view, and start distributed recovery."""
-        donor = self.group.speaker(self.member)
+        donor = self.group.find_quorum_peer(self.member)
         if donor is None:
             return
         self.forget()
         if self.member.branches.has_extra_records(self.member.head_now(), donor.head_now()):
             # "This member has more executed transactions than those present in the group."
             self.member.record("refused", reason="has transactions that the group lacks")
-            self.member.fall_out()
+            self.member.enter_error_state()
             return
         self.member.member_state = "RECOVERING"
         self.group.install(donor, [*self.group.agreed.members, self.member.address])

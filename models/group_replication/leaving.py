@@ -1,4 +1,4 @@
-"""Orderly shutdown of a group member: 57 s if clients were writing, otherwise about 6 s.
+"""Clean shutdown of a group member: 57 s if clients were writing, otherwise about 6 s.
 
 The server stops accepting connections, leaves the group, and only then closes its port
 (``close_connections`` in ``mysqld.cc``, MySQL 8.0.40). Delays without a source are measured.
@@ -53,12 +53,12 @@ class Leaving(Entity):
         self.step.set(now + TERMINATE_DELAY_NS, self._stop_xcom)
 
     def _remove(self) -> None:
-        speaker, members = self.group.speaker(self.member), self.group.agreed.members
-        if speaker is not None and self.member.address in members:
-            self.group.install(speaker, [peer for peer in members if peer != self.member.address])
+        proposer, members = self.group.find_quorum_peer(self.member), self.group.agreed.members
+        if proposer is not None and self.member.address in members:
+            self.group.install(proposer, [peer for peer in members if peer != self.member.address])
 
     def _stop_xcom(self) -> None:
-        """Until now it has reported itself as a member, and as the primary if it was."""
+        """Stop XCom; until now the server has still reported its old state and role."""
         self.group.disconnect(self.member)
         self.member.view, self.member.super_read_only = None, True
         self.member.member_state = "OFFLINE"

@@ -37,9 +37,12 @@ class View(NamedTuple):
 class GroupMember(ConsensusData):
     """A MySQL server in a replication group.
 
-    ``view``: the last one that it received; None outside any group. ``suspects``: the members that
-    it reports as UNREACHABLE. ``super_read_only``: the current value, which the plugin switches.
-    ``clean``: its last shutdown was orderly. ``uuid``: a stand-in for the random ``server_uuid``.
+    Attributes:
+        view: the last view that it received; None outside any group.
+        suspects: the members that it reports as UNREACHABLE.
+        super_read_only: the current value, which the plugin switches.
+        clean: whether its last shutdown was clean.
+        uuid: a stand-in for the random ``server_uuid``.
     """
 
     spec: Final[GroupReplicationSpec]
@@ -62,7 +65,7 @@ class GroupMember(ConsensusData):
         self.uuid = process.kernel.stream(self.path, "server-uuid").uniform()
         process.program = self
 
-    # State seen by clients----------------------------------------------------------------------
+    # State seen by clients ---------------------------------------------------------------------
 
     @property
     def answers_reads(self) -> bool:
@@ -125,13 +128,13 @@ class GroupMember(ConsensusData):
 
     @property
     def refusal(self) -> tuple[str, str]:
-        """Why a running primary acknowledges no write, and the option responsible, if any."""
+        """The reason why a running primary acknowledges no writes, and the option responsible."""
         if self.super_read_only:
             return "is read-only", "super_read_only"
         if not self.confirmed:
             waits_for_all = self.spec.waits_for_all and self.sees_majority
-            decides = "group_replication_consistency" if waits_for_all else ""
-            return "waits for the other members", decides
+            option = "group_replication_consistency" if waits_for_all else ""
+            return "waits for the other members", option
         return super().refusal
 
     @property
@@ -165,7 +168,7 @@ class GroupMember(ConsensusData):
 
     def adopt(self, view: View) -> None:
         """Install a new view: "Group membership changed to"."""
-        led = self.is_master
+        was_primary = self.is_master
         self.view = view
         self.suspects &= frozenset(view.members)
         if view.primary != self.address:
@@ -173,7 +176,7 @@ class GroupMember(ConsensusData):
             self.change.clear()
         elif self.super_read_only:
             self.later(self.spec.applier_lag, self._take_writes)
-        if led != self.is_master:
+        if was_primary != self.is_master:
             self.announce_role()
 
     def _take_writes(self) -> None:
@@ -188,14 +191,14 @@ class GroupMember(ConsensusData):
         self.member_state = "ONLINE"
         self.record("online")
 
-    def fall_out(self) -> None:
+    def enter_error_state(self) -> None:
         """Leave the group involuntarily: enter state ERROR, and refuse writes."""
         self.view, self.suspects = None, frozenset()
         self.member_state, self.super_read_only = "ERROR", True
         self.change.clear()
         self.announce_role()
 
-    def exit_for_good(self) -> None:
+    def run_exit_action(self) -> None:
         """Carry out ``group_replication_exit_state_action``."""
         action = self.spec.exit_state_action
         self.record("exit-state-action", value=action)
@@ -226,7 +229,7 @@ class GroupMember(ConsensusData):
         """Recover if need be, and open the port."""
         self.phase, self.super_read_only, self.offline_mode = "starting", True, False
         if self.group is not None:
-            self.group.connect_anew(self)
+            self.group.renew_links(self)
         self.later(self.spec.start_time if self.clean else self.spec.crash_recovery, self._open)
 
     def _open(self) -> None:

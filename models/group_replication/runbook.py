@@ -19,7 +19,7 @@ from sengu.models.group_replication.store import GroupStore
 
 
 class GroupRunbook(RunbookOf[GroupStore]):
-    """The runbook of a group."""
+    """An operator's actions on a replication group."""
 
     group: Final[Group]
 
@@ -28,80 +28,84 @@ class GroupRunbook(RunbookOf[GroupStore]):
         self.group = store.group
 
     def promotable_replicas(self) -> list[GroupMember]:
-        """Return the secondaries that run."""
+        """Return the running secondaries."""
         return self.store.spares
 
     def caught_up(self, server: Server) -> bool:
-        """Whether it is ONLINE: the group waits for what is under way."""
+        """Return whether it is ONLINE; the group itself waits for pending transactions."""
         return self.store.servers[server.address].member_state == "ONLINE"
 
     def stop_writes(self) -> None:
-        """SET GLOBAL super_read_only at the primary."""
+        """Set ``super_read_only`` on the primary."""
         for server in self.store.servers.values():
             if server.accepts_writes:
-                refuses = f'{_cli(server)} -e "SET GLOBAL super_read_only = 1"'
-                self.execute(partial(_refuse, server, True), refuses)
+                command = f'{_cli(server)} -e "SET GLOBAL super_read_only = 1"'
+                self.execute(partial(_set_read_only, server, True), command)
 
     def resume_writes(self) -> None:
-        """Take that back."""
+        """Undo `stop_writes`."""
         for server in self.store.servers.values():
-            leads = server.view is not None and server.is_master and server.view.primary
-            if leads and server.super_read_only and self.group.has_quorum(server):
-                accepts = f'{_cli(server)} -e "SET GLOBAL super_read_only = 0"'
-                self.execute(partial(_refuse, server, False), accepts)
+            is_primary = server.view is not None and server.is_master and server.view.primary
+            if is_primary and server.super_read_only and self.group.has_quorum(server):
+                command = f'{_cli(server)} -e "SET GLOBAL super_read_only = 0"'
+                self.execute(partial(_set_read_only, server, False), command)
 
     def promote(self, server: Server) -> None:
-        """Have the group make it the primary."""
+        """Have the group make this server the primary."""
         self.hand_over(server)
 
-    # When the group cannot go on by itself -----------------------------------------------------
+    # After the loss of quorum ------------------------------------------------------------------
 
     def restore_service(self) -> None:
-        """Go on with the members that are left, or begin a new group if there is none."""
-        if self.group.lives:
+        """Force a view of the remaining members, or bootstrap a new group if there are none."""
+        if self.group.is_alive:
             self.resume_writes()
             return
-        servers = [one for one in self.store.servers.values() if _up(one)]
-        members = [one for one in servers if one.view == self.group.agreed]
+        servers = [server for server in self.store.servers.values() if _is_up(server)]
+        members = [server for server in servers if server.view == self.group.agreed]
         if members:
             self._force(max(members, key=self.group.reached))
         elif servers:
-            self._begin_anew(max(servers, key=lambda one: (one.head_now().offset, one.address)))
-        self._let_join()
+            self._bootstrap(
+                max(servers, key=lambda server: (server.head_now().offset, server.address))
+            )
+        self._rejoin_servers()
 
     def _force(self, first: GroupMember) -> None:
-        """Go on with those members that it reaches."""
-        reached = (one for one in self.store.servers.values() if self.group.hears(first, one))
-        asks = "-NBe 'SELECT @@group_replication_local_address'"
-        listed = ",".join(f"$({_cli(member)} {asks})" for member in reached)
+        """Force a view of the members that this one reaches."""
+        reached = (
+            server for server in self.store.servers.values() if self.group.hears(first, server)
+        )
+        query = "-NBe 'SELECT @@group_replication_local_address'"
+        listed = ",".join(f"$({_cli(member)} {query})" for member in reached)
         option = "SET GLOBAL group_replication_force_members"
-        forces = f"{_cli(first)} -e \"{option} = '{listed}'; {option} = ''\""
-        self.execute(partial(self.group.force, first), forces)
+        command = f"{_cli(first)} -e \"{option} = '{listed}'; {option} = ''\""
+        self.execute(partial(self.group.force, first), command)
 
-    def _begin_anew(self, first: GroupMember) -> None:
-        """Bootstrap the server that has most."""
+    def _bootstrap(self, first: GroupMember) -> None:
+        """Bootstrap a new group from this server, which has the most transactions."""
         option = "SET GLOBAL group_replication_bootstrap_group"
-        boots = f"STOP GROUP_REPLICATION; {option} = ON; START GROUP_REPLICATION; {option} = OFF"
-        self.execute(partial(self.group.bootstrap, first), f'{_cli(first)} -e "{boots}"')
+        sql = f"STOP GROUP_REPLICATION; {option} = ON; START GROUP_REPLICATION; {option} = OFF"
+        self.execute(partial(self.group.bootstrap, first), f'{_cli(first)} -e "{sql}"')
 
     def misconfigured(self) -> tuple[str, ...]:
-        """Return the servers that run and that nobody but operators will bring back."""
+        """Return the running servers that will not rejoin without an operator."""
         joining = self.group.joining
         return tuple(
-            one.address
-            for one in self.store.servers.values()
-            if _up(one) and one.view is None and not joining[one.address].automatic
+            server.address
+            for server in self.store.servers.values()
+            if _is_up(server) and server.view is None and not joining[server.address].automatic
         )
 
     def reconfigure(self) -> None:
-        """Have them join; without a group, begin one."""
-        if self.group.lives:
-            self._let_join()
+        """Rejoin those servers, after bootstrapping a group if there is none."""
+        if self.group.is_alive:
+            self._rejoin_servers()
         else:
             self.restore_service()
 
-    def _let_join(self) -> None:
-        """Have the others join; one that has what the group lacks is cloned before."""
+    def _rejoin_servers(self) -> None:
+        """Rejoin the servers outside the group; clone any that has errant transactions first."""
         donor = self.store.servers.get(self.group.agreed.primary)
         if donor is None:
             return
@@ -109,23 +113,23 @@ class GroupRunbook(RunbookOf[GroupStore]):
             server = self.store.servers[address]
             if self.store.branches.has_extra_records(server.head_now(), donor.head_now()):
                 source = f"'USER'@'{donor.process.host.name}':3306 IDENTIFIED BY 'PASSWORD'"
-                clones = f'{_cli(server)} -e "CLONE INSTANCE FROM {source}"'
-                others = [one for one in self.store.servers.values() if one is not server]
-                self.execute(partial(server.copy, donor, others), clones)
-            joins = f'{_cli(server)} -e "STOP GROUP_REPLICATION; START GROUP_REPLICATION"'
-            self.execute(partial(_join, self.group, server), joins)
+                clone_command = f'{_cli(server)} -e "CLONE INSTANCE FROM {source}"'
+                others = [other for other in self.store.servers.values() if other is not server]
+                self.execute(partial(server.copy, donor, others), clone_command)
+            join_command = f'{_cli(server)} -e "STOP GROUP_REPLICATION; START GROUP_REPLICATION"'
+            self.execute(partial(_join, self.group, server), join_command)
 
 
 def _cli(server: GroupMember) -> str:
     return f"mysql -h {server.process.host.name}"
 
 
-def _up(server: GroupMember) -> bool:
+def _is_up(server: GroupMember) -> bool:
     return server.process.running and server.phase == "open"
 
 
-def _refuse(server: GroupMember, refuses: bool) -> None:
-    server.super_read_only = refuses
+def _set_read_only(server: GroupMember, read_only: bool) -> None:
+    server.super_read_only = read_only
 
 
 def _join(group: Group, server: GroupMember) -> None:

@@ -1,10 +1,9 @@
-"""Options of a group, by my.cnf's own names; where 8.0 and 8.4 differ, ``version`` decides.
+"""Options of a replication group, named as in my.cnf; ``version`` selects 8.0 or 8.4 defaults.
 
-Source of the defaults: the MySQL Reference Manual, "Responses to Failure Detection and Network
-Partitioning"; WL#13773 and WL#13706 (8.0.21), and the manual of MySQL Shell 8.4, "Configuring
-Failover Consistency". The distributions are no options of MySQL. Their defaults are measured with
-MySQL 8.4.2 and a small database (``tests/fidelity/data/mysql-group``); a real one takes longer for
-some.
+The defaults are from the MySQL Reference Manual, "Responses to Failure Detection and Network
+Partitioning"; WL#13773 and WL#13706 (8.0.21); and the MySQL Shell 8.4 manual, "Configuring Failover
+Consistency". The distributions are not MySQL options. Their defaults were measured with MySQL 8.4.2
+and a small database (``tests/fidelity/data/mysql-group``); some take longer with a larger one.
 """
 
 from __future__ import annotations
@@ -40,10 +39,10 @@ Weight = Annotated[int, Field(ge=0, le=100)]
 
 
 class GroupReplicationSpec(StrictModel):
-    """A group of MySQL servers that choose their primary themselves, as in an InnoDB Cluster.
+    """A group of MySQL servers that elect their own primary, as in an InnoDB Cluster.
 
-    One of them takes writes (single-primary mode). Defaults are those of MySQL 8.4, and of 8.0 from
-    8.0.21 on.
+    One server accepts writes (single-primary mode). The defaults are those of MySQL 8.4, and of 8.0
+    since 8.0.21.
     """
 
     kind: ClassVar[str] = "group-replication"
@@ -61,53 +60,64 @@ class GroupReplicationSpec(StrictModel):
     other_names: ClassVar[Mapping[str, str]] = {
         "servers": "members",
         "hosts": "members",
-        "primary": "write it as the first of members",
-        "group-replication-single-primary-mode": "a group has one primary here; leave it out",
-        "group-replication-member-weight": "write member-weights, such as {a: 80}",
+        "primary": "list it first in members",
+        "group-replication-single-primary-mode": "it is always on here; leave it out",
+        "group-replication-member-weight": "use member-weights, such as {a: 80}",
         "member-expel-timeout": "group-replication-member-expel-timeout",
     }
     members: tuple[Name, ...] = Field(min_length=1, max_length=9, examples=[["a", "b", "c"]])
-    """The hosts of its servers, that of the first primary before the others. Up to 9."""
+    """The hosts of up to 9 servers, starting with the initial primary."""
     version: Version = "8.4"
-    """The version, which decides some of the defaults below. `8.0` stands for 8.0.21 and later."""
+    """The version, which selects some of the defaults below. `8.0` means 8.0.21 and later."""
     group_replication_member_expel_timeout: Duration = from_seconds(5)
-    """How long a member that is suspected may take to answer, until it is expelled. It is suspected
-    after 5 s of silence, and MySQL looks only every 15 s whether this time is over: so 1 s to 15 s
-    are the same, and 0 s is much sooner."""
+    """How long a suspected member may stay unresponsive before it is expelled. A member is
+    suspected after 5 s, and MySQL checks this timeout only every 15 s. All values from 1 s to 15 s
+    therefore behave the same, and 0 s is much faster.
+    """
     group_replication_unreachable_majority_timeout: Duration = 0
-    """How long a member waits for a majority, until it gives up the writes that wait, and leaves.
-    With `0s` it waits for ever."""
+    """How long a member without a majority waits before it rolls back pending writes and leaves the
+    group. With `0s` it waits forever.
+    """
     group_replication_autorejoin_tries: int = Field(default=3, ge=0, le=2016)
-    """How often a member that was expelled tries to come back, every 5 min. With 0, somebody must
-    start its replication."""
+    """The number of attempts, 5 min apart, that an expelled member makes to rejoin. With 0, an
+    operator must restart its replication.
+    """
     group_replication_exit_state_action: ExitAction | None = None
-    """What a server does that is out of the group for good: refuse writes, refuse clients too, or
-    end. Default: `OFFLINE_MODE`, in 8.0 `READ_ONLY`"""
+    """What a server does once it has left the group for good: refuse writes, refuse clients too, or
+    shut down. Default: `OFFLINE_MODE`, in 8.0 `READ_ONLY`
+    """
     group_replication_consistency: Consistency | None = None
-    """What a transaction waits for. With `AFTER` and `BEFORE_AND_AFTER`, each write waits until all
-    members have it: one that is silent stops them until it is expelled. Default:
-    `BEFORE_ON_PRIMARY_FAILOVER`, in 8.0 `EVENTUAL`"""
+    """The consistency level of transactions. With `AFTER` and `BEFORE_AND_AFTER`, each write waits
+    for all members, so an unresponsive one blocks writes until it is expelled. Default:
+    `BEFORE_ON_PRIMARY_FAILOVER`, in 8.0 `EVENTUAL`
+    """
     group_replication_start_on_boot: YesNo = True
     """Whether a server joins the group when it starts."""
     member_weights: dict[Name, Weight] = Field(default={}, examples=[{"a": 80}])
-    """`group_replication_member_weight` by host: of those that could be the next primary, the one
-    with the highest is. Default: 50 for each"""
+    """`group_replication_member_weight` by host. The eligible member with the highest weight
+    becomes the next primary. Default: 50 for each
+    """
     super_read_only: YesNo = False
-    """What a server does outside of the group: with `no` it takes writes, also after a start that
-    has found no group."""
+    """The setting that applies outside the group. With `no`, a server that finds no group at
+    startup accepts writes.
+    """
     restart: SupervisorDelay = None
     start_time: DistributionField = Uniform(1.6, 2.8)
-    """Time from a start until it accepts connections, after an orderly shutdown."""
+    """Time from a start until the server accepts connections, after a clean shutdown."""
     crash_recovery: DistributionField = Uniform(1.9, 3.7)
-    """The same after a crash. It grows with the redo log."""
+    """The start time after a crash. It grows with the redo log."""
     join_time: DistributionField | None = None
-    """Time until the group has admitted a server that asks to join. Default: up to 20 s, by the
-    reconnect backoff of the other members"""
+    """Time until the group admits a joining server. Default: up to 20 s, from the other members'
+    reconnect backoff
+    """
     recovery_time: DistributionField = Uniform(1.0, 4.0)
-    """Time until a server that was taken in has what it has missed. It grows with that."""
+    """Time for an admitted server to receive the transactions that it missed. It grows with their
+    number.
+    """
     applier_lag: DistributionField = Uniform(0.001, 0.02)
-    """How far the tables of a secondary are behind: a new primary takes no write before it has
-    caught up. `transactions_behind` and its like tell yours; a long transaction makes it long."""
+    """The apply lag of a secondary. A new primary accepts no writes until it has caught up. See
+    `transactions_behind` and similar metrics for yours; long transactions increase it.
+    """
 
     @property
     def hosts(self) -> tuple[str, ...]:
@@ -116,9 +126,9 @@ class GroupReplicationSpec(StrictModel):
 
     @property
     def exit_state_action(self) -> ExitAction:
-        """What a server does that is out of the group for good."""
-        given = self.group_replication_exit_state_action
-        return given or ("READ_ONLY" if self.version == "8.0" else "OFFLINE_MODE")
+        """The effective ``group_replication_exit_state_action``."""
+        configured = self.group_replication_exit_state_action
+        return configured or ("READ_ONLY" if self.version == "8.0" else "OFFLINE_MODE")
 
     @property
     def waits_for_all(self) -> bool:
@@ -126,7 +136,7 @@ class GroupReplicationSpec(StrictModel):
         return self.group_replication_consistency in ("AFTER", "BEFORE_AND_AFTER")
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Where its servers run."""
+        """Yield its servers, each with its host."""
         text = f"MySQL {name}"
         first = self.members[0]
         for number, host in enumerate(self.members):
@@ -141,7 +151,7 @@ class GroupReplicationSpec(StrictModel):
             )
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError if two of its servers share a host, or a weight is nobody's."""
+        """Raise FieldError if two servers share a host, or a weight names an unknown server."""
         require_distinct_hosts(self.hosts, (*place, "members"))
         for host in self.member_weights:
             require_server(host, self.members, (*place, "member-weights", host))

@@ -1,4 +1,4 @@
-"""A group of MySQL servers as a data store of a world."""
+"""A replication group as a data store of the simulated world."""
 
 from __future__ import annotations
 
@@ -35,24 +35,24 @@ class GroupStore(BranchingStore[GroupMember]):
         self.group.settle(f"mysql@{host}" for host in spec.members)
 
     def in_sync(self, master: Server) -> list[GroupMember]:
-        """Return the members that get what that primary writes."""
+        """Return the members that receive this primary's writes."""
         primary = self.servers[master.address]
-        return [one for one in self.spares if self.group.hears(primary, one)]
+        return [member for member in self.spares if self.group.hears(primary, member)]
 
     def promoted(self, address: str) -> bool:
-        """Whether that server was elected in the newest view, even if still read-only."""
+        """Return whether this server was elected in the newest view, even if still read-only."""
         return self.group.agreed.primary == address and self.servers[address].view is not None
 
     def superseded(self, server: Server) -> bool:
-        """Whether the group has another primary."""
+        """Return whether the group has a different primary."""
         return self.group.agreed.primary != server.address
 
     def close(self) -> None:
-        """Count what only servers have that are in no group."""
+        """Count as lost the writes that exist only on servers outside the group."""
         primary = self.servers.get(self.group.agreed.primary, self.first_master)
-        kept = [primary.head_now()]
+        survivors = [primary.head_now()]
         for server in self.servers.values():
-            held = server.head_now()
-            if server.view is None and self.branches.missing(held, kept) >= 0.5:
-                self.branches.discard(held, kept)
-                kept.append(held)
+            head = server.head_now()
+            if server.view is None and self.branches.missing(head, survivors) >= 0.5:
+                self.branches.discard(head, survivors)
+                survivors.append(head)

@@ -1,4 +1,4 @@
-"""MySQL Router: it asks the members of a group who the primary is, and leads connections there.
+"""MySQL Router: polls a replication group for its primary, and routes connections to it.
 
 Source: ``router/src/metadata_cache`` and ``router/src/routing`` of MySQL 8.0.
 """

@@ -1,9 +1,9 @@
-"""One MySQL Router: whom it takes for the primary, and the connections that it carries.
+"""One MySQL Router: its metadata cache, and the connections that it routes.
 
-Sources, of MySQL 8.0: ``MetadataCache::refresh_thread`` in ``metadata_cache.cc``;
-``GRClusterMetadata::update_cluster_status`` in ``cluster_metadata_gr.cc``, which believes the first
-member that sees a majority, and ``sort_cluster_nodes`` there; ``kPrimaryFailoverTimeout`` and
-``on_instances_change`` in ``dest_metadata_cache.cc``.
+Sources, in MySQL 8.0: ``MetadataCache::refresh_thread`` in ``metadata_cache.cc``;
+``sort_cluster_nodes`` and ``GRClusterMetadata::update_cluster_status`` in
+``cluster_metadata_gr.cc``, which trusts the first member that sees a majority;
+``kPrimaryFailoverTimeout`` and ``on_instances_change`` in ``dest_metadata_cache.cc``.
 """
 
 from __future__ import annotations
@@ -25,24 +25,25 @@ from sengu.sim.ticker import Ticker
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
-_WAITS_FOR_PRIMARY_NS: Final = 10 * NS_PER_S
-"""How long a new client waits for a new primary after a refusal; after a time-out it does not
-(``refresh_destinations``)."""
+_PRIMARY_FAILOVER_TIMEOUT_NS: Final = 10 * NS_PER_S
+"""How long a new client waits for a new primary after a refused connection. It does not wait after
+a timeout (``refresh_destinations``).
+"""
 
 
-class Found(NamedTuple):
+class Refresh(NamedTuple):
     """The result of a metadata refresh; ``primary`` is empty if there is none."""
 
     primary: str
     has_quorum: bool
-    takes_ns: int
+    duration_ns: int
 
 
 class Router(RoutingProxy):
     """One MySQL Router.
 
-    ``routed_to``: the primary that it knows, if any. ``last_primary``: the last one that it knew.
-    ``asking``: a refresh waits for a silent member.
+    ``routed_to`` is the primary that it knows now, if any, and ``last_primary`` the last one that
+    it knew. ``is_refreshing`` is set while a refresh waits for an unresponsive member.
     """
 
     monitor_name: ClassVar[str] = "metadata-cache"
@@ -50,82 +51,100 @@ class Router(RoutingProxy):
     store: Final[GroupStore]
     routed_to: str = state("")
     last_primary: str = state("")
-    asking: bool = state(False)
-    answer: Final[Timer]
+    is_refreshing: bool = state(False)
+    refresh_timer: Final[Timer]
 
     def __init__(
         self, process: Process, spec: MySqlRouterSpec, store: GroupStore, network: Network
     ) -> None:
-        asks = f"mysql -h {process.host.name} -P 6446 -e 'SELECT @@hostname'"
-        waits_ns = {"refusal_ns": _WAITS_FOR_PRIMARY_NS, "unreachable_ns": spec.connect_timeout}
-        super().__init__(process, store, network, asks, **waits_ns)
+        command = f"mysql -h {process.host.name} -P 6446 -e 'SELECT @@hostname'"
+        timeouts_ns = {
+            "refusal_ns": _PRIMARY_FAILOVER_TIMEOUT_NS,
+            "unreachable_ns": spec.connect_timeout,
+        }
+        super().__init__(process, store, network, command, **timeouts_ns)
         kernel, self.spec, self.store = process.kernel, spec, store
-        self.answer = Timer(kernel, f"{self.path}/answer")
+        self.refresh_timer = Timer(kernel, f"{self.path}/answer")
         phase_ns = kernel.stream(self.path, "phase").between(0, spec.ttl)
         Ticker(
-            kernel, f"{self.path}/refresh", Regular(phase_ns, spec.ttl), self._matters, self._ask
+            kernel,
+            f"{self.path}/refresh",
+            Regular(phase_ns, spec.ttl),
+            self._would_refresh_matter,
+            self._start_refresh,
         )
         if spec.use_gr_notifications:
-            Watch(kernel, f"{self.path}/notified", self._differs, self._notified, initial=False)
+            Watch(
+                kernel,
+                f"{self.path}/notified",
+                self._is_outdated,
+                self._on_notification,
+                initial=False,
+            )
 
     @property
-    def asking_order(self) -> list[GroupMember]:
-        """The members in the order in which it asks them: the last known primary first."""
+    def query_order(self) -> list[GroupMember]:
+        """The members in the order in which it queries them: the last known primary first."""
         members = (self.store.servers[f"mysql@{host}"] for host in self.store.spec.members)
         return sorted(members, key=lambda member: member.address != self.last_primary)
 
     @computed
-    def found(self) -> Found:
+    def refresh(self) -> Refresh:
         """The result that a refresh would have now: that of the first member with a majority.
 
-        It looks for one that has the metadata, and then asks them for the state of the group: so a
-        silent one costs two time-outs. One that is leaving the group stalls the refresh, which
-        opens a new connection each time (``connect_and_setup_session``), until it closes its port.
+        Router first looks for a member that has the metadata, and then queries the state of the
+        group, so an unresponsive member costs two timeouts. Each refresh opens a new connection
+        (``connect_and_setup_session``), so a member that is leaving the group stalls it until its
+        port closes.
         """
-        takes_ns = 0
-        for member in self.asking_order:
-            ends = self.end.call(member.process, listening=member.answers_reads)
-            if ends == "refused" and member.is_leaving:
-                return Found(self.routed_to, True, takes_ns)
-            if ends in ("silent", "hung"):
-                takes_ns += 2 * self.spec.connect_timeout
-            elif ends == "answered" and member.sees_majority:
-                return Found(_primary_of(member), True, takes_ns)
-        return Found("", False, takes_ns)
+        duration_ns = 0
+        for member in self.query_order:
+            outcome = self.end.call(member.process, listening=member.answers_reads)
+            if outcome == "refused" and member.is_leaving:
+                return Refresh(self.routed_to, True, duration_ns)
+            if outcome in ("silent", "hung"):
+                duration_ns += 2 * self.spec.connect_timeout
+            elif outcome == "answered" and member.sees_majority:
+                return Refresh(_primary_of(member), True, duration_ns)
+        return Refresh("", False, duration_ns)
 
-    def _differs(self) -> bool:
-        return self.process.running and not self.asking and self.found.primary != self.routed_to
+    def _is_outdated(self) -> bool:
+        return (
+            self.process.running
+            and not self.is_refreshing
+            and self.refresh.primary != self.routed_to
+        )
 
-    def _matters(self) -> bool:
-        """Whether a refresh brings news, or is slow enough to read the group's later state."""
-        is_slow = self.process.running and not self.asking and self.found.takes_ns > 0
-        return self._differs() or (is_slow and self.found.has_quorum)
+    def _would_refresh_matter(self) -> bool:
+        """Return whether a refresh changes the route, or is slow enough to see a later state."""
+        is_slow = self.process.running and not self.is_refreshing and self.refresh.duration_ns > 0
+        return self._is_outdated() or (is_slow and self.refresh.has_quorum)
 
-    def _notified(self, differs: bool) -> None:
-        if differs and self.found.has_quorum:
-            self._ask()
+    def _on_notification(self, is_outdated: bool) -> None:
+        if is_outdated and self.refresh.has_quorum:
+            self._start_refresh()
 
-    def _ask(self) -> None:
-        takes_ns = self.found.takes_ns
-        if takes_ns:
-            self.asking = True
-            self.answer.set(self.kernel.now + takes_ns, self._learn)
+    def _start_refresh(self) -> None:
+        duration_ns = self.refresh.duration_ns
+        if duration_ns:
+            self.is_refreshing = True
+            self.refresh_timer.set(self.kernel.now + duration_ns, self._apply_refresh)
         else:
-            self._learn()
+            self._apply_refresh()
 
-    def _learn(self) -> None:
-        """Lead new connections there, and close those that lead elsewhere.
+    def _apply_refresh(self) -> None:
+        """Route new connections to the primary, and close those to the previous one.
 
         If no member has a majority, open connections stay (``disconnect_on_metadata_unavailable``).
         """
-        self.asking = False
-        found = self.found
-        if not self.process.running or found.primary == self.routed_to:
+        self.is_refreshing = False
+        refresh = self.refresh
+        if not self.process.running or refresh.primary == self.routed_to:
             return
-        if self.last_primary not in ("", found.primary) and found.has_quorum:
+        if self.last_primary not in ("", refresh.primary) and refresh.has_quorum:
             self.lines[self.last_primary].closed += 1
-        self.routed_to = found.primary
-        self.last_primary = found.primary or self.last_primary
+        self.routed_to = refresh.primary
+        self.last_primary = refresh.primary or self.last_primary
         self.record_route()
 
     @property
@@ -135,36 +154,36 @@ class Router(RoutingProxy):
 
     @property
     def display_state(self) -> str:
-        """Whether it leads to the primary."""
+        """Its state in timelines: whether it routes to the primary."""
         if not self.routed_to:
             return "no primary"
-        leads = self.routed_to == self.store.group.agreed.primary
-        return "knows the primary" if leads else "left behind"
+        is_current = self.routed_to == self.store.group.agreed.primary
+        return "knows the primary" if is_current else "left behind"
 
-    # Life --------------------------------------------------------------------------------------
+    # Process lifecycle -------------------------------------------------------------------------
 
     def settle(self) -> None:
-        """Know the first primary."""
+        """Start in the steady state, routing to the initial primary."""
         self.routed_to = self.last_primary = self.store.first_master.address
 
     def started(self) -> None:
-        """Know nobody before the first answer."""
+        """Start without a route until the first refresh."""
         self.routed_to = ""
 
     def stopped(self) -> None:
-        """Lose all connections."""
-        self.asking = False
-        self.answer.clear()
+        """Cancel any pending refresh."""
+        self.is_refreshing = False
+        self.refresh_timer.clear()
 
 
 def _primary_of(member: GroupMember) -> str:
-    """Return the primary as a member names it, unless that is unreachable for it."""
+    """Return the primary in a member's view, unless the member cannot reach it."""
     assert member.view is not None
     primary = member.view.primary
     return "" if primary in member.suspects else primary
 
 
-def start_routers(ground: Infrastructure, behind: BuildContext) -> RoutingProxies[Router]:
-    """Start those of a design."""
+def start_routers(ground: Infrastructure, context: BuildContext) -> RoutingProxies[Router]:
+    """Start the MySQL Routers of a design."""
     blocks = ground.design.mysql_router
-    return RoutingProxies(ground, behind, blocks, Router, "mysqlrouter", "mysql-router")
+    return RoutingProxies(ground, context, blocks, Router, "mysqlrouter", "mysql-router")

@@ -1,6 +1,6 @@
-"""Options of MySQL Router, by the names of ``mysqlrouter.conf``.
+"""Options of MySQL Router, named as in ``mysqlrouter.conf``.
 
-Source of the defaults: what ``mysqlrouter --bootstrap`` writes, and ``kDefaultMetadataTTLCluster``
+The defaults are those that ``mysqlrouter --bootstrap`` writes, and ``kDefaultMetadataTTLCluster``
 in ``cluster_metadata.h``.
 """
 
@@ -37,13 +37,13 @@ class MySqlRouterSpec(StrictModel):
     kind: ClassVar[str] = "mysql-router"
     short_form: ClassVar[tuple[str, ...] | None] = ("hosts",)
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b"]])
-    """Where it runs: as a rule beside each instance of the application."""
+    """The hosts that run it, usually those of the application's instances."""
     ttl: PositiveDuration = from_seconds(0.5)
-    """How often it asks the members who the primary is."""
+    """How often it refreshes its metadata to find the primary."""
     use_gr_notifications: YesNo = False
-    """Also ask as soon as the group reports a change. `--bootstrap` then writes a `ttl` of 60 s."""
+    """Also refresh as soon as the group reports a change. `--bootstrap` then sets `ttl` to 60 s."""
     connect_timeout: PositiveDuration = from_seconds(5)
-    """How long it waits for a connection to a member."""
+    """The timeout for connecting to a member."""
     restart: SupervisorDelay = None
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
@@ -53,9 +53,9 @@ class MySqlRouterSpec(StrictModel):
             yield PlacedProgram(MYSQL_ROUTER, ("hosts", number), "mysqlrouter", host, text)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless it leads to a group, and is alone on its hosts."""
+        """Raise FieldError unless it routes to a replication group, and runs once per host."""
         name = str(place[-1])
         if name not in design.group_replication:
             known = listed(design.group_replication)
-            raise FieldError(place, f"no group-replication is called '{name}'; there is {known}")
+            raise FieldError(place, f"unknown group-replication '{name}'; the design has {known}")
         require_one_per_host("MySQL Router of", design.mysql_router, place)

@@ -14,47 +14,59 @@ from sengu.models.orchestrator.spec import OrchestratorSpec, PromotionRule
 
 
 class Choice(NamedTuple):
-    """The choice among the replicas of a ``dead`` source. ``sites`` has that of each host."""
+    """The candidate selection for a ``dead`` source. ``sites`` maps hosts to their sites."""
 
     spec: OrchestratorSpec
     sites: Mapping[str, str]
     dead: MySqlServer
 
     def rule(self, server: MySqlServer) -> PromotionRule:
-        """Return its promotion rule."""
+        """Return the promotion rule of a server."""
         return self.spec.promotion_rules.get(server.process.host.name, "neutral")
 
-    def _apart(self, one: MySqlServer, other: MySqlServer) -> bool:
-        return self.sites[one.process.host.name] != self.sites[other.process.host.name]
+    def _is_cross_site(self, first: MySqlServer, second: MySqlServer) -> bool:
+        return self.sites[first.process.host.name] != self.sites[second.process.host.name]
 
     def allows(self, server: MySqlServer) -> bool:
-        """Whether it may become the source."""
-        kept_near = self.spec.prevent_cross_data_center_master_failover
+        """Return whether the server may become the source."""
+        same_site_only = self.spec.prevent_cross_data_center_master_failover
         return self.rule(server) != "must_not" and not (
-            kept_near and self._apart(server, self.dead)
+            same_site_only and self._is_cross_site(server, self.dead)
         )
 
     def furthest(self, replicas: Sequence[MySqlServer]) -> MySqlServer | None:
-        """Return the one that has applied most; of equal ones the nearest, then the best."""
+        """Return the most up-to-date replica; ties go to the same site, then the best rule."""
 
-        def rank(one: MySqlServer) -> tuple[int, bool, int]:
-            ahead = sum(bool(one.missing_sources(other)) for other in replicas)
-            return ahead, self._apart(one, self.dead), get_args(PromotionRule).index(self.rule(one))
+        def rank(replica: MySqlServer) -> tuple[int, bool, int]:
+            ahead = sum(bool(replica.missing_sources(other)) for other in replicas)
+            return (
+                ahead,
+                self._is_cross_site(replica, self.dead),
+                get_args(PromotionRule).index(self.rule(replica)),
+            )
 
         return min(
-            (one for one in replicas if self.rule(one) != "must_not"), key=rank, default=None
+            (replica for replica in replicas if self.rule(replica) != "must_not"),
+            key=rank,
+            default=None,
         )
 
-    def instead_of(self, furthest: MySqlServer, others: Sequence[MySqlServer]) -> MySqlServer:
-        """Return the one that takes over from it once it has all its transactions, or itself."""
+    def replacement_for(self, furthest: MySqlServer, others: Sequence[MySqlServer]) -> MySqlServer:
+        """Return the replica to promote once it has caught up with ``furthest``, or that one."""
         for rule in ("prefer", "neutral"):
             if rule == "neutral" and self.allows(furthest) and self.rule(furthest) != "prefer_not":
                 break
-            fit = [
-                one for one in (furthest, *others) if self.rule(one) == rule and self.allows(one)
+            eligible = [
+                replica
+                for replica in (furthest, *others)
+                if self.rule(replica) == rule and self.allows(replica)
             ]
-            if fit:
+            if eligible:
                 return min(
-                    fit, key=lambda one: (self._apart(one, self.dead), self._apart(one, furthest))
+                    eligible,
+                    key=lambda replica: (
+                        self._is_cross_site(replica, self.dead),
+                        self._is_cross_site(replica, furthest),
+                    ),
                 )
         return furthest

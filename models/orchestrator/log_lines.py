@@ -21,7 +21,7 @@ GIVES_UP_S: Final = 13.0
 def _notices(node: Orchestrator) -> Iterator[Notice]:
     for server, probe in node.probes.items() if node.process.running else ():
         if not probe.answers:
-            refused = probe.found == "refused"
+            refused = probe.outcome == "refused"
             told = f"{'refused' if refused else 'no-answer'} server={server.address}"
             yield Notice(told, 3.0 if refused else GIVES_UP_S)
 

@@ -1,4 +1,4 @@
-"""One Orchestrator: what it does about a source, each second, and the steps of a failover.
+"""One Orchestrator process: its analysis loop, and the steps of a failover or takeover.
 
 Source: ``ContinuousDiscovery`` in ``orchestrator.go``; ``runEmergentOperations``,
 ``checkAndRecoverDeadMaster`` and ``GracefulMasterTakeover`` in ``topology_recovery.go``.
@@ -26,29 +26,32 @@ if TYPE_CHECKING:
     from sengu.models.orchestrator.nodes import Orchestrators
 
 _GRACE_NS: Final = from_seconds(5)
-"""``emergencyOperationGracefulPeriodMap``: no failover so soon after it restarted replication."""
-_RESTARTS_EVERY_NS: Final = from_seconds(30)
+"""``emergencyOperationGracefulPeriodMap``: no failover this soon after a replication restart."""
+_RESTART_INTERVAL_NS: Final = from_seconds(30)
 """``emergencyRestartReplicaTopologyInstanceMap``."""
-_CATCHES_UP_NS: Final = from_seconds(20)
-"""``ReasonableMaintenanceReplicationLagSeconds``: no takeover by a replica further behind."""
-_ORDERS: Final = 5
-"""Chosen: how often an operator orders a takeover that is refused."""
+_MAX_TAKEOVER_LAG_NS: Final = from_seconds(20)
+"""``ReasonableMaintenanceReplicationLagSeconds``: the maximum lag for a takeover."""
+_TAKEOVER_ATTEMPTS: Final = 5
+"""The assumed number of times that an operator requests a takeover that is refused."""
 _SILENT_REPLICA: Final[Distribution] = Uniform(3.0, 17.0)
-"""Measured: what the attempts to stop a silent replica add to a failover. Each takes 2 s on a new
-connection, and 10 s on one that was open."""
-_STOPS_NS: Final = from_seconds(2)
-"""Measured: so long STOP REPLICA takes while the replica tries to connect to a silent source."""
+"""Measured delay from the attempts to stop an unresponsive replica. Each takes 2 s on a new
+connection, and 10 s on an open one.
+"""
+_STOP_REPLICA_NS: Final = from_seconds(2)
+"""Measured duration of STOP REPLICA while the replica is connecting to an unresponsive source."""
 _STATEMENTS: Final[Distribution] = Uniform(0.6, 1.5)
-"""Measured: all statements of a failover together."""
+"""Measured total duration of the statements of a failover."""
 
 
 class Orchestrator(Entity):
     """One Orchestrator process.
 
-    ``doing``: the failover or takeover under way. ``logged``: the last analysis in its log.
-
-    ``ripe`` is due when it has run for three polls, ``graced`` when the grace period is over,
-    ``may_restart`` when it may restart replication again.
+    Attributes:
+        operation: the failover or takeover in progress, if any.
+        logged: the last analysis in its log.
+        warmed_up: due once it has run for three polls.
+        grace_period: due when the grace period after a replication restart is over.
+        may_restart: due when it may restart replication again.
     """
 
     process: Final[Process]
@@ -57,10 +60,10 @@ class Orchestrator(Entity):
     end: Final[End]
     probes: Final[Mapping[MySqlServer, Probe]]
     thread: Final[Thread]
-    ripe: Final[Alarm]
-    graced: Final[Alarm]
+    warmed_up: Final[Alarm]
+    grace_period: Final[Alarm]
     may_restart: Final[Alarm]
-    doing: str = state("")
+    operation: str = state("")
     logged: str = state("NoProblem")
 
     def __init__(self, process: Process, cluster: Orchestrators) -> None:
@@ -69,60 +72,62 @@ class Orchestrator(Entity):
         self.process, self.cluster, self.spec = process, cluster, cluster.spec
         self.end = End(process, cluster.network)
         poll_ns = self.spec.instance_poll_seconds
-        self.probes = {one: Probe(self.end, one, lag, poll_ns) for one, lag in cluster.lags.items()}
+        self.probes = {
+            server: Probe(self.end, server, lag, poll_ns) for server, lag in cluster.lags.items()
+        }
         self.thread = Thread(f"{self.path}/recovery", process, lambda reason: None)
-        self.ripe = Alarm(kernel, f"{self.path}/ripe")
-        self.graced = Alarm(kernel, f"{self.path}/graced")
+        self.warmed_up = Alarm(kernel, f"{self.path}/ripe")
+        self.grace_period = Alarm(kernel, f"{self.path}/graced")
         self.may_restart = Alarm(kernel, f"{self.path}/may-restart")
         grid = Regular(kernel.stream(self.path, "phase").between(0, NS_PER_S), NS_PER_S)
         Ticker(kernel, f"{self.path}/analyse", grid, self._next_step, self._step)
         process.program = self
 
-    # What it makes of the servers --------------------------------------------------------------
+    # Failure analysis --------------------------------------------------------------------------
 
     @property
     def _replicas(self) -> list[Probe]:
         source = self.cluster.source
-        return [one for one in self.probes.values() if one.seen.source is source]
+        return [probe for probe in self.probes.values() if probe.last_reading.source is source]
 
     @computed
     def analysis(self) -> Analysis:
         """Its failure analysis of the source."""
         source = self.probes[self.cluster.source]
-        return analysis_of(source.seen, [one.seen for one in self._replicas])
+        return analysis_of(source.last_reading, [probe.last_reading for probe in self._replicas])
 
     @property
     def suspects(self) -> bool:
         """Whether its last check of the source has failed."""
-        return not self.probes[self.cluster.source].seen.valid
+        return not self.probes[self.cluster.source].last_reading.valid
 
     @property
     def _urgent(self) -> list[Probe]:
         """The servers that it probes again before the next poll."""
         source, replicas = self.probes[self.cluster.source], self._replicas
-        asked = []
+        probes = []
         if self.analysis == "UnreachableMaster":
-            asked = [source, *replicas]
-        elif any(one.seen.valid and one.seen.connects for one in replicas):
-            asked = [source]
-        return [one for one in asked if one.has_news]
+            probes = [source, *replicas]
+        elif any(probe.last_reading.valid and probe.last_reading.connects for probe in replicas):
+            probes = [source]
+        return [probe for probe in probes if probe.is_outdated]
 
     def _next_step(self) -> Callable[[], object] | None:
-        """Its next action in this second."""
-        if not (self.process.running and self.ripe.due) or self.doing:
+        """Return its action for this second, if any."""
+        if not (self.process.running and self.warmed_up.due) or self.operation:
             return None
         if self._urgent:
-            return self._ask_again
+            return self._probe_urgently
         if not self.cluster.leads(self):
             return None
-        found = self.analysis
-        if found == "UnreachableMasterWithLaggingReplicas":
+        analysis = self.analysis
+        if analysis == "UnreachableMasterWithLaggingReplicas":
             if self.may_restart.due and not self.cluster.paused:
                 return self._restart_replication
-        elif found in DEAD:
-            if self.graced.due and not self.cluster.holds_back:
+        elif analysis in DEAD:
+            if self.grace_period.due and not self.cluster.blocker:
                 return self.recover
-        elif found == "NoWriteableMasterStructureWarning" and self._makes_writable:
+        elif analysis == "NoWriteableMasterStructureWarning" and self._should_make_writable:
             return self._make_writable
         return self._log_analysis if self._verdict != self.logged else None
 
@@ -132,40 +137,42 @@ class Orchestrator(Entity):
 
     @property
     def _verdict(self) -> str:
-        held = self.cluster.holds_back if self.analysis in DEAD else ""
-        return f"{self.analysis} {held}".strip()
+        blocker = self.cluster.blocker if self.analysis in DEAD else ""
+        return f"{self.analysis} {blocker}".strip()
 
     def _log_analysis(self) -> None:
         self.logged = self._verdict
-        found, _, held = self.logged.partition(" ")
+        analysis, _, blocker = self.logged.partition(" ")
         source = self.cluster.source.address
-        if found.startswith(("Dead", "Unreachable")):
-            self.process.record(found, server=source)
-        if held:
-            self.process.record(held, server=source)
+        if analysis.startswith(("Dead", "Unreachable")):
+            self.process.record(analysis, server=source)
+        if blocker:
+            self.process.record(blocker, server=source)
 
-    def _ask_again(self) -> None:
+    def _probe_urgently(self) -> None:
         for probe in self._urgent:
             probe.read()
 
     def _restart_replication(self) -> None:
-        """A replica that has to connect anew says at once that it cannot."""
+        """Restart replication, so that the replicas notice immediately if the source is gone."""
         self._log_analysis()
-        self.graced.arm(self.kernel.now + _GRACE_NS)
-        self.may_restart.arm(self.kernel.now + _RESTARTS_EVERY_NS)
+        self.grace_period.arm(self.kernel.now + _GRACE_NS)
+        self.may_restart.arm(self.kernel.now + _RESTART_INTERVAL_NS)
         for probe in self._replicas:
             if probe.answers:
                 probe.server.io_thread.stop()
                 probe.server.io_thread.start()
 
     @property
-    def _makes_writable(self) -> bool:
+    def _should_make_writable(self) -> bool:
         cluster = self.cluster
-        wanted = self.spec.recover_non_writeable_master and not (cluster.paused or cluster.planned)
-        return wanted and cluster.unblocked.due and self.probes[cluster.source].answers
+        is_enabled = self.spec.recover_non_writeable_master and not (
+            cluster.paused or cluster.planned
+        )
+        return is_enabled and cluster.unblocked.due and self.probes[cluster.source].answers
 
     def _make_writable(self) -> None:
-        """``checkAndRecoverNonWriteableMaster``: a recovery too, so it blocks the next one."""
+        """Apply ``checkAndRecoverNonWriteableMaster``, a recovery that blocks the next one."""
         self.cluster.block_recoveries(self.kernel.now)
         self.cluster.source.set_read_only(False)
         self.probes[self.cluster.source].read()
@@ -173,59 +180,63 @@ class Orchestrator(Entity):
     # A failover --------------------------------------------------------------------------------
 
     def recover(self, *, ordered: bool = False) -> None:
-        """Begin a failover; ``ordered``: by an operator, who also does what its settings omit."""
+        """Start a failover. If ``ordered``, an operator also does what the settings leave out."""
         if self.logged != self.analysis:
             self._log_analysis()
         self._begin("recovers", self._recovery(self.cluster.source, ordered))
 
-    def _begin(self, doing: str, steps: Work[None]) -> None:
+    def _begin(self, operation: str, steps: Work[None]) -> None:
         def work() -> Work[None]:
             yield from steps
-            self.look()
-            self.doing = ""
+            self.probe_all()
+            self.operation = ""
 
-        self.doing = doing
+        self.operation = operation
         self.thread.run(work())
 
-    def _sleep(self, law: Distribution) -> Wait:
-        return Wait(self.kernel.now + law.sample_ns(self.kernel.stream(self.path, "takes")))
+    def _sleep(self, duration: Distribution) -> Wait:
+        return Wait(self.kernel.now + duration.sample_ns(self.kernel.stream(self.path, "takes")))
 
     def _recovery(self, dead: MySqlServer, ordered: bool) -> Work[None]:
-        begun_ns = self.kernel.now
+        started_ns = self.kernel.now
         if self.spec.raft_enabled:
-            # ``AttemptRecoveryRegistration`` sends it to the followers, and each stores it as its
-            # own. So it blocks the next leader, too, if this one is lost before it has finished.
-            self.cluster.block_recoveries(begun_ns)
+            # ``AttemptRecoveryRegistration`` replicates the recovery to the followers. It therefore
+            # also blocks the next leader, if this one is lost before it has finished.
+            self.cluster.block_recoveries(started_ns)
         self.process.record("recover-dead-master", server=dead.address)
         yield self._sleep(self.spec.pre_failover_processes)
-        known = self._replicas
-        if self.probes[dead].found in ("silent", "hung"):
-            yield Wait(self.kernel.now + _STOPS_NS)
-        if len(known) > 1:
-            yield from self._stop_nicely(known)
-        replicas = [one.server for one in known if one.answers and one.server.master is dead]
+        probes = self._replicas
+        if self.probes[dead].outcome in ("silent", "hung"):
+            yield Wait(self.kernel.now + _STOP_REPLICA_NS)
+        if len(probes) > 1:
+            yield from self._stop_nicely(probes)
+        replicas = [
+            probe.server for probe in probes if probe.answers and probe.server.master is dead
+        ]
         chosen = yield from self._regroup(dead, replicas)
         yield self._sleep(_STATEMENTS)
-        if chosen is not None and not ordered and not (yield from self._may_go_on(dead, chosen)):
+        if chosen is not None and not ordered and not (yield from self._may_promote(dead, chosen)):
             chosen = None
         applies = ordered or self.spec.apply_mysql_promotion_after_master_failover
-        self.cluster.recovered(dead, begun_ns)
+        self.cluster.recovered(dead, started_ns)
         if chosen is None or not self.probes[chosen].answers:
             self.process.record("no-replica-promoted", server=dead.address)
         elif applies:
             self._promote(chosen)
-            yield from self._shut_out(dead)
+            yield from self._demote_old_source(dead)
 
     def _stop_nicely(self, replicas: Sequence[Probe]) -> Work[None]:
-        """Let them receive nothing more and apply what they have, for a while."""
-        reached = [one.server for one in replicas if one.answers]
+        """Stop the IO threads, and wait a limited time for the relay logs to be applied."""
+        reached = [probe.server for probe in replicas if probe.answers]
         for server in reached:
             server.start_slave()
             server.io_thread.stop()
-        most_ns = self.spec.instance_bulk_operations_wait_timeout_seconds
-        applied_ns = max((min(one.relay_wait_ns() or 0, most_ns) for one in reached), default=0)
+        timeout_ns = self.spec.instance_bulk_operations_wait_timeout_seconds
+        applied_ns = max(
+            (min(server.relay_wait_ns() or 0, timeout_ns) for server in reached), default=0
+        )
         until = Wait(self.kernel.now + applied_ns)
-        if any(one.found in ("silent", "hung") for one in replicas):
+        if any(probe.outcome in ("silent", "hung") for probe in replicas):
             yield self._sleep(_SILENT_REPLICA)
         yield until
         for probe in replicas:
@@ -233,17 +244,19 @@ class Orchestrator(Entity):
                 probe.server.stop_slave()
 
     def _regroup(self, dead: MySqlServer, replicas: list[MySqlServer]) -> Work[MySqlServer | None]:
-        """Put the others below the one to promote, but for those that have more than it."""
+        """Repoint the replicas to the candidate, except for any that has more transactions."""
         choice = self.cluster.choice(dead)
         furthest = choice.furthest(replicas)
         if furthest is None:
             return None
         others = [
-            one for one in replicas if one is not furthest and not furthest.missing_sources(one)
+            replica
+            for replica in replicas
+            if replica is not furthest and not furthest.missing_sources(replica)
         ]
-        chosen = choice.instead_of(furthest, others)
+        chosen = choice.replacement_for(furthest, others)
         if chosen is not furthest:
-            yield Wait(self.kernel.now + min(chosen.fetch_from(furthest), _CATCHES_UP_NS))
+            yield Wait(self.kernel.now + min(chosen.fetch_from(furthest), _MAX_TAKEOVER_LAG_NS))
             chosen.change_master(dead)
         for server in (furthest, *others):
             if server is not chosen and self.probes[server].answers:
@@ -251,8 +264,8 @@ class Orchestrator(Entity):
                 server.start_slave()
         return chosen
 
-    def _may_go_on(self, dead: MySqlServer, chosen: MySqlServer) -> Work[bool]:
-        """``overrideMasterPromotion``."""
+    def _may_promote(self, dead: MySqlServer, chosen: MySqlServer) -> Work[bool]:
+        """Return whether the promotion may proceed (``overrideMasterPromotion``)."""
         if not self.cluster.choice(dead).allows(chosen):
             return False
         behind_ns = chosen.sql_thread.wait_ns(self.kernel.now)
@@ -266,25 +279,25 @@ class Orchestrator(Entity):
         chosen.set_read_only(False)
         self.process.record("promoted", server=chosen.address)
         self.cluster.publish(chosen, self.process.host.name)
-        self.look()
+        self.probe_all()
 
-    def _shut_out(self, old: MySqlServer) -> Work[None]:
-        """One attempt to make the old source read-only; it is not repeated."""
+    def _demote_old_source(self, old: MySqlServer) -> Work[None]:
+        """Make a single attempt to set the old source read-only."""
         probe = self.probes[old]
-        if probe.found == "hung":
-            yield Wait(self.kernel.now + TCP_TIMEOUT_NS, lambda: probe.found != "hung")
+        if probe.outcome == "hung":
+            yield Wait(self.kernel.now + TCP_TIMEOUT_NS, lambda: probe.outcome != "hung")
         if probe.answers:
             old.set_read_only(True)
 
     # A takeover --------------------------------------------------------------------------------
 
     def take_over(self, chosen: MySqlServer) -> None:
-        """``graceful-master-takeover-auto``."""
+        """Run ``graceful-master-takeover-auto``."""
         self._begin("takes over", self._takeover(self.cluster.source, chosen))
 
     def _takeover(self, old: MySqlServer, chosen: MySqlServer) -> Work[None]:
-        for _ in range(_ORDERS):
-            if chosen.io_lag_ns() + chosen.sql_lag_ns() <= _CATCHES_UP_NS:
+        for _ in range(_TAKEOVER_ATTEMPTS):
+            if chosen.io_lag_ns() + chosen.sql_lag_ns() <= _MAX_TAKEOVER_LAG_NS:
                 break
             yield Wait(self.kernel.now + NS_PER_S)
         else:
@@ -299,36 +312,38 @@ class Orchestrator(Entity):
         yield self._sleep(_STATEMENTS)
         if not self.probes[chosen].answers:
             return  # and the source stays read-only
-        others = [one.server for one in self._replicas if one.answers and one.server is not chosen]
+        others = [
+            probe.server for probe in self._replicas if probe.answers and probe.server is not chosen
+        ]
         self._promote(chosen)
         for server in (*others, old):
             if self.probes[server].answers:
                 server.change_master(chosen)
                 server.start_slave()
 
-    # Life --------------------------------------------------------------------------------------
+    # Process lifecycle -------------------------------------------------------------------------
 
-    def look(self) -> None:
+    def probe_all(self) -> None:
         """Check all servers now."""
         for probe in self.probes.values():
             probe.read()
 
     def settle(self) -> None:
-        """Have run for long."""
-        self.ripe.arm(0)
+        """Start in the steady state, past the warm-up."""
+        self.warmed_up.arm(0)
 
     def started(self) -> None:
-        """Do nothing for three polls."""
-        self.look()
-        self.ripe.arm(self.kernel.now + 3 * self.spec.instance_poll_seconds)
-        self.graced.arm(0)
+        """Probe all servers, and take no action for three polls."""
+        self.probe_all()
+        self.warmed_up.arm(self.kernel.now + 3 * self.spec.instance_poll_seconds)
+        self.grace_period.arm(0)
         self.may_restart.arm(0)
 
     def stopped(self) -> None:
-        """Leave a failover where it is; without Raft, the next leader begins it anew."""
+        """Abandon any failover; without Raft, the next leader starts it again."""
         self.thread.stop()
-        self.doing = ""
+        self.operation = ""
 
     def resumed(self, paused_ns: int) -> None:
-        """Go on with a failover."""
+        """Continue any failover after a suspension."""
         self.thread.resumed()

@@ -1,4 +1,4 @@
-"""The Orchestrators of one MySQL together: who leads, and what they remember of failovers."""
+"""The Orchestrators of one MySQL topology: their leader election and shared recovery state."""
 
 from __future__ import annotations
 
@@ -30,16 +30,17 @@ from sengu.sim.state import computed, state
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
-_BY_RAFT: Final[Distribution] = Uniform(1.0, 3.0)
-"""``DefaultConfig`` of hashicorp/raft: a follower looks every 1 to 2 s whether the leader has been
-silent for 1 s."""
-_BY_DATABASE: Final[Distribution] = Uniform(5.0, 7.0)
+_RAFT_ELECTION_TIME: Final[Distribution] = Uniform(1.0, 3.0)
+"""``DefaultConfig`` of hashicorp/raft: every 1 to 2 s, a follower checks whether the leader has
+been silent for 1 s.
+"""
+_DATABASE_ELECTION_TIME: Final[Distribution] = Uniform(5.0, 7.0)
 """``AttemptElection`` in ``election_dao.go``: ``ActiveNodeExpireSeconds``, in whole seconds."""
 
-_HELD_BACK: Final = {
+_BLOCKERS: Final = {
     "no-filter-matches": "no pattern of RecoverMasterClusterFilters matches the cluster",
     "recoveries-disabled": "Orchestrator's recoveries are disabled",
-    "downtimed": "Orchestrator has downtimed the source after a recovery that failed",
+    "downtimed": "Orchestrator has downtimed the source after a failed recovery",
     "recovery-blocked": "an earlier recovery blocks this one (RecoveryPeriodBlockSeconds)",
 }
 
@@ -47,10 +48,12 @@ _HELD_BACK: Final = {
 class Orchestrators(ManagerOf[MySqlStore]):
     """The Orchestrators of one MySQL topology, and their shared state.
 
-    ``unblocked`` is due when no failover is in its active period.
-
-    ``downtimed``: a source of which a failover was tried; none is tried again until it was back.
-    ``paused``: recoveries are disabled. ``lags``: due while a server's heartbeat is too old.
+    Attributes:
+        unblocked: due when no recovery is in its active period.
+        downtimed: a source whose failover was attempted; it is not retried until the source is
+        back.
+        paused: whether recoveries are disabled.
+        lags: for each server, due while its replication heartbeat is too old.
     """
 
     title: ClassVar[str] = "Orchestrator"
@@ -74,7 +77,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         self.network, self.consul = ground.network, clusters.get("consul")
         self.sites = {name: host.site for name, host in ground.design.hosts.items()}
         store.first_master.read_only = False
-        self.lags = {one: self._lag_of(one) for one in store.servers.values()}
+        self.lags = {server: self._lag_of(server) for server in store.servers.values()}
         self.unblocked = Alarm(kernel, f"{self.path}/active-period")
         self.unblocked.arm(0)
         self.election = Timer(kernel, f"{self.path}/election")
@@ -92,32 +95,32 @@ class Orchestrators(ManagerOf[MySqlStore]):
     def _lag_of(self, server: MySqlServer) -> Alarm:
         alarm = Alarm(self.kernel, f"{self.path}/lag/{server.address}")
 
-        def is_old() -> bool:
+        def is_stalled() -> bool:
             return server.master is not None and not (server.io_thread.flows and server.sql_running)
 
-        def changed(old: bool) -> None:
+        def changed(stalled: bool) -> None:
             alarm.disarm()
-            if old:
+            if stalled:
                 alarm.arm(self.kernel.now + self.spec.reasonable_replication_lag_seconds)
 
         if self.spec.replication_lag_query:
-            Watch(self.kernel, f"{alarm.path}/grows", is_old, changed, False)
+            Watch(self.kernel, f"{alarm.path}/grows", is_stalled, changed, False)
         return alarm
 
-    # Who leads ---------------------------------------------------------------------------------
+    # Leader election ---------------------------------------------------------------------------
 
     def _could_lead(self, node: Orchestrator) -> bool:
         if not node.process.running:
             return False
-        heard = sum(one is node or node.end.hears(one.process) for one in self.programs)
-        return 2 * heard > len(self.programs) or not self.spec.raft_enabled
+        reachable = sum(peer is node or node.end.hears(peer.process) for peer in self.programs)
+        return 2 * reachable > len(self.programs) or not self.spec.raft_enabled
 
     @computed
     def _leader_works(self) -> bool:
         return self._could_lead(self.leader)
 
     def leads(self, node: Orchestrator) -> bool:
-        """Whether that one may act."""
+        """Return whether this node is the working leader."""
         return node is self.leader and self._leader_works
 
     def _is_leaderless(self) -> bool:
@@ -126,26 +129,28 @@ class Orchestrators(ManagerOf[MySqlStore]):
     def _call_election(self, leaderless: bool) -> None:
         self.election.clear()
         if leaderless:
-            law = _BY_RAFT if self.spec.raft_enabled else _BY_DATABASE
-            takes_ns = law.sample_ns(self.kernel.stream(self.path, "election"))
+            duration = _RAFT_ELECTION_TIME if self.spec.raft_enabled else _DATABASE_ELECTION_TIME
+            takes_ns = duration.sample_ns(self.kernel.stream(self.path, "election"))
             self.election.set(self.kernel.now + takes_ns, self._elect)
 
     def _elect(self) -> None:
-        able = [one for one in self.programs if self._could_lead(one)]
-        self.leader = able[int(self.kernel.stream(self.path, "winner").uniform() * len(able))]
+        candidates = [node for node in self.programs if self._could_lead(node)]
+        self.leader = candidates[
+            int(self.kernel.stream(self.path, "winner").uniform() * len(candidates))
+        ]
         self.leader.process.record("leader-elected")
 
-    # What they share ---------------------------------------------------------------------------
+    # Shared state ------------------------------------------------------------------------------
 
     @computed
     def source(self) -> MySqlServer:
         """The server that was promoted last; if clients have gone to a replica, its source."""
-        line = self.store.line or self.store.first_master
-        return line.master or line
+        server = self.store.line or self.store.first_master
+        return server.master or server
 
     @property
-    def holds_back(self) -> str:
-        """Why it would make no failover now; nothing if it would."""
+    def blocker(self) -> str:
+        """The reason why it would not fail over now; empty if it would."""
         if not self.spec.recover_master_cluster_filters:
             return "no-filter-matches"
         if self.paused:
@@ -156,21 +161,21 @@ class Orchestrators(ManagerOf[MySqlStore]):
 
     @property
     def planned(self) -> bool:
-        """Whether operators have stopped writes on purpose, and announced that."""
+        """Whether operators have announced a planned write stop."""
         return self.runbook is not None and self.runbook.planned
 
     def choice(self, dead: MySqlServer) -> Choice:
-        """Return how it chooses among the replicas of that one."""
+        """Return the candidate selection for this source."""
         return Choice(self.spec, self.sites, dead)
 
-    def recovered(self, dead: MySqlServer, begun_ns: int) -> None:
-        """Note a failover, whether it has promoted a replica or not."""
+    def recovered(self, dead: MySqlServer, started_ns: int) -> None:
+        """Record a recovery, whether or not it promoted a replica."""
         self.downtimed = dead
-        self.block_recoveries(begun_ns)
+        self.block_recoveries(started_ns)
 
-    def block_recoveries(self, begun_ns: int) -> None:
-        """Begin the active period of a recovery, in which no other one starts by itself."""
-        self.unblocked.arm(begun_ns + self.spec.recovery_period_block_seconds)
+    def block_recoveries(self, started_ns: int) -> None:
+        """Start the active period of a recovery, which blocks further automatic ones."""
+        self.unblocked.arm(started_ns + self.spec.recovery_period_block_seconds)
 
     def _is_back(self) -> bool:
         server = self.downtimed
@@ -181,7 +186,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
             self.downtimed = None
 
     def publish(self, source: MySqlServer, host: str) -> None:
-        """Write the new source into Consul by the agent on a host; it is tried once."""
+        """Register the new source in Consul through this host's agent, with a single attempt."""
         published = self.store.spec.published
         if published is not None and self.consul is not None:
             api, address = self.consul.http(host), source.process.host.name
@@ -190,33 +195,33 @@ class Orchestrators(ManagerOf[MySqlStore]):
     # For meters --------------------------------------------------------------------------------
 
     def may_promote(self, server: Server) -> bool:
-        """Whether its promotion rule lets it."""
+        """Return whether its promotion rule allows a promotion."""
         return self.spec.promotion_rules.get(server.process.host.name) != "must_not"
 
     def would_promote(self, stand_by: Server, without: str) -> bool:
-        """Whether enough of them are on other hosts, and nothing holds them back."""
-        left = sum(
-            one.process.running and one.process.host.name != without for one in self.programs
+        """Return whether enough Orchestrators run on other hosts, and nothing blocks a recovery."""
+        remaining = sum(
+            node.process.running and node.process.host.name != without for node in self.programs
         )
-        enough = 2 * left > len(self.programs) if self.spec.raft_enabled else left > 0
+        enough = 2 * remaining > len(self.programs) if self.spec.raft_enabled else remaining > 0
         allowed = self.choice(self.source).allows(self.store.servers[stand_by.address])
         applies = self.spec.apply_mysql_promotion_after_master_failover
-        return self.by_hand or (enough and allowed and applies and not self.holds_back)
+        return self.by_hand or (enough and allowed and applies and not self.blocker)
 
     @property
     def stage(self) -> Stage:
         """The stage of the leader's recovery."""
         leader = self.leader
-        if leader.doing and leader.process.running:
+        if leader.operation and leader.process.running:
             return "promote"
         if not self._leader_works:
             return "elect" if self._is_leaderless() else "repair"
-        if self.holds_back or leader.probes[self.source].answers:
+        if self.blocker or leader.probes[self.source].answers:
             return "repair"
-        found = leader.analysis
+        analysis = leader.analysis
         return (
             "repair"
-            if found == "DeadMasterAndReplicas"
+            if analysis == "DeadMasterAndReplicas"
             else "agree"
             if leader.suspects
             else "detect"
@@ -224,7 +229,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
 
     @property
     def obstacle(self) -> str:
-        """It has no leader, holds a recovery back, or sees no replica."""
+        """The reason why no failover happens: no leader, a blocked recovery, or no replica."""
         if not self._leader_works:
             if not self.spec.raft_enabled:
                 return "Orchestrator is not running"
@@ -232,32 +237,32 @@ class Orchestrators(ManagerOf[MySqlStore]):
             return describe_lost_majority(processes, "Orchestrator nodes")
         if self.leader.analysis == "DeadMasterAndReplicas":
             return "Orchestrator reaches neither the source nor a replica"
-        return _HELD_BACK.get(self.holds_back, "")
+        return _BLOCKERS.get(self.blocker, "")
 
     @property
     def detection_ns(self) -> int:
-        """Until the replicas give a silent source up, and a poll."""
+        """The time until the replicas give up on an unresponsive source, plus one poll."""
         polls_ns = self.spec.instance_poll_seconds + 3 * NS_PER_S
         return self.store.spec.net_timeout_ns + polls_ns
 
     @property
     def remembered(self) -> Mapping[str, object]:
-        """The leader."""
-        return {one.process.path: one is self.leader for one in self.programs}
+        """Whether each process is the leader."""
+        return {node.process.path: node is self.leader for node in self.programs}
 
     @property
     def lanes(self) -> tuple[Lane, ...]:
-        """Their lanes."""
+        """One timeline lane for each Orchestrator."""
         return tuple(
-            Lane.of(one.process, "orchestrator", partial(self._shown_as, one))
-            for one in self.programs
+            Lane.of(node.process, "orchestrator", partial(self._shown_as, node))
+            for node in self.programs
         )
 
     def _shown_as(self, node: Orchestrator) -> str:
-        if node.doing:
-            return node.doing
+        if node.operation:
+            return node.operation
         if node.analysis in DEAD:
-            return "held back" if self.holds_back else "source dead"
+            return "held back" if self.blocker else "source dead"
         return (
             "source unreachable" if node.suspects else "leader" if self.leads(node) else "follower"
         )
@@ -265,26 +270,26 @@ class Orchestrators(ManagerOf[MySqlStore]):
     # For operators --------------------------------------------------------------------------------
 
     def begin(self, runbook: Runbook) -> None:
-        """Know when operators are at work."""
+        """Keep the runbook, to know when planned work is in progress."""
         self.runbook = runbook
 
     @property
     def at_work(self) -> bool:
-        """Whether a takeover goes on."""
-        return bool(self.leader.doing)
+        """Whether a takeover or failover is in progress."""
+        return bool(self.leader.operation)
 
     def accepts(self, stand_by: Server) -> bool:
-        """Whether one leads, and may promote that replica."""
+        """Return whether there is a leader, and it may promote this replica."""
         return self._leader_works and self.may_promote(stand_by)
 
     def hand_over(self, stand_by: Server) -> bool:
-        """Order a takeover, and acknowledge it: it would block the next failover."""
+        """Request a takeover, and acknowledge it so that it does not block the next failover."""
         if self.accepts(stand_by) and not self.at_work:
             self.leader.take_over(self.store.servers[stand_by.address])
         return True
 
     def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
-        """Return that. With ``-auto`` the old source replicates afterwards."""
+        """Return the takeover commands; ``-auto`` makes the old source a replica afterwards."""
         old, new = self.source.process.host.name, stand_by.process.host.name
         return (
             f"orchestrator-client -c graceful-master-takeover-auto -i {old}:3306 -d {new}:3306",
@@ -292,23 +297,23 @@ class Orchestrators(ManagerOf[MySqlStore]):
         )
 
     def pause(self, paused: bool) -> tuple[str, ...]:
-        """Have it make no failover, or make them again."""
+        """Disable or enable recoveries."""
         self.paused = paused
         return (f"orchestrator-client -c {'disable' if paused else 'enable'}-global-recoveries",)
 
     def restart(self, master: Server) -> None:
-        """Acknowledge the last failover, as whoever has put the servers right does."""
+        """Acknowledge the last recovery, as the operator does after repairing the topology."""
         self.unblocked.arm(0)
 
     def assign_operators(
         self, ground: Infrastructure, on_call: OnCall | None
     ) -> Iterable[Operator]:
-        """Have those on call order the failover that it holds back (``-c recover``)."""
+        """Have the on-call operator run a blocked failover manually (``-c recover``)."""
 
         def is_held_back() -> bool:
             if self.store.accepting or self.planned or not self._leader_works:
                 return False
-            return bool(self.holds_back) and self.leader.analysis in DEAD and not self.at_work
+            return bool(self.blocker) and self.leader.analysis in DEAD and not self.at_work
 
         def order(operator: Operator) -> bool:
             if is_held_back():
@@ -324,6 +329,6 @@ class Orchestrators(ManagerOf[MySqlStore]):
 def start_orchestrator(
     ground: Infrastructure, stores: Mapping[str, MySqlStore], clusters: Clusters
 ) -> Iterator[Orchestrators]:
-    """Start those of each MySQL that has some."""
+    """Start the Orchestrators of each MySQL topology that has any."""
     for name in sorted(ground.design.orchestrator):
         yield Orchestrators(ground, stores[name], clusters)

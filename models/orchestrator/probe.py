@@ -19,9 +19,9 @@ from sengu.sim.ticker import Ticker
 from sengu.sim.timer import Timer
 
 _LATE_NS: Final = NS_PER_S
-"""``lastAttemptedCheckTimer``: after so long a source without an answer counts as failed."""
+"""``lastAttemptedCheckTimer``: the time after which an unresponsive source counts as failed."""
 TCP_TIMEOUT_NS: Final = 10 * NS_PER_S
-"""``MySQLDiscoveryReadTimeoutSeconds``: a replica only then (``count_valid_replicas``)."""
+"""``MySQLDiscoveryReadTimeoutSeconds``: the same for a replica (``count_valid_replicas``)."""
 
 Analysis = Literal[
     "NoProblem",
@@ -34,11 +34,11 @@ Analysis = Literal[
 ]
 
 DEAD: Final = ("DeadMaster", "DeadMasterAndSomeReplicas")
-"""Those for which it promotes a replica."""
+"""The analyses that lead to a promotion."""
 
 
 class Reading(NamedTuple):
-    """A row of ``database_instance``. If the last check was not ``valid``, the rest is older."""
+    """A row of ``database_instance``. If the last check was not ``valid``, the rest is stale."""
 
     valid: bool
     source: MySqlServer | None
@@ -49,17 +49,18 @@ class Reading(NamedTuple):
 
 
 class Probe(Entity):
-    """The checks of one server. ``waits``: one is under way and gets no answer.
+    """The health checks of one server.
 
-    ``lagging`` is due when the heartbeat in that server is too old.
+    ``is_pending`` is set while a check gets no response. ``lagging`` is due when the server's
+    replication heartbeat is too old.
     """
 
     end: Final[End]
     server: Final[MySqlServer]
     lagging: Final[Alarm]
     late: Final[Timer]
-    seen: Reading = state(Reading(False, None, False, False, False, False))
-    waits: bool = state(False)
+    last_reading: Reading = state(Reading(False, None, False, False, False, False))
+    is_pending: bool = state(False)
 
     def __init__(self, end: End, server: MySqlServer, lagging: Alarm, poll_ns: int) -> None:
         kernel = server.kernel
@@ -67,14 +68,14 @@ class Probe(Entity):
         self.end, self.server, self.lagging = end, server, lagging
         self.late = Timer(kernel, f"{self.path}/late")
         # Times are whole seconds, and a reading must be older than InstancePollSeconds. Servers
-        # that were discovered together are asked together.
+        # that were discovered together are polled together.
         every_ns = poll_ns + NS_PER_S
         phase = kernel.stream(end.process.path, "polls").uniform_at(0)
         grid = Regular(int(phase * every_ns), every_ns)
-        Ticker(kernel, f"{self.path}/poll", grid, lambda: self.has_news, self.read)
+        Ticker(kernel, f"{self.path}/poll", grid, lambda: self.is_outdated, self.read)
 
     @computed
-    def found(self) -> str:
+    def outcome(self) -> str:
         """The result of a check now."""
         server = self.server
         return self.end.call(
@@ -83,13 +84,13 @@ class Probe(Entity):
 
     @property
     def answers(self) -> bool:
-        """Whether the server would take a statement now."""
-        return self.found == "answered"
+        """Whether the server would accept a statement now."""
+        return self.outcome == "answered"
 
     @property
     def _reading(self) -> Reading:
         if not self.answers:
-            return self.seen._replace(valid=False)
+            return self.last_reading._replace(valid=False)
         server = self.server
         io = server.io_thread.running
         replicates = io == "Yes" and server.sql_running
@@ -98,30 +99,32 @@ class Probe(Entity):
         )
 
     @computed
-    def has_news(self) -> bool:
-        """Whether a check would change what is known."""
-        return self.end.process.running and not self.waits and self._reading != self.seen
+    def is_outdated(self) -> bool:
+        """Whether a check would change the last reading."""
+        return (
+            self.end.process.running and not self.is_pending and self._reading != self.last_reading
+        )
 
     def read(self) -> None:
         """Check the server now."""
-        if self.found in ("silent", "hung") and self.seen.valid:
-            if not self.waits:
-                self.waits = True
-                patience_ns = _LATE_NS if self.seen.source is None else TCP_TIMEOUT_NS
-                self.late.set(self.kernel.now + patience_ns, self._note)
+        if self.outcome in ("silent", "hung") and self.last_reading.valid:
+            if not self.is_pending:
+                self.is_pending = True
+                timeout_ns = _LATE_NS if self.last_reading.source is None else TCP_TIMEOUT_NS
+                self.late.set(self.kernel.now + timeout_ns, self._store_reading)
         else:
-            self._note()
+            self._store_reading()
 
-    def _note(self) -> None:
-        self.waits = False
+    def _store_reading(self) -> None:
+        self.is_pending = False
         if self.end.process.running:
-            self.seen = self._reading
+            self.last_reading = self._reading
 
 
 def analysis_of(source: Reading, replicas: Sequence[Reading]) -> Analysis:
-    """Return what is wrong with a source."""
-    valid = [one for one in replicas if one.valid]
-    replicating = any(one.replicates for one in valid)
+    """Return the failure analysis of a source."""
+    valid = [replica for replica in replicas if replica.valid]
+    replicating = any(replica.replicates for replica in valid)
     if source.valid:
         return (
             "NoWriteableMasterStructureWarning" if source.read_only and replicating else "NoProblem"
@@ -130,6 +133,6 @@ def analysis_of(source: Reading, replicas: Sequence[Reading]) -> Analysis:
         return "DeadMasterAndReplicas"
     if not replicating:
         return "DeadMaster" if len(valid) == len(replicas) else "DeadMasterAndSomeReplicas"
-    if all(one.lags for one in replicas):
+    if all(replica.lags for replica in replicas):
         return "UnreachableMasterWithLaggingReplicas"
     return "UnreachableMaster"

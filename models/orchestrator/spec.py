@@ -1,6 +1,6 @@
-"""Options of Orchestrator, by the names of ``orchestrator.conf.json`` with dashes between words.
+"""Orchestrator's options, named as in ``orchestrator.conf.json`` with hyphens between words.
 
-Source of the defaults: ``newConfiguration`` in ``go/config/config.go``.
+The defaults are from ``newConfiguration`` in ``go/config/config.go``.
 """
 
 from __future__ import annotations
@@ -30,13 +30,13 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 PromotionRule = Literal["prefer", "neutral", "prefer_not", "must_not"]
-"""The best first."""
+"""In order of preference."""
 
 
 class OrchestratorSpec(StrictModel):
-    """The Orchestrators that watch the `mysql` of the same name, each with the same configuration.
+    """The Orchestrators that monitor the `mysql` of the same name, all with the same configuration.
 
-    Defaults are those of Orchestrator 3.2. Its data centers are the sites of the design.
+    The defaults are those of Orchestrator 3.2. The design's sites are its data centers.
     """
 
     kind: ClassVar[str] = "orchestrator"
@@ -56,53 +56,61 @@ class OrchestratorSpec(StrictModel):
         "instance_poll_seconds": ("1s", "10s"),
     }
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b", "c"]])
-    """Its hosts. The first one leads at the beginning."""
+    """The hosts that run it. The first one is the initial leader."""
     raft_enabled: YesNo = True
-    """Several choose their leader by Raft, which needs most of them. With `no` they share a
-    database, which is taken never to fail."""
+    """Elect the leader by Raft, which needs a majority. With `no`, the nodes share a database that
+    is assumed never to fail.
+    """
     instance_poll_seconds: PositiveDuration = from_seconds(5)
-    """How old what it knows of a server gets. It asks a second after that."""
+    """The age at which a server's status is considered outdated. The server is polled a second
+    later.
+    """
     recover_master_cluster_filters: YesNo = True
-    """Whether one of these filters matches the cluster. If none does, as in a file without them, it
-    only tells of a dead source."""
+    """Whether one of these filters matches the cluster. If none does, as with a file that has none,
+    Orchestrator only reports a dead source.
+    """
     recovery_period_block_seconds: Duration = from_seconds(3600)
-    """For how long after a failover it makes no other, unless somebody acknowledges the first."""
+    """How long a failover blocks the next one, unless an operator acknowledges it."""
     replication_lag_query: YesNo = False
-    """Whether it reads the lag from a heartbeat. Then it need not wait until the replicas give a
-    silent source up."""
+    """Whether it reads the lag from a heartbeat table. It then need not wait for the replicas to
+    give up on an unresponsive source.
+    """
     reasonable_replication_lag_seconds: PositiveDuration = from_seconds(10)
-    """With that: from which lag on it restarts their replication, to see if the source is there."""
+    """With `replication-lag-query`: the lag at which it restarts replication to test the source."""
     promotion_rules: dict[Name, PromotionRule] = Field(default={}, examples=[{"b": "prefer"}])
-    """What `register-candidate` says of a server. Default: `neutral`"""
+    """The `register-candidate` rule of each server. Default: `neutral`"""
     prevent_cross_data_center_master_failover: YesNo = False
-    """Promote no replica at another site."""
+    """Never promote a replica at another site."""
     instance_bulk_operations_wait_timeout_seconds: PositiveDuration = from_seconds(10)
-    """How long several replicas may apply their relay logs before it chooses one. For a single
-    replica it does not wait."""
+    """How long several replicas may apply their relay logs before it chooses one. It does not wait
+    for a single replica.
+    """
     delay_master_promotion_if_sql_thread_not_up_to_date: YesNo = False
-    """Wait until the chosen one has applied its relay log. Otherwise the rest of that is lost."""
+    """Wait until the chosen replica has applied its relay log. Otherwise the unapplied part is
+    lost.
+    """
     fail_master_promotion_if_sql_thread_not_up_to_date: YesNo = False
-    """Promote nobody if it has not."""
+    """Abort the promotion if the chosen replica has not applied its relay log."""
     apply_mysql_promotion_after_master_failover: YesNo = True
-    """Make the chosen one a source that takes writes. Otherwise operators have to."""
+    """Make the chosen replica a writable source. Otherwise an operator has to."""
     recover_non_writeable_master: YesNo = False
-    """Switch `read_only` off at a source that has replicas, as after its restart."""
+    """Turn `read_only` off on a source that has replicas, for example after its restart."""
     pre_failover_processes: DistributionField = Fixed(0.0)
-    """How long the scripts take that it runs before a failover."""
+    """The duration of the hooks that run before a failover."""
     restart: SupervisorDelay = None
 
     @model_validator(mode="after")
-    def _as_its_parser_wants(self) -> Self:
+    def _validate_options(self) -> Self:
         delays = self.delay_master_promotion_if_sql_thread_not_up_to_date
         if delays and self.fail_master_promotion_if_sql_thread_not_up_to_date:
-            told = "Orchestrator does not start with both this and delay-master-promotion-if-..."
-            raise FieldError(("fail_master_promotion_if_sql_thread_not_up_to_date",), told)
+            message = "Orchestrator does not start with both this and delay-master-promotion-if-..."
+            raise FieldError(("fail_master_promotion_if_sql_thread_not_up_to_date",), message)
         return self
 
     def worth_choosing_beside(
         self, design: DesignSpec, name: str
     ) -> Iterator[tuple[Place, int, tuple[str, str]]]:
-        """The time-out of the replicas: it replaces no source that they have not given up."""
+        """Yield the replicas' network timeout, which every failover has to wait for."""
         yield (
             ("mysql", name, "slave-net-timeout"),
             design.mysql[name].net_timeout_ns,
@@ -116,13 +124,15 @@ class OrchestratorSpec(StrictModel):
             yield PlacedProgram(ORCHESTRATOR, place, "orchestrator", host, text, watches=name)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless only it watches a MySQL with GTIDs and is alone on its hosts."""
+        """Raise FieldError unless it is the only manager of a MySQL with GTIDs, one per host."""
         name = str(place[-1])
         if name not in design.mysql:
-            raise FieldError(place, f"no mysql is called '{name}'; there is {listed(design.mysql)}")
-        if any(one.of == name for one in design.mysqlfailover.values()):
             raise FieldError(
-                place, f"mysqlfailover watches '{name}' already; leave one of them out"
+                place, f"unknown mysql '{name}'; the design has {listed(design.mysql)}"
+            )
+        if any(monitor.of == name for monitor in design.mysqlfailover.values()):
+            raise FieldError(
+                place, f"'{name}' is already managed by mysqlfailover; leave one of them out"
             )
         if not design.mysql[name].gtid_mode:
             raise FieldError(place, f"Orchestrator needs gtid-mode: yes in mysql '{name}'")

@@ -187,7 +187,7 @@ class PatroniSpec(StrictModel):
         return effective_timers(self.version, written)
 
     @model_validator(mode="after")
-    def _check_options(self) -> PatroniSpec:
+    def _validate_options(self) -> PatroniSpec:
         written = Timers(self.ttl, self.loop_wait, self.retry_timeout)
         if any(time_ns % NS_PER_S for time_ns in written):
             raise FieldError(

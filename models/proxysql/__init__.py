@@ -1,4 +1,4 @@
-"""ProxySQL before MySQL or Galera: it asks the servers who may be written to.
+"""ProxySQL in front of MySQL or Galera: monitors the servers, and routes writes to the writers.
 
 Source: ``lib/MySQL_Monitor.cpp`` and ``lib/MySQL_HostGroups_Manager.cpp`` of sysown/proxysql 2.7.
 """

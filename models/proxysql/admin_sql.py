@@ -21,7 +21,7 @@ _COLUMNS: Final = {
     "proxysql_servers": "hostname port",
     "mysql_replication_hostgroups": "writer_hostgroup reader_hostgroup",
 }
-_OF_CLUSTERS: Final = (
+_CLUSTER_COLUMNS: Final = (
     "writer_hostgroup backup_writer_hostgroup reader_hostgroup offline_hostgroup active max_writers"
 )
 _INSERT: Final = (
@@ -35,18 +35,18 @@ _VARIABLE: Final = (
 
 def read_statements(lines: Text) -> Iterator[Directive]:
     """Yield each inserted row, and the variables that are set to a number or a boolean."""
-    for found, mark in matches(_INSERT, lines):
-        table = found[1].lower()
-        columns = re.findall(r"\w+", (found[2] or _COLUMNS.get(table, _OF_CLUSTERS)).lower())
-        # Each column has a place of its own, so that an unused one is reported.
+    for match, mark in matches(_INSERT, lines):
+        table = match[1].lower()
+        columns = re.findall(r"\w+", (match[2] or _COLUMNS.get(table, _CLUSTER_COLUMNS)).lower())
+        # Give each column its own position, so that an unused one can be reported.
         marks = [replace(mark, column=mark.column + n) for n in range(1, len(columns) + 1)]
-        for row in re.findall(r"\(([^()]*)\)", found[3]):
+        for row in re.findall(r"\(([^()]*)\)", match[3]):
             values = (cell.strip(" \t\n'\"\\") for cell in row.split(","))
             cells = map(Directive, zip(columns, values, strict=False), marks)
             yield Directive((table,), mark, (*cells,))
     yield from (
         Directive(("scheduler", "on"), mark) for _, mark in matches(r"INTO scheduler", lines)
     )
-    for found, mark in matches(_VARIABLE, lines):
-        for name in re.findall(r"mysql-(\w+)", found["names"] or f"mysql-{found['name'] or ''}"):
-            yield Directive(("mysql_variables",), mark, (Directive((name, found["value"]), mark),))
+    for match, mark in matches(_VARIABLE, lines):
+        for name in re.findall(r"mysql-(\w+)", match["names"] or f"mysql-{match['name'] or ''}"):
+            yield Directive(("mysql_variables",), mark, (Directive((name, match["value"]), mark),))

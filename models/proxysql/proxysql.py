@@ -1,10 +1,11 @@
-"""One ProxySQL: which nodes it finds fit, and to which it sends writes.
+"""One ProxySQL: its health checks, and its choice of writers.
 
-Source: ``monitor_galera_process_ready_tasks`` in ``MySQL_Monitor.cpp``. A node that refuses, or is
-not synced, goes offline at once, and one that is silent after several checks.
-``converge_galera_config`` in ``MySQL_HostGroups_Manager.cpp``: the heaviest of the others are the
-writers. ``monitor_read_only_thread`` and ``read_only_action_v2``: of a source with replicas, each
-server is a writer that is not read-only, and a refusal counts as silence.
+Sources: ``monitor_galera_process_ready_tasks`` in ``MySQL_Monitor.cpp``: a node that refuses
+connections or is not synced goes offline immediately, and an unresponsive one after several checks.
+``converge_galera_config`` in ``MySQL_HostGroups_Manager.cpp``: the online nodes with the highest
+weights are the writers. ``monitor_read_only_thread`` and ``read_only_action_v2``: with asynchronous
+replication, every server that is not read-only is a writer, and a refused connection counts as a
+timeout.
 """
 
 from __future__ import annotations
@@ -26,20 +27,20 @@ from sengu.sim.state import state
 from sengu.sim.ticker import Ticker
 from sengu.sim.timer import Timer
 
-Finding = Literal["fit", "unfit", "silent"]
+CheckResult = Literal["fit", "unfit", "silent"]
 
 
 class Monitor(NamedTuple):
-    """The options of the monitor for one kind of store. ``most`` servers are written to."""
+    """The monitor's options for one kind of store. ``max_writers`` is None without a limit."""
 
     interval_ns: int
     timeout_ns: int
     max_timeout_count: int
-    most: int | None
+    max_writers: int | None
 
     @classmethod
     def of(cls, spec: ProxySqlSpec, server: Server) -> Monitor:
-        """Return that which asks such a server."""
+        """Return the options for this server's kind of store."""
         if isinstance(server, GaleraNode):
             return cls(
                 spec.monitor_galera_healthcheck_interval,
@@ -70,16 +71,15 @@ def _is_writer(server: Server) -> bool:
 class ProxySql(RoutingProxy):
     """One ProxySQL process and its monitor.
 
-    ``writers``: the nodes that it sends clients to. ``offline``: those that it holds for unfit.
-
-    ``unanswered`` counts the checks in a row that a node has not answered.
+    ``writers`` are the nodes that it routes clients to, and ``offline`` those that failed their
+    checks. ``unanswered`` counts each node's consecutive timeouts.
     """
 
     monitor_name: ClassVar[str] = "monitor"
     spec: Final[ProxySqlSpec]
     store: Final[Store]
     monitor: Final[Monitor]
-    patience: Final[Timer]
+    check_timeout: Final[Timer]
     writers: tuple[str, ...] = state(())
     offline: frozenset[str] = state(frozenset())
     unanswered: tuple[tuple[str, int], ...] = state(())
@@ -87,70 +87,70 @@ class ProxySql(RoutingProxy):
     def __init__(
         self, process: Process, spec: ProxySqlSpec, store: Store, network: Network
     ) -> None:
-        asks = "SELECT hostgroup, srv_host, status FROM stats_mysql_connection_pool"
+        query = "SELECT hostgroup, srv_host, status FROM stats_mysql_connection_pool"
         # ProxySQL accepts the user admin from localhost only (``MySQL_Session.cpp``).
-        client = f"mysql -h 127.0.0.1 -P 6032 -u admin -p -e '{asks}'"
+        client = f"mysql -h 127.0.0.1 -P 6032 -u admin -p -e '{query}'"
         command = f'ssh -t {process.host.name} "{client}"'
-        waits_ns = spec.connect_timeout_server_max
+        timeout_ns = spec.connect_timeout_server_max
         super().__init__(
-            process, store, network, command, refusal_ns=waits_ns, unreachable_ns=waits_ns
+            process, store, network, command, refusal_ns=timeout_ns, unreachable_ns=timeout_ns
         )
         kernel, self.spec, self.store = process.kernel, spec, store
-        self.patience = Timer(kernel, f"{self.path}/patience")
+        self.check_timeout = Timer(kernel, f"{self.path}/patience")
         self.monitor = Monitor.of(spec, store.first_master)
         every_ns = self.monitor.interval_ns
         grid = Regular(kernel.stream(self.path, "phase").between(0, every_ns), every_ns)
-        Ticker(kernel, f"{self.path}/check", grid, self._learns, self._check)
+        Ticker(kernel, f"{self.path}/check", grid, self._would_check_matter, self._check)
 
-    # Its checks --------------------------------------------------------------------------------
+    # Health checks -----------------------------------------------------------------------------
 
-    def _find(self, node: Server) -> Finding:
-        """The result of a check of a node now."""
-        ends = self.end.call(node.process, listening=node.listening and not node.refuses_logins)
-        if ends == "answered":
+    def _check_node(self, node: Server) -> CheckResult:
+        """Return the result of checking a node now."""
+        outcome = self.end.call(node.process, listening=node.listening and not node.refuses_logins)
+        if outcome == "answered":
             return "fit" if _is_writer(node) else "unfit"
-        return "unfit" if ends == "refused" and self.monitor.most else "silent"
+        return "unfit" if outcome == "refused" and self.monitor.max_writers else "silent"
 
-    def _learns(self) -> bool:
+    def _would_check_matter(self) -> bool:
         """Whether a check would change anything."""
         if not self.process.running:
             return False
-        known, waits = self.offline, dict(self.unanswered)
+        offline, timeouts = self.offline, dict(self.unanswered)
         for address, node in self.store.servers.items():
-            found = self._find(node)
-            is_news = address in known if found == "fit" else address not in known
-            if is_news or (found != "silent" and address in waits):
+            result = self._check_node(node)
+            has_changed = address in offline if result == "fit" else address not in offline
+            if has_changed or (result != "silent" and address in timeouts):
                 return True
         return False
 
     def _check(self) -> None:
-        waits, known, offline = dict(self.unanswered), self.offline, set(self.offline)
-        most = self.monitor.max_timeout_count
+        timeouts, was_offline, offline = dict(self.unanswered), self.offline, set(self.offline)
+        max_timeouts = self.monitor.max_timeout_count
         for address, node in self.store.servers.items():
-            found = self._find(node)
-            silent = waits.pop(address, 0) + 1
-            if found == "fit":
+            result = self._check_node(node)
+            silent = timeouts.pop(address, 0) + 1
+            if result == "fit":
                 offline.discard(address)
-            elif found == "unfit" or silent >= most:
+            elif result == "unfit" or silent >= max_timeouts:
                 offline.add(address)
             elif address not in offline:
-                waits[address] = silent
-        self.offline, self.unanswered = frozenset(offline), tuple(sorted(waits.items()))
-        left = [self.store.servers[one] for one in self.offline - known]
-        if any(self._find(one) == "silent" for one in left):
-            self.patience.set(self.kernel.now + self.monitor.timeout_ns, self._lead)
+                timeouts[address] = silent
+        self.offline, self.unanswered = frozenset(offline), tuple(sorted(timeouts.items()))
+        newly_offline = [self.store.servers[address] for address in self.offline - was_offline]
+        if any(self._check_node(node) == "silent" for node in newly_offline):
+            self.check_timeout.set(self.kernel.now + self.monitor.timeout_ns, self._update_routes)
         else:
-            self._lead()
+            self._update_routes()
 
-    def _chosen(self) -> tuple[str, ...]:
-        """The heaviest of the fit nodes; of equal ones the last by name."""
+    def _choose_writers(self) -> tuple[str, ...]:
+        """Return the online nodes with the highest weights; ties go to the last by name."""
         servers = self.store.on_hosts
         addresses = (servers[host].address for host in self.spec.writer_order(servers))
-        fit = [address for address in addresses if address not in self.offline]
-        return tuple(fit[: self.monitor.most])
+        online = [address for address in addresses if address not in self.offline]
+        return tuple(online[: self.monitor.max_writers])
 
-    def _lead(self) -> None:
-        chosen = self._chosen()
+    def _update_routes(self) -> None:
+        chosen = self._choose_writers()
         for address in self.writers:
             if address not in chosen:
                 self.lines[address].closed += 1
@@ -165,24 +165,28 @@ class ProxySql(RoutingProxy):
 
     @property
     def display_state(self) -> str:
-        """Whether it leads to a node that takes writes."""
-        nodes = (self.store.servers[one] for one in self.writers)
-        return "knows a writer" if any(one.is_master for one in nodes) else "no writer"
+        """Its state in timelines: whether it routes to a writable node."""
+        nodes = (self.store.servers[address] for address in self.writers)
+        return "knows a writer" if any(node.is_master for node in nodes) else "no writer"
 
-    # Life --------------------------------------------------------------------------------------
+    # Process lifecycle -------------------------------------------------------------------------
 
     def started(self) -> None:
-        """Take all nodes of Galera for fit before the first check, and others as they are."""
-        others = (one for one in self.store.servers.values() if not isinstance(one, GaleraNode))
-        self.offline = frozenset(one.address for one in others if self._find(one) != "fit")
+        """Assume that Galera nodes are online until the first check; read others' state now."""
+        others = (
+            server for server in self.store.servers.values() if not isinstance(server, GaleraNode)
+        )
+        self.offline = frozenset(
+            server.address for server in others if self._check_node(server) != "fit"
+        )
         self.unanswered = ()
-        self.writers = self._chosen()
+        self.writers = self._choose_writers()
 
     def stopped(self) -> None:
-        """Lose all connections."""
-        self.patience.clear()
+        """Cancel any pending check."""
+        self.check_timeout.clear()
 
 
-def start_proxysql(ground: Infrastructure, behind: BuildContext) -> RoutingProxies[ProxySql]:
-    """Start those of a design."""
-    return RoutingProxies(ground, behind, ground.design.proxysql, ProxySql, "proxysql", "proxysql")
+def start_proxysql(ground: Infrastructure, context: BuildContext) -> RoutingProxies[ProxySql]:
+    """Start the ProxySQLs of a design."""
+    return RoutingProxies(ground, context, ground.design.proxysql, ProxySql, "proxysql", "proxysql")

@@ -1,6 +1,6 @@
-"""Options of ProxySQL, by the names of ``mysql_variables`` and its hostgroups.
+"""ProxySQL's options, named as in ``mysql_variables`` and its hostgroup tables.
 
-Source of the defaults: the constructor of ``MySQL_Threads_Handler`` in ``lib/MySQL_Thread.cpp``.
+The defaults are from the constructor of ``MySQL_Threads_Handler`` in ``lib/MySQL_Thread.cpp``.
 """
 
 from __future__ import annotations
@@ -29,10 +29,10 @@ Weight = Annotated[int, Field(ge=0, le=10_000_000)]
 
 
 class ProxySqlSpec(StrictModel):
-    """The ProxySQLs before the data store of the same name, each with the same configuration.
+    """The ProxySQLs in front of the data store of the same name, all with the same configuration.
 
-    That is a `mysql`, a `group-replication` or a `galera`. Each kind has a monitor with options of
-    its own. Defaults are those of ProxySQL 2.
+    The store is a `mysql`, a `group-replication` or a `galera`; each kind has its own monitor
+    options. The defaults are those of ProxySQL 2.
     """
 
     kind: ClassVar[str] = "proxysql"
@@ -47,41 +47,46 @@ class ProxySqlSpec(StrictModel):
         "connect-timeout-server-max": "ms",
     }
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b"]])
-    """Where it runs: on hosts of its own, or on those of its clients."""
+    """The hosts that run it: dedicated ones, or those of its clients."""
     max_writers: int = Field(default=1, ge=1)
-    """To how many nodes of Galera it sends writes at a time. Of a `mysql` all get writes that are
-    not read-only."""
+    """The number of Galera nodes that receive writes at a time. With `mysql`, every server that is
+    not read-only does.
+    """
     weights: dict[Name, Weight] = Field(default={}, examples=[{"a": 1000}])
-    """The weight of each node in `mysql_servers`: the heaviest is written to, and again as soon as
-    it is back. Default: 1 for each; of equal ones the last by name"""
+    """The weight of each node in `mysql_servers`. The node with the highest weight receives the
+    writes, and gets them back as soon as it returns. Default: 1 for each; ties go to the last by
+    name
+    """
     monitor_galera_healthcheck_interval: PositiveDuration = from_seconds(5)
-    """How often it asks each node."""
+    """How often it checks each Galera node."""
     monitor_galera_healthcheck_timeout: PositiveDuration = from_seconds(0.8)
-    """How long a node may take to answer."""
+    """How long a Galera node may take to respond."""
     monitor_galera_healthcheck_max_timeout_count: int = Field(default=3, ge=1, le=10)
-    """After how many checks in a row without an answer a node gets no more clients. One that
-    refuses is left out at once."""
+    """The number of consecutive timeouts after which a Galera node is taken offline. One that
+    refuses connections is taken offline immediately.
+    """
     monitor_groupreplication_healthcheck_interval: PositiveDuration = from_seconds(5)
-    """The same for the members of a group."""
+    """How often it checks each member of a group."""
     monitor_groupreplication_healthcheck_timeout: PositiveDuration = from_seconds(0.8)
-    """How long a member may take to answer."""
+    """How long a member may take to respond."""
     monitor_groupreplication_healthcheck_max_timeout_count: int = Field(default=3, ge=1, le=10)
-    """After how many checks in a row without an answer a member gets no more clients."""
+    """The number of consecutive timeouts after which a member is taken offline."""
     monitor_read_only_interval: PositiveDuration = from_seconds(1)
-    """How often it asks each server of a `mysql` whether it is read-only."""
+    """How often it checks `read_only` on each server of a `mysql`."""
     monitor_read_only_timeout: PositiveDuration = from_seconds(0.8)
-    """How long a server may take to answer."""
+    """How long a server may take to respond."""
     monitor_read_only_max_timeout_count: int = Field(default=3, ge=1)
-    """After how many checks in a row without an answer, or refused, a server counts as
-    read-only."""
+    """The number of consecutive timeouts or refused connections after which a server counts as
+    read-only.
+    """
     connect_timeout_server_max: PositiveDuration = from_seconds(10)
-    """How long a request waits for a node, until its client gets an error."""
+    """How long a request waits for a backend before the client gets an error."""
     restart: SupervisorDelay = None
 
     def worth_choosing_beside(
         self, design: DesignSpec, name: str
     ) -> Iterator[tuple[Place, int, tuple[str, str]]]:
-        """The interval of the one monitor that asks its store."""
+        """Yield the check interval of the monitor for its kind of store."""
         key = next(key for block, key in INTERVALS.items() if name in getattr(design, block))
         yield ("proxysql", name, key), getattr(self, key.replace("-", "_")), ("1s", "5s")
 
@@ -92,25 +97,27 @@ class ProxySqlSpec(StrictModel):
             yield PlacedProgram(PROXYSQL, ("hosts", number), "proxysql", host, text)
 
     def writer_order(self, members: Iterable[str]) -> list[str]:
-        """Return the nodes of Galera in the order in which they get the writes: see ``weights``."""
+        """Return the Galera nodes in the order in which they get the writes; see ``weights``."""
         return sorted(members, key=lambda host: (self.weights.get(host, 1), host), reverse=True)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless it leads to MySQL or Galera, and is alone on its hosts."""
+        """Raise FieldError unless it routes to MySQL or Galera, and runs once per host."""
         name = str(place[-1])
         known = {*design.mysql, *design.group_replication, *design.galera}
         if name not in known:
             raise FieldError(
-                place, f"no MySQL or Galera is called '{name}'; there is {listed(known)}"
+                place, f"unknown MySQL or Galera '{name}'; the design has {listed(known)}"
             )
         replicated = design.mysql.get(name)
         if replicated is not None and replicated.slaves and not replicated.starts_read_only:
-            told = (
-                f"ProxySQL would write to the replicas too; write read-only: yes in mysql '{name}'"
+            message = (
+                f"ProxySQL would write to the replicas too; set read-only: yes in mysql '{name}'"
             )
-            raise FieldError(place, told)
+            raise FieldError(place, message)
         servers = [
-            one.host for one in design.programs() if one.group == name and one.system.stores_data
+            program.host
+            for program in design.programs()
+            if program.group == name and program.system.stores_data
         ]
         require_one_per_host("ProxySQL of", design.proxysql, place)
         for host in self.weights:

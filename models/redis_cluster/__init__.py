@@ -1,1 +1,1 @@
-"""Redis Cluster: shards of Redis servers that watch each other and vote for new masters."""
+"""Redis Cluster: shards of Redis servers that monitor each other and elect new masters."""

@@ -1,8 +1,8 @@
-"""The bus of a Redis Cluster: the loops of its nodes, and when they can matter.
+"""The Redis Cluster bus: runs the nodes' cron loops only while they can change something.
 
-While everybody knows how everybody is, PINGs change nothing but the times of the last PONGs. Then
-the bus rests. When somebody falls silent or comes back, it first catches up on the PINGs of the
-last seconds: how old the PONGs are by then decides how soon a failure is noticed.
+While every node has an accurate view of the others, PINGs only update the times of the last PONGs,
+so the bus is idle. When a node fails or returns, the bus first replays the PINGs of the last few
+seconds, because the age of the PONGs determines how soon a failure is detected.
 """
 
 from __future__ import annotations
@@ -22,23 +22,23 @@ from sengu.sim.network import Network
 from sengu.sim.state import Entity, computed, hidden
 from sengu.sim.watch import Watch
 
-# After half of the time-out each node has been sent a PING; gossip settles a little later.
-_SETTLES_NS: Final = from_seconds(3)
+# Every node has been pinged after half the timeout; gossip converges a little later.
+_CONVERGENCE_NS: Final = from_seconds(3)
 
 
 Contacts: TypeAlias = tuple[tuple[int, ...], tuple[bool, ...]]
-"""By node, which start of it speaks, 0 if none does; by pair of nodes, whether packets pass."""
+"""The incarnation of each node (0 if it is unresponsive), and the connectivity of each pair."""
 
 _ORPHANED_NS: Final = from_seconds(5)
 """``CLUSTER_SLAVE_MIGRATION_DELAY``."""
-_TYPED_NS: Final = from_seconds(1)
-"""What a further command takes: an assumption."""
-_ENOUGH: Final = 2
-"""Servers of a shard, of which none can be spared."""
+_COMMAND_GAP_NS: Final = from_seconds(1)
+"""The assumed time between an operator's commands."""
+_SHARD_WITHOUT_SPARE: Final = 2
+"""The size of a shard that has no spare replica."""
 
 
-def _is_less(contacts: Contacts, known: Contacts) -> bool:
-    """Whether some have fallen silent, and nobody is new or back."""
+def _has_only_losses(contacts: Contacts, known: Contacts) -> bool:
+    """Return whether contacts were only lost, and none is new or restored."""
     pairs = (zip(now, before, strict=True) for now, before in zip(contacts, known, strict=True))
     return all(not now or now == before for pair in pairs for now, before in pair)
 
@@ -46,10 +46,9 @@ def _is_less(contacts: Contacts, known: Contacts) -> bool:
 class Bus(Entity):
     """The cluster bus, over which nodes gossip and vote.
 
-    ``astir``: some node does not know yet how another one is, or an election may come.
-
-    ``silence``: when somebody who fell silent at ``silent_ns`` may be suspected; ``left`` are the
-    contacts since then.
+    ``is_active`` is set while a node's view is outdated, or an election is possible. ``silence`` is
+    scheduled for when a node that went silent at ``silent_ns`` can first be suspected, and
+    ``remaining`` has the contacts since then.
     """
 
     nodes: Final[tuple[Node, ...]]
@@ -60,12 +59,12 @@ class Bus(Entity):
     has_spares: Final[bool]
     orphaned_ns: Final[int]
     pings_only_linked: Final[bool]
-    astir: bool = hidden(False)
+    is_active: bool = hidden(False)
     known: Contacts = hidden(((), ()))
-    rested_ns: int = hidden(-TICK_NS)
+    idle_since_ns: int = hidden(-TICK_NS)
     silent_ns: int = hidden(0)
-    typed_ns: int = hidden(-_TYPED_NS)
-    left: Contacts = hidden(((), ()))
+    last_command_ns: int = hidden(-_COMMAND_GAP_NS)
+    remaining: Contacts = hidden(((), ()))
     silence: ScheduledCall | None = hidden(None)
     rank: Final[int]
 
@@ -82,8 +81,8 @@ class Bus(Entity):
         self.spec = spec
         self.network = network
         nodes = {
-            address: Node(kernel, shard, place, link, spec)
-            for place, (shard, store) in enumerate(shards.items())
+            address: Node(kernel, shard, index, link, spec)
+            for index, (shard, store) in enumerate(shards.items())
             for address, link in store.links.items()
         }
         self.nodes = tuple(nodes.values())
@@ -95,7 +94,7 @@ class Bus(Entity):
         self.pings_only_linked = PINGS_ONLY_LINKED.holds(spec.version)
         self.orphaned_ns = _ORPHANED_NS if MOVES_TO_PROMOTED.holds(spec.version) else 0
         self.has_spares = spec.cluster_allow_replica_migration and any(
-            len(store.servers) > _ENOUGH for store in self.shards
+            len(store.servers) > _SHARD_WITHOUT_SPARE for store in self.shards
         )
         links = tuple(node.link for node in self.nodes)
         for node in self.nodes:
@@ -106,25 +105,33 @@ class Bus(Entity):
             node.server.reads_when_down = spec.cluster_allow_reads_when_down
         self.known = self.contacts
         self.cron_rank = kernel.claim_rank(f"{self.path}/cron")
-        Watch(kernel, f"{self.path}/contacts", lambda: self.contacts, self._stir, self.known)
+        Watch(
+            kernel,
+            f"{self.path}/contacts",
+            lambda: self.contacts,
+            self._on_contacts_change,
+            self.known,
+        )
 
     @computed
     def contacts(self) -> Contacts:
         """The nodes that can reach each other now."""
         nodes = self.nodes
-        starts = tuple(one.server.process.incarnation if one.speaks else 0 for one in nodes)
-        hosts = [one.server.process.host.name for one in nodes]
-        route = self.network.route
-        ways = tuple(
-            route(here, there).tcp for place, here in enumerate(hosts) for there in hosts[:place]
+        starts = tuple(
+            node.server.process.incarnation if node.is_responsive else 0 for node in nodes
         )
-        return starts, ways
+        hosts = [node.server.process.host.name for node in nodes]
+        route = self.network.route
+        links = tuple(
+            route(host, other).tcp for index, host in enumerate(hosts) for other in hosts[:index]
+        )
+        return starts, links
 
-    def _stir(self, contacts: Contacts) -> None:
-        """Take note that somebody has fallen silent, or is back.
+    def _on_contacts_change(self, contacts: Contacts) -> None:
+        """Handle a node that has gone silent or come back.
 
-        Nobody is suspected before a PING has waited for ``cluster-node-timeout``. Until then a
-        silence changes nothing, and most are over by then.
+        No node is suspected until a PING has waited for ``cluster-node-timeout``. A silence has no
+        effect before that, and most end sooner.
         """
         if self.silence is not None:
             self.silence.cancel()
@@ -132,90 +139,90 @@ class Bus(Entity):
             if contacts == self.known:
                 return
             self._wake()
-        elif not self.astir and _is_less(contacts, self.known):
-            self.silent_ns, self.left = self.kernel.now, contacts
+        elif not self.is_active and _has_only_losses(contacts, self.known):
+            self.silent_ns, self.remaining = self.kernel.now, contacts
             due_ns = self.kernel.now + self.spec.cluster_node_timeout
             self.silence = self.kernel.call_at(due_ns, self.rank, self._wake)
             return
-        if not self.astir:
+        if not self.is_active:
             self._catch_up(self.kernel.now)
-        self._note(contacts, self.kernel.now)
+        self._apply_contacts(contacts, self.kernel.now)
 
     def wake(self) -> None:
-        """Be up to date before somebody asks something of a node."""
+        """Bring the nodes up to date before a command is sent to one."""
         if self.silence is not None:
             self.silence.cancel()
             self._wake()
 
     def hand_over(self, node: Node) -> None:
-        """Say CLUSTER FAILOVER to a replica; operators type one command after the other."""
-        self.typed_ns = max(self.kernel.now, self.typed_ns + _TYPED_NS)
-        if node.owners[node.place].node.server.accepts_writes:  # refused writes wait for nothing
-            self.shards[node.place].paused_ns = self.typed_ns
-        order = partial(node.ask_for_votes, forced=True)
-        self.kernel.call_at(self.typed_ns, self.rank, order)
+        """Send CLUSTER FAILOVER to a replica; an operator's commands run one after another."""
+        self.last_command_ns = max(self.kernel.now, self.last_command_ns + _COMMAND_GAP_NS)
+        if node.owners[node.place].node.server.accepts_writes:  # only accepted writes can be paused
+            self.shards[node.place].paused_ns = self.last_command_ns
+        failover = partial(node.ask_for_votes, forced=True)
+        self.kernel.call_at(self.last_command_ns, self.rank, failover)
 
     def _wake(self) -> None:
-        """A silence matters now: go through the PINGs before it, and since."""
+        """Replay the PINGs before and during a silence that now matters."""
         self.silence = None
         self._catch_up(self.silent_ns)
-        self._note(self.left, self.silent_ns)
-        self._go_through(self.silent_ns // TICK_NS + 1, self.kernel.now // TICK_NS)
+        self._apply_contacts(self.remaining, self.silent_ns)
+        self._replay_ticks(self.silent_ns // TICK_NS + 1, self.kernel.now // TICK_NS)
 
-    def _note(self, contacts: Contacts, at_ns: int) -> None:
-        """Have all nodes hear those from then on whom they can."""
-        self.known = starts, ways = contacts
+    def _apply_contacts(self, contacts: Contacts, at_ns: int) -> None:
+        """Update which nodes can reach each other from ``at_ns`` on."""
+        self.known = starts, links = contacts
         for node, start in zip(self.nodes, starts, strict=True):
             if start:
                 node.begin(start)
-        pair = iter(ways)
-        for place, one in enumerate(self.nodes):
-            for number, other in enumerate(self.nodes[:place]):
-                in_touch = next(pair) and starts[place] > 0 and starts[number] > 0
-                one.views[other].link(in_touch, at_ns, pings=in_touch or self._refuses(other))
-                other.views[one].link(in_touch, at_ns, pings=in_touch or self._refuses(one))
-        if not self.astir:
-            self.astir = True
+        pair = iter(links)
+        for index, first in enumerate(self.nodes):
+            for number, other in enumerate(self.nodes[:index]):
+                in_touch = next(pair) and starts[index] > 0 and starts[number] > 0
+                first.views[other].link(in_touch, at_ns, pings=in_touch or self._refuses(other))
+                other.views[first].link(in_touch, at_ns, pings=in_touch or self._refuses(first))
+        if not self.is_active:
+            self.is_active = True
             self._tick_again()
 
     def _refuses(self, node: Node) -> bool:
-        """Whether a node has ended, its host says so, and others take that for a PING."""
+        """Return whether a dead node's host refuses connections, which counts as a sent PING."""
         process = node.server.process
         return not self.pings_only_linked and process.host.running and not process.alive
 
     def _catch_up(self, until_ns: int) -> None:
-        """Go through the PINGs since the bus came to rest, or through the last of them."""
-        length = (self.spec.cluster_node_timeout // 2 + _SETTLES_NS) // TICK_NS
-        last, rested = until_ns // TICK_NS, self.rested_ns // TICK_NS
-        first = max(rested + 1, last - length)
-        if first > rested + 1:
-            for node in self._speaking:
+        """Replay the PINGs since the bus became idle, or only the most recent ones."""
+        length = (self.spec.cluster_node_timeout // 2 + _CONVERGENCE_NS) // TICK_NS
+        last, idle_tick = until_ns // TICK_NS, self.idle_since_ns // TICK_NS
+        first = max(idle_tick + 1, last - length)
+        if first > idle_tick + 1:
+            for node in self._responsive_nodes:
                 node.forget_pongs(first * TICK_NS)
-        self._go_through(first, last)
-        for node in self._speaking:
-            node.go_on(until_ns)
+        self._replay_ticks(first, last)
+        for node in self._responsive_nodes:
+            node.skip_idle_time(until_ns)
 
-    def _go_through(self, first: int, last: int) -> None:
+    def _replay_ticks(self, first: int, last: int) -> None:
         """Send the PINGs of these ticks, in which nobody is suspected."""
-        speaking = self._speaking
+        responsive = self._responsive_nodes
         for tick in range(first, last + 1):
-            for node in speaking:
+            for node in responsive:
                 node.watch(tick * TICK_NS)
 
     @property
-    def _speaking(self) -> list[Node]:
-        return [one for one, start in zip(self.nodes, self.known[0], strict=True) if start]
+    def _responsive_nodes(self) -> list[Node]:
+        return [node for node, start in zip(self.nodes, self.known[0], strict=True) if start]
 
-    def _move(self, node: Node, now: int) -> bool:
-        """Give a replica to a master that has had none for some time; return whether it will go."""
+    def _migrate(self, node: Node, now: int) -> bool:
+        """Migrate a replica to an orphaned master after the delay; return whether one is due."""
         place = node.orphan
         if place is None:
-            node.missed_ns = -1
+            node.orphan_seen_ns = -1
             return False
-        if node.missed_ns < 0:
-            node.missed_ns = now
-        elif now - node.missed_ns > self.orphaned_ns:
-            node.missed_ns = -1
+        if node.orphan_seen_ns < 0:
+            node.orphan_seen_ns = now
+        elif now - node.orphan_seen_ns > self.orphaned_ns:
+            node.orphan_seen_ns = -1
             master = node.owners[place].node.server
             node.server.record("migrating", master=master.address)
             self.shards[place].take(node.name, self.shards[node.place], master)
@@ -227,16 +234,16 @@ class Bus(Entity):
         self.kernel.call_at(next_ns, self.cron_rank, self._tick)
 
     def _tick(self) -> None:
-        """Have each node do its part (``clusterCron``), until all is settled."""
+        """Run ``clusterCron`` on each node, and repeat until all have converged."""
         now = self.kernel.now
-        speaking = [one for one in self.nodes if one.speaks]
-        for node in speaking:
+        responsive = [node for node in self.nodes if node.is_responsive]
+        for node in responsive:
             node.watch(now)
-        for node in speaking:
+        for node in responsive:
             node.update_state(now)
-            node.stand(now)
-        moving = [node for node in speaking if self.has_spares and self._move(node, now)]
-        if not moving and all(node.is_settled for node in speaking):
-            self.astir, self.rested_ns = False, now
+            node.handle_failover(now)
+        moving = [node for node in responsive if self.has_spares and self._migrate(node, now)]
+        if not moving and all(node.is_settled for node in responsive):
+            self.is_active, self.idle_since_ns = False, now
         else:
             self._tick_again()

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
 
 _SLOTS: Final = 16384
-_LEAST_MASTERS: Final = 3
+_MIN_MASTERS: Final = 3
 
 
 def creation_in(command: Command) -> Iterator[Directive]:
@@ -48,7 +48,8 @@ def creation_by_image(container: Container) -> Iterator[Directive]:
 def cluster_nodes(hosts: Sequence[str], masters: int, mark: Mark) -> Directive:
     """Return the ``CLUSTER NODES`` output of a new cluster with a node on each of these hosts.
 
-    Like ``redis-cli``, it spreads the masters over the hosts, and keeps a replica from its master.
+    Like ``redis-cli``, it spreads the masters over the hosts, and separates replicas from their
+    masters.
     """
     by_host = ([host] * hosts.count(host) for host in dict.fromkeys(hosts))
     spread = [*filter(None, chain(*zip_longest(*by_host)))]
@@ -56,11 +57,11 @@ def cluster_nodes(hosts: Sequence[str], masters: int, mark: Mark) -> Directive:
     if any(map(str.__eq__, nodes, rest)):
         rest = [*rest[1:], *rest[:1]]
     lines = []
-    for place, host in enumerate((*nodes, *rest)):
-        role = "master -" if place < masters else f"slave {place % masters + 1:040x}"
-        slots = f"{place * _SLOTS // masters}-{(place + 1) * _SLOTS // masters - 1}"
-        own = (f"{place + 1:040x}", f"{host}:6379@16379", *f"{role} 0 0 1 connected".split())
-        lines.append(Directive((*own, *[slots][: place < masters]), mark))
+    for index, host in enumerate((*nodes, *rest)):
+        role = "master -" if index < masters else f"slave {index % masters + 1:040x}"
+        slots = f"{index * _SLOTS // masters}-{(index + 1) * _SLOTS // masters - 1}"
+        fields = (f"{index + 1:040x}", f"{host}:6379@16379", *f"{role} 0 0 1 connected".split())
+        lines.append(Directive((*fields, *[slots][: index < masters]), mark))
     return Directive((), mark, tuple(lines))
 
 
@@ -72,24 +73,26 @@ def node_files(deployment: Deployment) -> list[Config]:
 def created(deployment: Deployment, command: Directive | None) -> Directive | None:
     """Return the nodes that a ``create`` line joins; None if there are fewer than three.
 
-    Without a line, all nodes in the files join, and of six or more half are replicas, as in the
-    tutorial of Redis Cluster.
+    Without such a line, all nodes in the files join. With six or more, half are replicas, as in the
+    Redis Cluster tutorial.
     """
     files = node_files(deployment)
     if command and not files and not (command.words[4:] and all(map(is_known, command.words))):
         files = deployment.of(REDIS_FILES)
-    own = [deployment.machines.find(next(calls(file))) or "".join(file.hosts[:1]) for file in files]
-    declared = [host for host, file in zip(own, files, strict=True) if file.hosts]
+    file_hosts = [
+        deployment.machines.find(next(calls(file))) or "".join(file.hosts[:1]) for file in files
+    ]
+    declared = [host for host, file in zip(file_hosts, files, strict=True) if file.hosts]
     declared = [host for host in declared if not re.search("init|creat|setup", host)]
     replicas, *addresses = command.words[1:] if command else ("",)
     hosts = [deployment.machines.name(host_of(address)) for address in addresses]
-    # Published ports and addresses that Docker hands out lead to the declared containers.
+    # Published ports and Docker-assigned addresses refer to the declared containers.
     if not {*hosts} & {*declared} or not all(map(is_known, hosts)):
-        fits = len(declared) >= len(hosts) or len(hosts) < _LEAST_MASTERS
+        fits = len(declared) >= len(hosts) or len(hosts) < _MIN_MASTERS
         hosts = declared[: len(hosts) if len(hosts) > 2 else None] if fits else hosts
-    if not hosts and len({file.name for file in files}) >= _LEAST_MASTERS:
-        hosts = [host or "localhost" for host in own]
-    if len(hosts) < _LEAST_MASTERS:
+    if not hosts and len({file.name for file in files}) >= _MIN_MASTERS:
+        hosts = [host or "localhost" for host in file_hosts]
+    if len(hosts) < _MIN_MASTERS:
         return None
     shard = int(replicas) + 1 if re.fullmatch(r"\d", replicas) else 1 + (len(hosts) > 5)
     mark = command.mark if command else files[0].root.section("cluster-enabled").mark

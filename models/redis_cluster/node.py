@@ -1,8 +1,8 @@
-"""A node on the bus of a Redis Cluster: whom it takes for failing, its vote, its candidacy.
+"""A Redis Cluster node: failure detection, gossip, voting and elections.
 
-Source: Redis 7.0.15, ``src/cluster.c``; the functions that docstrings name are there. What other
-versions do is in ``models/redis/versions.py``. Slots are not simulated one by one: those of a shard
-have one owner.
+Source: ``src/cluster.c`` of Redis 7.0.15, which has the functions that the docstrings cite.
+Differences between versions are in ``models/redis/versions.py``. Slots are not simulated
+individually: all slots of a shard have one owner.
 """
 
 from __future__ import annotations
@@ -30,17 +30,17 @@ if TYPE_CHECKING:
 TICK_NS: Final = from_seconds(0.1)
 """``clusterCron`` runs ten times a second."""
 
-_TICKS_A_PING: Final = 10
+_TICKS_PER_PING: Final = 10
 _SAMPLED: Final = 5
 _WRITABLE_DELAY_NS: Final = from_seconds(2)
 _REJOIN_DELAY_NS: Final = from_seconds(0.5), from_seconds(5)
 _REPL_PING_NS: Final = from_seconds(10)
 _ELECTION_DELAY_NS: Final = from_seconds(0.5)
 _RANK_DELAY_NS: Final = from_seconds(1)
-_LEAST_ELECTION_NS: Final = from_seconds(2)
+_MIN_ELECTION_NS: Final = from_seconds(2)
 _LONG_AGO_NS: Final = -(2**62)
-_SPARE: Final = 2
-"""Replicas of a master, of which one may move."""
+_MIN_REPLICAS_TO_MIGRATE: Final = 2
+"""The number of replicas that a master needs before one of them may migrate."""
 
 Flag = Literal["ok", "pfail", "fail"]
 
@@ -53,15 +53,17 @@ class Owner(NamedTuple):
 
 
 def _id(node: Node) -> int:
-    """Stands for the id of a node, which is drawn when it is set up."""
+    """Return a stand-in for the node ID, which is random in Redis."""
     return node.won_rank
 
 
 class Request(NamedTuple):
-    """A replica asks all nodes for their votes (FAILOVER_AUTH_REQUEST).
+    """A replica's request for votes (FAILOVER_AUTH_REQUEST).
 
-    ``epoch``: the one that it has raised for it. ``known_epoch``: since which it knows the owner of
-    its slots. ``forced``: operators want it, though the master has not failed.
+    Attributes:
+        epoch: the epoch that it has incremented for this election.
+        known_epoch: the ``configEpoch`` that it knows for its slots.
+        forced: whether an operator requested it, although the master has not failed.
     """
 
     candidate: Node
@@ -73,9 +75,11 @@ class Request(NamedTuple):
 class View:
     """One node's view of another.
 
-    ``ping_ns``: since when a PING waits for an answer, -1 if none does. ``heard_ns``: when bytes
-    last came from it. ``reports``: the masters that say it fails, and when they said so.
-    ``in_touch``: whether the two hear each other now.
+    Attributes:
+        ping_ns: when the unanswered PING was sent, or -1.
+        heard_ns: when data last arrived from the other node.
+        reports: the masters that report it as failing, each with the time of its report.
+        in_touch: whether the two can communicate now.
     """
 
     __slots__ = (
@@ -98,7 +102,7 @@ class View:
         self.in_touch = True
 
     def link(self, in_touch: bool, now: int, *, pings: bool = True) -> None:
-        """Hear each other, or no more; a new connection begins with a PING, if ``pings``."""
+        """Update the connectivity; with ``pings``, a change sends a PING."""
         if pings and in_touch != self.in_touch and self.ping_ns < 0:
             self.ping_ns = now
         self.in_touch = in_touch
@@ -107,12 +111,16 @@ class View:
 class Node(Entity):
     """One node's state in the cluster protocol.
 
-    ``opinion`` is what it holds of the others, ``stands`` whether it asks for votes or will.
-
-    ``place`` is that of its shard among all, ``owners`` tells for each who has its slots.
-    ``missed_ns``: since when it would move to a master without replicas. ``election_ns``: when its
-    last election began, or will; ``asked_epoch`` and ``votes`` are those of it. ``phase_ns``: how
-    long after the others' ticks its own come.
+    Attributes:
+        opinion: a summary of its flags for the other nodes.
+        is_candidate: whether it is requesting votes, or is about to.
+        place: the index of its shard.
+        owners: the owner of each shard's slots, as it knows them.
+        orphan_seen_ns: since when it would migrate to an orphaned master, or -1.
+        election_ns: the start of its last or next election.
+        asked_epoch: the epoch of that election.
+        votes: the votes received in that election.
+        phase_ns: the offset of its ticks from the bus's.
     """
 
     server: Final[ClusterServer]
@@ -123,9 +131,9 @@ class Node(Entity):
     won_rank: Final[int]
     draws: Final[Stream]
     opinion: Literal["ok", "a node may fail", "a node fails"] = state("ok")
-    stands: bool = state(False)
+    is_candidate: bool = state(False)
     place: int = hidden(0)
-    missed_ns: int = hidden(-1)
+    orphan_seen_ns: int = hidden(-1)
     views: Mapping[Node, View] = hidden({})
     others: tuple[View, ...] = hidden(())
     owners: tuple[Owner, ...] = state(())
@@ -142,7 +150,7 @@ class Node(Entity):
     votes: int = hidden(0)
     phase_ns: Final[int]
     bus_rank: Final[int]
-    tells_all: Final[bool]
+    gossips_all_suspects: Final[bool]
 
     def __init__(
         self, kernel: Kernel, shard: str, place: int, link: Replication, spec: RedisClusterSpec
@@ -160,22 +168,22 @@ class Node(Entity):
         self.bus_rank = kernel.claim_rank(f"{self.path}/election")
         self.draws = kernel.stream(self.path, "draws")
         self.phase_ns = kernel.stream(self.path, "phase").between(0, TICK_NS)
-        self.tells_all = TELLS_ALL_SUSPECTS.holds(spec.version)
+        self.gossips_all_suspects = TELLS_ALL_SUSPECTS.holds(spec.version)
 
     def meet(self, nodes: tuple[Node, ...], owners: tuple[Owner, ...]) -> None:
-        """Know all others, as in the steady state."""
-        self.views = {one: View(one) for one in nodes if one is not self}
+        """Start in the steady state, knowing all other nodes."""
+        self.views = {node: View(node) for node in nodes if node is not self}
         self.others = tuple(self.views.values())
         self.owners = owners
-        self.epoch = max(one.epoch for one in owners)
+        self.epoch = max(owner.epoch for owner in owners)
         self.voted_ns = {}
         self.start = self.server.process.incarnation
 
-    # What it is --------------------------------------------------------------------------------
+    # Role and state ----------------------------------------------------------------------------
 
     @property
-    def speaks(self) -> bool:
-        """Whether it answers on the bus: not while it loads its data after a start."""
+    def is_responsive(self) -> bool:
+        """Whether it responds on the bus, which it does not while loading its data."""
         return self.server.process.running and not self.server.loading
 
     @property
@@ -185,17 +193,17 @@ class Node(Entity):
 
     @property
     def majority(self) -> int:
-        """How many masters must agree: more than half of those with slots, dead ones included."""
+        """The quorum: more than half of the masters with slots, including dead ones."""
         return len(self.owners) // 2 + 1
 
     def flag_of(self, node: Node) -> Flag:
-        """Return what it holds of a node."""
+        """Return its flag for a node."""
         return "ok" if node is self else self.views[node].flag
 
-    # Starts and rests --------------------------------------------------------------------------
+    # Restarts and idle periods -----------------------------------------------------------------
 
     def begin(self, start: int) -> None:
-        """After a new start, have what ``nodes.conf`` says, and nothing heard yet."""
+        """After a restart, reset everything that ``nodes.conf`` does not store."""
         if start == self.start:
             return
         now = self.kernel.now
@@ -210,11 +218,11 @@ class Node(Entity):
 
     @property
     def is_settled(self) -> bool:
-        """Whether nothing will change while everybody stays as they are."""
+        """Whether nothing will change as long as the other nodes stay as they are."""
         return (
             all(self._has_settled(view) for view in self.others)
             and all(self.state_as_seen()) == self.server.covered
-            and not (self.may_stand and self._could_win)
+            and not (self.may_campaign and self._could_win)
         )
 
     def _has_settled(self, view: View) -> bool:
@@ -223,142 +231,155 @@ class Node(Entity):
             agreed = view.node.owners[place].epoch == self.owners[place].epoch
             return agreed and view.flag == "ok"
         if view.flag == "pfail":
-            said = sum(one.node.flag_of(view.node) != "ok" for one in self._masters)
-            # It counts only when it hears of it from another master.
-            return not said or said + self.server.is_master < self.majority
+            reports = sum(master.node.flag_of(view.node) != "ok" for master in self._masters)
+            # Reports are counted only when one arrives from another master.
+            return not reports or reports + self.server.is_master < self.majority
         return view.flag == "fail"
 
     @property
     def _masters(self) -> Iterator[View]:
-        """The masters that it hears."""
+        """The masters that it can reach."""
         return (view for view in self.others if view.in_touch and view.node.has_slots)
 
     @property
     def _could_win(self) -> bool:
         owner = self.owners[self.place].node
-        voters = sum(one.node.flag_of(owner) == "fail" for one in self._masters)
+        voters = sum(master.node.flag_of(owner) == "fail" for master in self._masters)
         return voters >= self.majority
 
     def forget_pongs(self, now: int) -> None:
-        """Have heard of everybody some time ago: the PINGs that follow settle when."""
+        """Randomise the ages of the last PONGs; the replayed PINGs then make them realistic."""
         for view in self.others:
             if view.in_touch:
                 ago = self.kernel.stream(self.path, "pong").uniform()
                 view.ping_ns = -1
                 view.pong_ns = now - int(ago * self.spec.cluster_node_timeout / 2)
 
-    def go_on(self, now: int) -> None:
-        """Have done for the time of a rest what goes on without effect: refuse, stand in vain."""
+    def skip_idle_time(self, now: int) -> None:
+        """Apply the effects of an idle period: state updates, and elections that cannot succeed."""
         if self.server.process.incarnation != self.start:
-            return  # it has ended since, and what it held is gone
+            return  # it has died since, and its state is gone
         self.update_state(now)
         turn_ns = 2 * self.election_lasts_ns + _ELECTION_DELAY_NS * 3 // 2
-        if self.may_stand and now - self.election_ns > turn_ns > 0 and self.election_ns > 0:
+        if self.may_campaign and now - self.election_ns > turn_ns > 0 and self.election_ns > 0:
             self.election_ns += (now - self.election_ns) // turn_ns * turn_ns
 
     # PING and PONG -----------------------------------------------------------------------------
 
     def watch(self, now: int) -> None:
-        """Send the PINGs of one tick, and suspect who leaves one unanswered (``clusterCron``)."""
+        """Send one tick's PINGs, and suspect nodes that do not respond (``clusterCron``)."""
         timeout_ns = self.spec.cluster_node_timeout
-        if now // TICK_NS % _TICKS_A_PING == self.rank_in_second:
+        if now // TICK_NS % _TICKS_PER_PING == self.rank_in_second:
             self._ping_one(now)
         for view in self.others:
             if view.ping_ns < 0:
                 if now - view.pong_ns > timeout_ns // 2:
                     self._ping(view, now)
             elif view.in_touch:
-                self._talk(view, now)
+                self._exchange_ping(view, now)
             elif view.flag == "ok" and now - max(view.ping_ns, view.heard_ns) > timeout_ns:
                 view.flag = "pfail"
                 self.server.record("possibly-failing", node=view.node.name)
 
     @property
     def rank_in_second(self) -> int:
-        """At which tick of a second it sends its PING to a random node."""
-        return self.won_rank % _TICKS_A_PING
+        """The tick of each second at which it pings a random node."""
+        return self.won_rank % _TICKS_PER_PING
 
     def _ping_one(self, now: int) -> None:
-        """PING that one of five, drawn at random, whose last PONG is the oldest."""
+        """Sample five nodes, and ping the one with the oldest PONG."""
         drawn = (self._draw() for _ in range(_SAMPLED))
         free = [view for view in drawn if view is not None and view.ping_ns < 0]
         if free:
             self._ping(min(free, key=lambda view: view.pong_ns), now)
 
     def _draw(self) -> View | None:
-        """Draw a node that it knows; None is itself."""
-        place = int(self.draws.uniform() * (len(self.others) + 1))
-        return self.others[place] if place < len(self.others) else None
+        """Sample a known node; None means itself."""
+        index = int(self.draws.uniform() * (len(self.others) + 1))
+        return self.others[index] if index < len(self.others) else None
 
     def _ping(self, view: View, now: int) -> None:
         view.ping_ns = now
         if view.in_touch:
-            self._talk(view, now)
+            self._exchange_ping(view, now)
 
-    def _talk(self, view: View, now: int) -> None:
+    def _exchange_ping(self, view: View, now: int) -> None:
         """Exchange PING and PONG: each node learns the other's view."""
-        view.node.hear(self, now)
+        view.node.process_packet(self, now)
         view.pong_ns, view.ping_ns = now, -1
-        if view.flag == "pfail" or (view.flag == "fail" and self._forgives(view, now)):
+        if view.flag == "pfail" or (view.flag == "fail" and self._should_clear_fail(view, now)):
             view.flag = "ok"
-        self.hear(view.node, now)
+        self.process_packet(view.node, now)
 
-    def _forgives(self, view: View, now: int) -> bool:
-        """Not at once a master that still has its slots (``clearNodeFailureIfNeeded``)."""
+    def _should_clear_fail(self, view: View, now: int) -> bool:
+        """Return whether to clear FAIL; slot owners must wait (``clearNodeFailureIfNeeded``)."""
         if self.owners[view.node.place].node is not view.node:
             return True
         return now - view.failed_ns > 2 * self.spec.cluster_node_timeout
 
-    def hear(self, sender: Node, now: int) -> None:
-        """Take in a message (``clusterProcessPacket``)."""
+    def process_packet(self, sender: Node, now: int) -> None:
+        """Process a message from another node (``clusterProcessPacket``)."""
         self.views[sender].heard_ns = now
         self.epoch = max(self.epoch, sender.epoch)
-        theirs, mine = sender.owners[sender.place], self.owners[sender.place]
-        if theirs.epoch > mine.epoch and theirs.node is sender:
-            self.accept(sender.place, theirs)
-        elif theirs.epoch < mine.epoch:
-            sender.accept(sender.place, mine)
-        for told in sender.gossip():
-            if told.node is not self:
-                self._hear_of(told, sender, now)
+        claimed, known = sender.owners[sender.place], self.owners[sender.place]
+        if claimed.epoch > known.epoch and claimed.node is sender:
+            self.accept(sender.place, claimed)
+        elif claimed.epoch < known.epoch:
+            sender.accept(sender.place, known)
+        for entry in sender.gossip():
+            if entry.node is not self:
+                self._process_gossip(entry, sender, now)
 
     def gossip(self) -> list[View]:
         """Return a message's gossip: the suspected nodes, and some others (``clusterSendPing``)."""
-        wanted = min(max(3, (len(self.others) + 1) // 10), len(self.others) - 1)
-        told: list[View] = []
-        for left in reversed(range(3 * wanted)):
+        count = min(max(3, (len(self.others) + 1) // 10), len(self.others) - 1)
+        entries: list[View] = []
+        for remaining in reversed(range(3 * count)):
             view = self._draw()
-            if view is None or view in told:
+            if view is None or view in entries:
                 continue
-            # Before 4.0 the first draws are for nodes that fail, and no others are told.
-            if view.flag == "pfail" if self.tells_all else left > 2 * wanted and view.flag == "ok":
+            # Before 4.0 the first draws accept only failing nodes, and no others are appended.
+            if (
+                view.flag == "pfail"
+                if self.gossips_all_suspects
+                else remaining > 2 * count and view.flag == "ok"
+            ):
                 continue
-            told.append(view)
-            if len(told) == wanted:
+            entries.append(view)
+            if len(entries) == count:
                 break
-        if not self.tells_all:
-            return told
-        return told + [view for view in self.others if view.flag == "pfail"]
+        if not self.gossips_all_suspects:
+            return entries
+        return entries + [view for view in self.others if view.flag == "pfail"]
 
-    def _hear_of(self, told: View, sender: Node, now: int) -> None:
-        """Take in what a node says of a third one (``clusterProcessGossipSection``)."""
-        mine = self.views[told.node]
+    def _process_gossip(self, entry: View, sender: Node, now: int) -> None:
+        """Process a node's report on a third one (``clusterProcessGossipSection``)."""
+        view = self.views[entry.node]
         if sender.server.is_master:
-            if told.flag == "ok":
-                mine.reports.pop(sender, None)
+            if entry.flag == "ok":
+                view.reports.pop(sender, None)
             else:
-                mine.reports[sender] = now
-                self._agree(mine, now)
-        if self.tells_all and told.flag == "ok" and mine.ping_ns < 0 and not mine.reports:
+                view.reports[sender] = now
+                self._mark_failing_if_needed(view, now)
+        if (
+            self.gossips_all_suspects
+            and entry.flag == "ok"
+            and view.ping_ns < 0
+            and not view.reports
+        ):
             # In whole seconds.
-            mine.pong_ns = max(mine.pong_ns, told.pong_ns // NS_PER_S * NS_PER_S)
+            view.pong_ns = max(view.pong_ns, entry.pong_ns // NS_PER_S * NS_PER_S)
 
-    def _agree(self, view: View, now: int) -> None:
-        """Take a node for failed when most masters say so (``markNodeAsFailingIfNeeded``)."""
+    def _mark_failing_if_needed(self, view: View, now: int) -> None:
+        """Mark a node as FAIL if most masters report it (``markNodeAsFailingIfNeeded``)."""
         if view.flag != "pfail":
             return
         oldest_ns = now - 2 * self.spec.cluster_node_timeout
-        view.reports = {one: at for one, at in view.reports.items() if at >= oldest_ns}
+        view.reports = {
+            reporter: reported_ns
+            for reporter, reported_ns in view.reports.items()
+            if reported_ns >= oldest_ns
+        }
         if len(view.reports) + self.server.is_master < self.majority:
             return
         self.server.record("failing", node=view.node.name)
@@ -370,7 +391,7 @@ class Node(Entity):
                 other.node.receive_fail(view.node, now)
 
     def receive_fail(self, node: Node, now: int) -> None:
-        """Believe a FAIL."""
+        """Process a FAIL message."""
         view = self.views[node]
         if view.flag != "fail":
             view.flag, view.failed_ns = "fail", now
@@ -379,13 +400,13 @@ class Node(Entity):
     # The state of the cluster ------------------------------------------------------------------
 
     def state_as_seen(self) -> tuple[bool, bool]:
-        """Return whether all slots are served that must be, and whether most masters are there."""
-        flags = [self.flag_of(one.node) for one in self.owners]
+        """Return whether the required slots are covered, and whether most masters are reachable."""
+        flags = [self.flag_of(owner.node) for owner in self.owners]
         covered = "fail" not in flags or not self.spec.cluster_require_full_coverage
         return covered, flags.count("ok") >= self.majority
 
     def update_state(self, now: int) -> None:
-        """Take commands, or refuse them (``clusterUpdateState``)."""
+        """Set the cluster state to ok or fail (``clusterUpdateState``)."""
         server = self.server
         flags = {view.flag for view in self.others}
         self.opinion = (
@@ -393,61 +414,77 @@ class Node(Entity):
         )
         if server.is_master and not server.covered and now - self.started_ns < _WRITABLE_DELAY_NS:
             return
-        covered, among_most = self.state_as_seen()
-        if not among_most:
+        covered, in_majority = self.state_as_seen()
+        if not in_majority:
             self.minority_ns = now
-        fine = covered and among_most
-        if fine == server.covered:
+        is_ok = covered and in_majority
+        if is_ok == server.covered:
             return
-        least_ns, most_ns = _REJOIN_DELAY_NS
-        rejoin_ns = min(max(self.spec.cluster_node_timeout, least_ns), most_ns)
-        if fine and server.is_master and now - self.minority_ns < rejoin_ns:
+        min_ns, max_ns = _REJOIN_DELAY_NS
+        rejoin_ns = min(max(self.spec.cluster_node_timeout, min_ns), max_ns)
+        if is_ok and server.is_master and now - self.minority_ns < rejoin_ns:
             return
-        server.covered = fine
-        server.record("cluster-state-ok" if fine else "cluster-state-fail")
+        server.covered = is_ok
+        server.record("cluster-state-ok" if is_ok else "cluster-state-fail")
 
     # Migration ---------------------------------------------------------------------------------
 
     @property
     def orphan(self) -> int | None:
-        """The shard to which it moves, as its master has lost all replicas, if any.
+        """The orphaned shard that this replica should migrate to, if any.
 
-        Source: ``clusterHandleSlaveMigration``. Of the shards with the most replicas, that one
-        moves whose id is the lowest.
+        Source: ``clusterHandleSlaveMigration``. Among the shards with the most replicas, the
+        replica with the lowest ID migrates.
         """
-        own = self.owners[self.place].node
-        if self.server.is_master or not self.server.covered or self.flag_of(own) == "fail":
+        master = self.owners[self.place].node
+        if self.server.is_master or not self.server.covered or self.flag_of(master) == "fail":
             return None
         shards = [self._replicas_of(place) for place in range(len(self.owners))]
         fails = [self.flag_of(owner.node) == "fail" for owner in self.owners]
-        most = max(len(one) for one, lost in zip(shards, fails, strict=True) if not lost)
-        mine = shards[self.place]
-        fine = sum(self.flag_of(one) == "ok" for one in mine)
-        if len(mine) < max(most, _SPARE) or fine <= self.spec.cluster_migration_barrier:
+        max_replicas = max(
+            len(replicas) for replicas, lost in zip(shards, fails, strict=True) if not lost
+        )
+        siblings = shards[self.place]
+        healthy = sum(self.flag_of(replica) == "ok" for replica in siblings)
+        if (
+            len(siblings) < max(max_replicas, _MIN_REPLICAS_TO_MIGRATE)
+            or healthy <= self.spec.cluster_migration_barrier
+        ):
             return None
-        if min((one for own in shards if len(own) == most for one in own), key=_id) is not self:
+        if (
+            min(
+                (
+                    replica
+                    for replicas in shards
+                    if len(replicas) == max_replicas
+                    for replica in replicas
+                ),
+                key=_id,
+            )
+            is not self
+        ):
             return None
         orphans = (place for place, lost in enumerate(fails) if not lost and not shards[place])
-        return next(filter(self._draws_spares, orphans), None)
+        return next(filter(self._is_migration_target, orphans), None)
 
-    def _draws_spares(self, place: int) -> bool:
-        """Whether a master without replicas is given one: not if it has never had any."""
+    def _is_migration_target(self, place: int) -> bool:
+        """Return whether an orphaned master gets a replica; not if it never had any."""
         if MOVES_TO_PROMOTED.holds(self.spec.version):
             return len(self.spec.shards[place]) > 1
         master = self.owners[place].node.server
         return any(view.node.server.master is master for view in self.others)
 
     def _replicas_of(self, place: int) -> list[Node]:
-        """The replicas of a shard that have not failed."""
+        """Return the replicas of a shard that have not failed."""
         owner = self.owners[place].node
         nodes = (self, *(view.node for view in self.others))
-        there = (one for one in nodes if one.place == place and one is not owner)
-        return [one for one in there if self.flag_of(one) != "fail"]
+        replicas = (node for node in nodes if node.place == place and node is not owner)
+        return [node for node in replicas if self.flag_of(node) != "fail"]
 
     # Elections ---------------------------------------------------------------------------------
 
     def accept(self, place: int, owner: Owner) -> None:
-        """Learn who has the slots of a shard (``clusterUpdateSlotsConfigWith``)."""
+        """Record a new owner of a shard's slots (``clusterUpdateSlotsConfigWith``)."""
         if owner.epoch <= self.owners[place].epoch:
             return
         self.owners = (*self.owners[:place], owner, *self.owners[place + 1 :])
@@ -459,11 +496,11 @@ class Node(Entity):
 
     @property
     def election_lasts_ns(self) -> int:
-        """How long votes count; the next attempt comes after twice this time."""
-        return max(2 * self.spec.cluster_node_timeout, _LEAST_ELECTION_NS)
+        """The election timeout; the next attempt starts after twice this time."""
+        return max(2 * self.spec.cluster_node_timeout, _MIN_ELECTION_NS)
 
     @property
-    def may_stand(self) -> bool:
+    def may_campaign(self) -> bool:
         """Whether it is the replica of a failed master, and its data are fresh enough."""
         owner = self.owners[self.place].node
         if self.server.is_master or self.spec.cluster_replica_no_failover:
@@ -472,7 +509,7 @@ class Node(Entity):
 
     @property
     def _is_fresh(self) -> bool:
-        """Whether it lost its master late enough (``cluster-replica-validity-factor``)."""
+        """Whether its data is recent enough (``cluster-replica-validity-factor``)."""
         factor, timeout_ns = (
             self.spec.cluster_replica_validity_factor,
             self.spec.cluster_node_timeout,
@@ -490,15 +527,15 @@ class Node(Entity):
             age_ns -= timeout_ns
         return age_ns <= _REPL_PING_NS + factor * timeout_ns
 
-    def stand(self, now: int) -> None:
-        """Plan an election, begin it, or wait (``clusterHandleSlaveFailover``)."""
-        if not self.may_stand:
-            self.stands = False
+    def handle_failover(self, now: int) -> None:
+        """Schedule an election, start it, or keep waiting (``clusterHandleSlaveFailover``)."""
+        if not self.may_campaign:
+            self.is_candidate = False
             return
         if self.views[self.owners[self.place].node].failed_ns == now:
-            return  # told since its last tick
+            return  # it learned of the failure after its last tick
         if now - self.election_ns > 2 * self.election_lasts_ns:
-            self.rank, self.asked, self.stands = self._ranked(), False, True
+            self.rank, self.asked, self.is_candidate = self._compute_rank(), False, True
             random_ns = int(
                 self.kernel.stream(self.path, "election").uniform() * _ELECTION_DELAY_NS
             )
@@ -506,21 +543,23 @@ class Node(Entity):
             delay_ms = (self.election_ns - now) // 10**6
             self.server.record("election-delayed", rank=self.rank, delay_ms=delay_ms)
             return
-        rank = self.rank if self.asked else self._ranked()
+        rank = self.rank if self.asked else self._compute_rank()
         if rank > self.rank or RANKS_BY_ID.holds(self.spec.version):
             self.election_ns += (rank - self.rank) * _RANK_DELAY_NS
             self.rank = rank
         if now < self.election_ns or self.asked:
-            self.stands = self.stands and now - self.election_ns <= self.election_lasts_ns
+            self.is_candidate = (
+                self.is_candidate and now - self.election_ns <= self.election_lasts_ns
+            )
             return
         if now - self.election_ns <= self.election_lasts_ns:
             self.asked = True
             at_ns = now + self.phase_ns
             self.kernel.call_at(at_ns, self.bus_rank, lambda: self.ask_for_votes(forced=False))
 
-    def _ranked(self) -> int:
-        """How many replicas of the same master have more data (``clusterGetSlaveRank``)."""
-        mine, master = self.server.head_now().offset, self.server.master
+    def _compute_rank(self) -> int:
+        """Count the replicas of its master that have more data (``clusterGetSlaveRank``)."""
+        own_offset, master = self.server.head_now().offset, self.server.master
         by_id = RANKS_BY_ID.holds(self.spec.version)
         rivals = (
             view.node
@@ -528,51 +567,51 @@ class Node(Entity):
             if view.node.place == self.place and view.flag != "fail"
         )
         return sum(
-            (there := one.server.head_now().offset) > mine
-            or (by_id and there == mine and _id(one) < _id(self))
-            for one in rivals
-            if one.server.master is master
+            (offset := rival.server.head_now().offset) > own_offset
+            or (by_id and offset == own_offset and _id(rival) < _id(self))
+            for rival in rivals
+            if rival.server.master is master
         )
 
     def ask_for_votes(self, *, forced: bool) -> None:
-        """Raise the epoch, and ask all nodes for their votes (``clusterRequestFailoverAuth``).
+        """Increment the epoch, and request votes from all nodes (``clusterRequestFailoverAuth``).
 
-        Who has not heard of it by then raises the same one. Each master votes once an epoch, so of
-        two such candidates one has to try again later. The request leaves when ``nodes.conf`` is on
-        the disk, and so does a vote.
+        A candidate that has not yet seen this epoch uses the same one. Each master votes once per
+        epoch, so one of two such candidates has to retry later. Requests and votes are each sent
+        only after ``nodes.conf`` has been synced to disk.
         """
-        if not self.speaks or self.server.is_master:
+        if not self.is_responsive or self.server.is_master:
             return
         self.epoch += 1
         self.asked, self.asked_epoch, self.votes = True, self.epoch, 0
         self.server.record("election-started", epoch=self.epoch)
         request = Request(self, self.epoch, self.owners[self.place].epoch, forced)
         host, path = self.server.process.host, self.server.network.path
-        alike: dict[tuple[int, int], list[Node]] = {}
+        by_delay: dict[tuple[int, int], list[Node]] = {}
         for view in self.others:
             if view.in_touch:
-                there = view.node.server.process.host
-                back_ns = there.fsync_ns + path(there.name, host.name).delay_ns
-                ways_ns = path(host.name, there.name).delay_ns, back_ns
-                alike.setdefault(ways_ns, []).append(view.node)
+                remote = view.node.server.process.host
+                back_ns = remote.fsync_ns + path(remote.name, host.name).delay_ns
+                delays_ns = path(host.name, remote.name).delay_ns, back_ns
+                by_delay.setdefault(delays_ns, []).append(view.node)
         sent_ns = self.kernel.now + host.fsync_ns
-        for (there_ns, back_ns), nodes in alike.items():
-            self._ask(request, nodes, sent_ns + there_ns, back_ns)
+        for (outbound_ns, back_ns), nodes in by_delay.items():
+            self._send_request(request, nodes, sent_ns + outbound_ns, back_ns)
 
-    def _ask(self, request: Request, nodes: list[Node], at_ns: int, back_ns: int) -> None:
-        """Have these nodes hear of it at that time, and count their votes when they are back."""
+    def _send_request(self, request: Request, nodes: list[Node], at_ns: int, back_ns: int) -> None:
+        """Deliver a request to these nodes at ``at_ns``, and count their votes on arrival."""
 
-        def asked() -> None:
-            votes = sum([node.speaks and node.grants(request, at_ns) for node in nodes])
+        def deliver() -> None:
+            votes = sum([node.is_responsive and node.grants(request, at_ns) for node in nodes])
             if votes:
                 self.kernel.call_at(
                     at_ns + back_ns, self.won_rank, lambda: self._count(request, votes)
                 )
 
-        self.kernel.call_at(at_ns, self.bus_rank, asked)
+        self.kernel.call_at(at_ns, self.bus_rank, deliver)
 
     def _count(self, request: Request, votes: int) -> None:
-        """Become the master with the votes of most masters."""
+        """Count votes, and become the master with a majority."""
         if request.epoch != self.asked_epoch:
             return
         before, self.votes = self.votes, self.votes + votes
@@ -585,32 +624,32 @@ class Node(Entity):
         self._win(Owner(self.epoch, self))
 
     def grants(self, request: Request, now: int) -> bool:
-        """Hear of an epoch, and vote for it or not (``clusterSendFailoverAuthIfNeeded``)."""
+        """Adopt the request's epoch, and decide on a vote (``clusterSendFailoverAuthIfNeeded``)."""
         self.epoch = max(self.epoch, request.epoch)
-        mine = self.owners[request.candidate.place]
+        owner = self.owners[request.candidate.place]
         if not self.has_slots or request.epoch < self.epoch or self.voted_epoch == self.epoch:
             return False
-        if not request.forced and self.flag_of(mine.node) != "fail":
+        if not request.forced and self.flag_of(owner.node) != "fail":
             return False
-        if now - self.voted_ns.get(mine.node, _LONG_AGO_NS) < 2 * self.spec.cluster_node_timeout:
+        if now - self.voted_ns.get(owner.node, _LONG_AGO_NS) < 2 * self.spec.cluster_node_timeout:
             return False
-        if mine.epoch > request.known_epoch:
+        if owner.epoch > request.known_epoch:
             return False
         self.voted_epoch = self.epoch
-        self.voted_ns[mine.node] = now
+        self.voted_ns[owner.node] = now
         return True
 
-    def _win(self, won: Owner) -> None:
+    def _win(self, owner: Owner) -> None:
         """Take the slots, and broadcast that (``clusterFailoverReplaceYourMaster``)."""
-        if not self.speaks or self.server.is_master:
+        if not self.is_responsive or self.server.is_master:
             return
-        self.server.record("election-won", epoch=won.epoch)
-        self.stands = False
+        self.server.record("election-won", epoch=owner.epoch)
+        self.is_candidate = False
         self.server.receive_the_rest()
         self.server.replicaof_no_one()
-        # As a replica it would begin anew: ``repl_down_since`` is 0 again.
+        # If it becomes a replica again, ``repl_down_since`` restarts at 0.
         self.link.was_linked = False
-        self.accept(self.place, won)
+        self.accept(self.place, owner)
         for view in self.others:
             if view.in_touch:
-                view.node.accept(self.place, won)
+                view.node.accept(self.place, owner)

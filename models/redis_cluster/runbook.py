@@ -12,9 +12,9 @@ from sengu.models.redis_cluster.shards import ShardManager
 
 
 class ShardRunbook(RedisRunbook):
-    """After a failover two masters may share a host, whose loss would be that of both.
+    """Separates masters that share a host after a failover, since its loss would take both.
 
-    Whoever restores redundancy then says CLUSTER FAILOVER to the server that was the first master.
+    The operator who restores redundancy sends CLUSTER FAILOVER to the original master.
     """
 
     nodes: Final[ShardManager]
@@ -25,12 +25,12 @@ class ShardRunbook(RedisRunbook):
         self.nodes = manager
 
     def misconfigured(self) -> tuple[str, ...]:
-        """Return the master if it is beside another one, and the first one could take over."""
+        """Return the master if it shares a host, and the original master can take over."""
         master, first = self.nodes.elected.node.server, self.store.first_master
-        away = first is not master and self.store.links[first.address].flows
-        return (master.address,) if away and self.nodes.shares_its_host else ()
+        can_fail_back = first is not master and self.store.links[first.address].flows
+        return (master.address,) if can_fail_back and self.nodes.shares_its_host else ()
 
     def reconfigure(self) -> None:
-        """Have the first master take over again."""
+        """Fail back to the original master."""
         if self.misconfigured():
             self.nodes.hand_over(self.store.first_master)

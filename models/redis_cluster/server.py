@@ -21,10 +21,9 @@ from sengu.sim.state import hidden, state
 class ClusterServer(RedisServer):
     """A Redis server in cluster mode.
 
-    ``covered``: it says ``cluster_state:ok``, and so takes commands; otherwise none but reads, if
-    ``reads_when_down``.
-
-    One that changes its role keeps its clients, and sends them on with MOVED.
+    ``covered`` is ``cluster_state:ok``. Without it the server rejects all commands, except for
+    reads if ``reads_when_down`` is set. On a role change it keeps its clients, and redirects them
+    with MOVED.
     """
 
     drops_clients: ClassVar[bool] = False
@@ -33,7 +32,7 @@ class ClusterServer(RedisServer):
 
     @property
     def accepts_writes(self) -> bool:
-        """Whether it executes a write: not while it says CLUSTERDOWN."""
+        """Whether it executes writes, which it does not while it returns CLUSTERDOWN."""
         return self.covered and super().accepts_writes
 
     @property
@@ -43,16 +42,16 @@ class ClusterServer(RedisServer):
 
     @property
     def refusal(self) -> tuple[str, str]:
-        """Why a master that runs acknowledges no write, and the option that has it so, if any."""
+        """The reason why a running master acknowledges no writes, and the option responsible."""
         return super().refusal if self.covered else ("says CLUSTERDOWN", "")
 
     def started(self) -> None:
-        """Take no commands until it has seen the others."""
+        """Start with the cluster state down, until it has seen the other nodes."""
         self.covered = False
         super().started()
 
     def forget(self, history: History) -> None:
-        """Drop all data, to copy those of another shard, which has this history."""
+        """Drop all data, before replicating another shard with this history."""
         self.freeze()
         self.discard(EMPTY)
         self.history, self.resumable = history, False
@@ -62,25 +61,25 @@ class ClusterServer(RedisServer):
 _PAUSE_NS: Final = from_seconds(10)
 """``CLUSTER_MF_TIMEOUT`` times ``CLUSTER_MF_PAUSE_MULT``."""
 _SWAP_NS: Final = from_seconds(0.05)
-"""How long a hand-over holds writes back, as measured (``tests/fidelity/data/redis-cluster``)."""
+"""Measured write pause of a manual failover (``tests/fidelity/data/redis-cluster``)."""
 _NO_SERVERS: Final[Mapping[str, RedisServer]] = MappingProxyType({})
 _NO_LINKS: Final[Mapping[str, Replication]] = MappingProxyType({})
 
 
 class Shard(RedisStore):
-    """A master of a cluster and its replicas, which may move to another shard.
+    """A master and its replicas, which may migrate to another shard.
 
-    ``paused_ns``: when operators last said CLUSTER FAILOVER while it took writes.
+    ``paused_ns`` is the time of the last CLUSTER FAILOVER while the shard accepted writes.
     """
 
     server_class: ClassVar[type[RedisServer]] = ClusterServer
     paused_ns: int = hidden(-_PAUSE_NS)
-    # Of other stores they are constant.
+    # These are constant in other stores.
     servers: Mapping[str, RedisServer] = state(_NO_SERVERS)  # type: ignore[misc]
     links: Mapping[str, Replication] = state(_NO_LINKS)  # type: ignore[misc]
 
     def held_ns(self, every_ns: int) -> int:
-        """Until the pause of CLUSTER FAILOVER ends, if it wrote before the new master was there."""
+        """Return how long a client stays paused, if it wrote during a CLUSTER FAILOVER."""
         waited_ns = self.kernel.now - self.paused_ns
         if not leaves_writers_paused(self.spec.version) or waited_ns > _PAUSE_NS:
             return 0
@@ -88,25 +87,27 @@ class Shard(RedisStore):
         return _PAUSE_NS - waited_ns if since_write_ns < _SWAP_NS else 0
 
     def have_count(self, server: RedisServer, links: tuple[Replication, ...]) -> None:
-        """Leave it to the bus, which knows the servers of all shards."""
+        """Do nothing: the bus counts the replicas, because it knows all shards."""
 
     def take(self, address: str, other: Shard, master: RedisServer) -> None:
-        """Have a replica of another shard follow a master of this one."""
+        """Move a replica from another shard to a master of this one."""
         server, link = other.servers[address], other.links[address]
         assert isinstance(server, ClusterServer)
         server.forget(self.history)
-        other._have({key: one for key, one in other.links.items() if key != address})
-        self._have({**self.links, address: link})
+        other._set_links({key: link for key, link in other.links.items() if key != address})
+        self._set_links({**self.links, address: link})
         server.replicaof(master)
 
-    def _have(self, links: Mapping[str, Replication]) -> None:
-        servers = {key: one.server for key, one in links.items()}
+    def _set_links(self, links: Mapping[str, Replication]) -> None:
+        servers = {key: link.server for key, link in links.items()}
         self.links = MappingProxyType(dict(links))  # type: ignore[misc]
         self.servers = MappingProxyType(servers)  # type: ignore[misc]
         for server in self.servers.values():
             server.group = tuple(self.servers.values())
 
     def spec_of(self, ground: Infrastructure, name: str) -> RedisGroupSpec:
-        """Return what the design says of it."""
+        """Return this shard's spec from the design."""
         blocks = ground.design.redis_cluster.items()
-        return next(group[name] for of, one in blocks if name in (group := one.in_shards(of)))
+        return next(
+            group[name] for cluster, spec in blocks if name in (group := spec.in_shards(cluster))
+        )

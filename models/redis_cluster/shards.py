@@ -1,4 +1,4 @@
-"""The nodes of a Redis Cluster as those who replace the master of each shard."""
+"""The nodes of a Redis Cluster as the failover manager of each shard."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from sengu.sim.state import computed
 
 
 class ShardManager(ManagerOf[Shard]):
-    """All nodes, for one shard: its replica stands for election, the masters vote."""
+    """The failover of one shard: its replica starts an election, and the masters vote."""
 
     title: ClassVar[str] = "the cluster"
     bus: Final[Bus]
@@ -38,51 +38,52 @@ class ShardManager(ManagerOf[Shard]):
     @computed
     def elected(self) -> Owner:
         """The owner of the slots by the latest election."""
-        return max((one.owners[self.place] for one in self.bus.nodes), key=lambda one: one.epoch)
+        return max(
+            (node.owners[self.place] for node in self.bus.nodes), key=lambda node: node.epoch
+        )
 
     @property
     def shares_its_host(self) -> bool:
-        """Whether the master is on a host that has another one of the cluster."""
+        """Whether the master shares its host with another master of the cluster."""
         host = self.elected.node.server.process.host
-        masters = (one.server for one in self.bus.nodes if one.server.is_master)
-        return sum(one.process.host is host for one in masters) > 1
+        masters = (node.server for node in self.bus.nodes if node.server.is_master)
+        return sum(master.process.host is host for master in masters) > 1
 
     # For meters --------------------------------------------------------------------------------
 
     def would_promote(self, stand_by: Server, without: str) -> bool:
-        """Whether the replica and a majority of the masters run elsewhere.
-
-        A host that has most of the masters takes the cluster with it.
-        """
+        """Return whether the replica and a majority of the masters run on other hosts."""
         if stand_by.process.host.name == without or self.by_hand:
             return stand_by.process.host.name != without
         if self.bus.spec.cluster_replica_no_failover:
             return False
-        masters = [one for one in self.bus.nodes if one.speaks and one.server.is_master]
-        left = [one for one in masters if one.server.process.host.name != without]
-        return len(left) > len(self.bus.spec.shards) // 2
+        masters = [node for node in self.bus.nodes if node.is_responsive and node.server.is_master]
+        remaining = [node for node in masters if node.server.process.host.name != without]
+        return len(remaining) > len(self.bus.spec.shards) // 2
 
     @property
     def stage(self) -> Stage:
-        """The stage of the failover; another shard's failure may be what stops this one."""
-        nodes = [one for one in self.bus.nodes if one.speaks]
-        if any(one.stands for one in nodes):
+        """The failover stage; this shard may be down because of another shard's failure."""
+        nodes = [node for node in self.bus.nodes if node.is_responsive]
+        if any(node.is_candidate for node in nodes):
             return "elect"
-        masters = sum(one.server.is_master for one in nodes)
+        masters = sum(node.server.is_master for node in nodes)
         if masters <= len(self.bus.spec.shards) // 2:
             return "repair"
-        opinions = {one.opinion for one in nodes}
+        opinions = {node.opinion for node in nodes}
         if "a node fails" in opinions:
             return "elect"
         if "a node may fail" in opinions:
             return "agree"
-        stands = any(one.process.running and one.is_master for one in self.store.servers.values())
-        return "promote" if stands else "detect"
+        has_master = any(
+            server.process.running and server.is_master for server in self.store.servers.values()
+        )
+        return "promote" if has_master else "detect"
 
     @property
     def obstacle(self) -> str:
-        """Too few masters are left to elect a replica."""
-        masters = sum(node.speaks and node.server.is_master for node in self.bus.nodes)
+        """The reason why no replica is elected: too few masters are left."""
+        masters = sum(node.is_responsive and node.server.is_master for node in self.bus.nodes)
         return describe_shortfall(masters, len(self.bus.spec.shards), "masters")
 
     @property
@@ -98,8 +99,8 @@ class ShardManager(ManagerOf[Shard]):
     def remembered(self) -> Mapping[str, object]:
         """Each node's view of the others, and the owner of the slots."""
         return {
-            one.server.process.path: (one.speaks, one.server.covered, one.opinion)
-            for one in self.nodes.values()
+            node.server.process.path: (node.is_responsive, node.server.covered, node.opinion)
+            for node in self.nodes.values()
         }
 
     @property
@@ -111,10 +112,10 @@ class ShardManager(ManagerOf[Shard]):
     # For clients -------------------------------------------------------------------------------
 
     def ask(self, host: str) -> Resolution:
-        """CLUSTER SLOTS, at the first node that answers."""
+        """Run CLUSTER SLOTS on the first node that responds."""
         for node in self.bus.nodes:
             route = self.bus.network.route(host, node.server.process.host.name)
-            if node.speaks and route.tcp:
+            if node.is_responsive and route.tcp:
                 return Resolution((node.owners[self.place].node.server,))
         return Resolution()
 
@@ -122,35 +123,37 @@ class ShardManager(ManagerOf[Shard]):
 
     @property
     def demotes(self) -> bool:
-        """Yes: a master that hears of a newer one becomes its replica."""
+        """True: a master that learns of a newer one becomes its replica."""
         return True
 
     def may_promote(self, server: Server) -> bool:
-        """Whether ``cluster-replica-no-failover`` lets it, or operators do it."""
+        """Return whether ``cluster-replica-no-failover`` allows it, or an operator does it."""
         return self.by_hand or not self.bus.spec.cluster_replica_no_failover
 
     def hand_over(self, stand_by: Server) -> bool:
-        """CLUSTER FAILOVER, said to that replica; with TAKEOVER if the master is gone.
+        """Send CLUSTER FAILOVER to this replica, with TAKEOVER if the master is down.
 
-        That needs no votes: it is the way out when most masters are lost.
+        TAKEOVER needs no votes, so it is the remedy when most masters are lost.
         """
         self.bus.wake()
         node = self.nodes[stand_by.address]
-        if self.elected.node.speaks:
+        if self.elected.node.is_responsive:
             self.bus.hand_over(node)
         else:
             node.take_over()
         return True
 
     def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
-        """Return that. A host with several nodes has one on each port."""
+        """Return the failover commands; a host with several nodes needs the port."""
         host, old = stand_by.process.host.name, self.elected.node.server.process.host.name
-        order = "CLUSTER FAILOVER" if self.elected.node.speaks else "CLUSTER FAILOVER TAKEOVER"
-        cli, where = f"redis-cli -h {host}", ""
-        if sum(one.server.process.host.name == host for one in self.bus.nodes) > 1:
+        command = (
+            "CLUSTER FAILOVER" if self.elected.node.is_responsive else "CLUSTER FAILOVER TAKEOVER"
+        )
+        cli, comment = f"redis-cli -h {host}", ""
+        if sum(node.server.process.host.name == host for node in self.bus.nodes) > 1:
             cli += " -p PORT"
-            where = f"   # PORT: of its replica of a master on {old}, see CLUSTER NODES"
-        return f"{cli} {order}{where}", f"{cli} ROLE | head -1   # until it prints master"
+            comment = f"   # PORT: of its replica of a master on {old}, see CLUSTER NODES"
+        return f"{cli} {command}{comment}", f"{cli} ROLE | head -1   # until it prints master"
 
 
 def start_clusters(
@@ -164,12 +167,12 @@ def start_clusters(
 
 
 def _lane_of(node: Node) -> Lane:
-    """Return the lane of a node: what it holds of the others."""
+    """Return the timeline lane of a node, which shows its view of the others."""
 
     def opinion() -> str:
-        if not node.speaks:
+        if not node.is_responsive:
             return "down"
-        if node.stands:
+        if node.is_candidate:
             return "election"
         return node.opinion if node.server.covered else "cluster down"
 

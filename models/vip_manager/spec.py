@@ -84,7 +84,7 @@ class VipManagerSpec(StrictModel):
     restart: SupervisorDelay = None
 
     @model_validator(mode="after")
-    def _check_options(self) -> VipManagerSpec:
+    def _validate_options(self) -> VipManagerSpec:
         if self.dcs_endpoints and self.dcs_type != "etcd":
             raise FieldError(
                 ("dcs_endpoints",), f"dcs-type {self.dcs_type} always uses the local host"

@@ -53,7 +53,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     # Redis Cluster.
     ("it could never accept a write", ("redis-cluster.carts.min-replicas-to-write=2",)),
     ("'sessions' has no mysql-router", (f"{STORES}.sessions={USE}router}}",)),
-    ("no group-replication is called 'x'", ("mysql-router.x=[web01]",)),
+    ("unknown group-replication 'x'", ("mysql-router.x=[web01]",)),
     (
         "has the MySQL Router of 'stock' already",
         ("group-replication.more=[api02]", "mysql-router.more=[web01]"),
@@ -63,14 +63,14 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("members: a host is named twice", ("galera.invoices.members=[web02, web02]",)),
     ("'db01' is not a server of the group", ("galera.invoices.weights={db01: 1}",)),
     ("'sessions' has no proxysql", (f"{STORES}.sessions={USE}proxysql}}",)),
-    ("no MySQL or Galera is called 'x'", ("proxysql.x=[web01]",)),
+    ("unknown MySQL or Galera 'x'", ("proxysql.x=[web01]",)),
     (
         "ProxySQL would write to the replicas",
         ("proxysql.reviews=[web01]", "mysql.reviews.read-only=no"),
     ),
     # Orchestrator.
-    ("no mysql is called 'x'", ("orchestrator.x=[web01]",)),
-    ("mysqlfailover watches 'shop-db' already", ("orchestrator.shop-db=[web01]",)),
+    ("unknown mysql 'x'", ("orchestrator.x=[web01]",)),
+    ("'shop-db' is already managed by mysqlfailover", ("orchestrator.shop-db=[web01]",)),
     ("Orchestrator needs gtid-mode", ("mysql.reviews.gtid-mode=no",)),
     ("has the Orchestrator of 'reviews' already", ("orchestrator.reviews.hosts=[ops01, ops01]",)),
     (

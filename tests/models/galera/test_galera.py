@@ -1,4 +1,4 @@
-"""Galera: which part of a cluster takes writes, who comes back, and who needs people."""
+"""Galera: which component accepts writes, how nodes rejoin, and when an operator is needed."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.support.prompt_operator import AT_ONCE
 CHECKED = {"check": "httpchk", "uri": "/", "on-marked-down": "shutdown-sessions"}
 
 
-def tried(
+def run_faults(
     fault: str,
     lasts_s: float = 60,
     *,
@@ -27,9 +27,9 @@ def tried(
     proxy: dict[str, str] | None = None,
     **options: Any,
 ) -> Trial:
-    """Strike a cluster of three, or of ``members``, with an application on a host of its own.
+    """Inject faults into a cluster of three, or of ``members``.
 
-    That knows all nodes, or connects through HAProxy with these checks.
+    The application runs on its own host. It lists all nodes, or uses HAProxy with ``proxy`` checks.
     """
     use = {"resolver": "hosts", "write-rate": "30/s"}
     more: dict[str, Any] = {}
@@ -45,90 +45,92 @@ def tried(
         }
     ).spec
     script = parse_script(design, tuple(fault.split("; ")))
-    order = TrialConfig(design, script, from_seconds(lasts_s), people=people, engine=engine)
-    return run_trial(order)
+    config = TrialConfig(design, script, from_seconds(lasts_s), people=people, engine=engine)
+    return run_trial(config)
 
 
 def writers(trial: Trial) -> str:
-    """The hosts of all nodes that take writes in the end."""
+    """Return the hosts of all nodes that accept writes at the end."""
     nodes = trial.world.stores["db"].servers.values()
-    return "".join(one.process.host.name for one in nodes if one.accepts_writes)
+    return "".join(node.process.host.name for node in nodes if node.accepts_writes)
 
 
 @pytest.mark.parametrize("fault", ["down a", "down c", "isolate b"])
 def test_any_silent_node_stops_all_writes(fault: str) -> None:
-    """If this fails, the loss of a node looks harmless, or as that of a master."""
-    trial = tried(f"{fault} at 5s for 10min")
+    """The loss of a node would look harmless, or like the loss of a master."""
+    trial = run_faults(f"{fault} at 5s for 10min")
     assert 6.0 < trial.class_seconds()["down"] < 8.0
     assert writers(trial) == "abc".replace(fault[-1], "")
 
 
-def test_a_shorter_timeout_ends_that_sooner() -> None:
-    """If this fails, `sengu tune` has nothing to choose."""
+def test_shorter_timeout_shortens_the_outage() -> None:
+    """`sengu tune` would have nothing to optimise."""
     sooner = {"evs-suspect-timeout": "3s", "evs-keepalive-period": "1s"}
-    assert 4.0 < tried("down c at 5s for 10min", **sooner).class_seconds()["down"] < 6.0
+    assert 4.0 < run_faults("down c at 5s for 10min", **sooner).class_seconds()["down"] < 6.0
 
 
-def test_an_orderly_stop_stops_nobody_and_the_start_stops_all() -> None:
-    """If this fails, a rolling restart looks like an outage, or as if it cost nothing."""
-    assert "down" not in tried("shutdown c at 5s for 10min").class_seconds()
-    assert 0.5 < tried("down mysql@c at 5s for 30s").class_seconds()["down"] < 3.0
+def test_clean_stop_is_free_but_the_rejoin_blocks_writes() -> None:
+    """A rolling restart would look like an outage, or like no cost at all."""
+    assert "down" not in run_faults("shutdown c at 5s for 10min").class_seconds()
+    assert 0.5 < run_faults("down mysql@c at 5s for 30s").class_seconds()["down"] < 3.0
 
 
 def test_half_of_the_votes_are_not_enough() -> None:
-    """If this fails, two nodes look like a cluster that survives a crash."""
+    """A two-node cluster would appear to survive a crash."""
     two = {"members": ["a", "b"]}
     cut = "down b at 5s for 10min"
-    assert writers(tried(cut, **two)) == ""
-    assert writers(tried(cut, garbd=["c"], **two)) == "a"
-    assert writers(tried(cut, weights={"a": 2}, **two)) == "a"
-    assert writers(tried(cut, 900, people=AT_ONCE, **two)) in ("a", "ab")
+    assert writers(run_faults(cut, **two)) == ""
+    assert writers(run_faults(cut, garbd=["c"], **two)) == "a"
+    assert writers(run_faults(cut, weights={"a": 2}, **two)) == "a"
+    assert writers(run_faults(cut, 900, people=AT_ONCE, **two)) in ("a", "ab")
 
 
 def test_a_lone_arbitrator_admits_no_node() -> None:
-    """If this fails, a stale node serves beside ``garbd``; real nodes abort there."""
+    """A stale node would serve alongside ``garbd``, where real nodes abort."""
     options = {"members": ["a", "b"], "garbd": ["c"]}
     both = "shutdown b at 5s for 60s; shutdown a at 30s for 90s"
-    assert writers(tried(both, 600, **options)) == ""
-    assert writers(tried(both, 900, people=AT_ONCE, **options)) == "ab"
-    assert writers(tried("shutdown b at 5s for 60s", 600, **options)) == "ab"
+    assert writers(run_faults(both, 600, **options)) == ""
+    assert writers(run_faults(both, 900, people=AT_ONCE, **options)) == "ab"
+    assert writers(run_faults("shutdown b at 5s for 60s", 600, **options)) == "ab"
 
 
-def test_two_halves_that_both_go_on_are_a_split_brain() -> None:
-    """If this fails, ``pc.ignore_sb`` looks like a remedy."""
+def test_ignore_sb_causes_a_split_brain() -> None:
+    """``pc.ignore_sb`` would look like a safe remedy."""
     options = {"members": ["a", "b"], "pc-ignore-sb": "yes"}
-    trial = tried("cut a-b at 5s for 60s", 120, **options)
+    trial = run_faults("cut a-b at 5s for 60s", 120, **options)
     assert trial.class_seconds()["split-brain"] > 50
 
 
 def test_all_nodes_that_crashed_come_back_by_themselves() -> None:
-    """If this fails, a power cut always needs people, or never does."""
+    """A power loss would always need an operator, or never."""
     crash = "restart mysql@{} at 5s after 5s"
-    assert writers(tried("; ".join(map(crash.format, "abc")))) == "abc"
-    assert writers(tried("down c at 5s for 10min; " + "; ".join(map(crash.format, "ab")))) == ""
+    assert writers(run_faults("; ".join(map(crash.format, "abc")))) == "abc"
+    assert (
+        writers(run_faults("down c at 5s for 10min; " + "; ".join(map(crash.format, "ab")))) == ""
+    )
     forgets = {"pc-recovery": "no"}
-    assert writers(tried("; ".join(map(crash.format, "abc")), **forgets)) == ""
+    assert writers(run_faults("; ".join(map(crash.format, "abc")), **forgets)) == ""
 
 
-def test_a_login_tells_nothing_of_a_node_that_refuses_everything() -> None:
-    """If this fails, ``mysql-check`` looks as good as clustercheck."""
+def test_mysql_check_misses_a_non_primary_node() -> None:
+    """``mysql-check`` would look as good as clustercheck."""
     cut = "cut c-a at 5s for 10min; cut c-b at 5s for 10min"
-    blind = tried(cut, 90, proxy={"check": "mysql-check"})
+    blind = run_faults(cut, 90, proxy={"check": "mysql-check"})
     assert blind.world.service.success_share == pytest.approx(2 / 3)
-    assert tried(cut, 90, proxy=CHECKED).world.service.success_share == 1.0
+    assert run_faults(cut, 90, proxy=CHECKED).world.service.success_share == 1.0
 
 
-def test_a_node_is_left_alone_before_it_stops() -> None:
-    """If this fails, planned work costs the clients of HAProxy the time of its checks."""
+def test_desync_before_a_stop_avoids_the_check_delay() -> None:
+    """Planned work would cost HAProxy's clients the full health-check delay."""
     checks = {**CHECKED, "backup": ["b", "c"]}
-    careless = tried("down mysql@a at 5s for 20s", proxy=checks)
-    careful = tried("switchover db at 5s; down mysql@a at 20s for 20s", proxy=checks)
-    assert careful.class_seconds().get("down", 0) < careless.class_seconds()["down"] - 2
+    naive = run_faults("down mysql@a at 5s for 20s", proxy=checks)
+    careful = run_faults("switchover db at 5s; down mysql@a at 20s for 20s", proxy=checks)
+    assert careful.class_seconds().get("down", 0) < naive.class_seconds()["down"] - 2
 
 
 @pytest.mark.parametrize(("fault", "least_s"), [("kill mysql@c", 5), ("isolate c", 10)])
-def test_proxysql_leaves_a_node_that_fails(fault: str, least_s: float) -> None:
-    """If this fails, ProxySQL stays with a dead node, or knows of it at once."""
+def test_proxysql_drops_a_failed_node(fault: str, least_s: float) -> None:
+    """ProxySQL would stay on a dead node, or detect it instantly."""
     design = sengu.design(
         {
             "hosts": dict.fromkeys("abcx", "lan"),
@@ -146,16 +148,16 @@ def test_proxysql_leaves_a_node_that_fails(fault: str, least_s: float) -> None:
     assert pool.writes_to is trial.world.stores["db"].servers["mysql@b"]
 
 
-def test_messages_find_a_way_around_a_cut() -> None:
-    """If this fails, one broken link between two nodes costs one of them."""
-    trial = tried("cut a-b at 5s for 30s")
+def test_messages_are_relayed_around_a_broken_link() -> None:
+    """One broken link between two nodes would remove one of them."""
+    trial = run_faults("cut a-b at 5s for 30s")
     assert 2.0 < trial.class_seconds()["down"] < 5.0
     assert writers(trial) == "abc"
 
 
-def test_a_node_that_was_cut_off_comes_back() -> None:
-    """If this fails, a short cut needs people, or loses writes."""
-    trial = tried("isolate a at 5s for 30s", 90)
+def test_isolated_node_rejoins() -> None:
+    """A short partition would need an operator, or lose writes."""
+    trial = run_faults("isolate a at 5s for 30s", 90)
     assert writers(trial) == "abc"
     assert trial.writes_lost == 0
 
@@ -170,23 +172,25 @@ def test_a_node_that_was_cut_off_comes_back() -> None:
     ],
 )
 def test_engines_agree(script: str) -> None:
-    """If this fails, a state that a guard reads is not declared."""
-    fast, naive = (tried(script, 150, proxy=CHECKED, engine=one) for one in ("audit", "naive"))
+    """A guard would read state that is not declared as observable."""
+    fast, naive = (
+        run_faults(script, 150, proxy=CHECKED, engine=engine) for engine in ("audit", "naive")
+    )
     assert fast.world.trace.records == naive.world.trace.records
 
 
 @pytest.mark.parametrize(("delay", "least_s", "most_s"), [("2s", 12, 16), ("8s", 6, 9.5)])
 def test_a_quick_restart_stalls_writes_longer(delay: str, least_s: float, most_s: float) -> None:
-    """If this fails, a shorter RestartSec looks like an improvement."""
-    trial = tried(f"restart mysql@a at 5s after {delay}")
+    """A shorter RestartSec would look like an improvement."""
+    trial = run_faults(f"restart mysql@a at 5s after {delay}")
     assert least_s < trial.class_seconds()["down"] < most_s
     assert writers(trial) == "abc"
 
 
 def test_of_two_nodes_that_start_together_one_merges_later() -> None:
-    """If this fails, both are back at once, without a second pause."""
+    """Both nodes would rejoin at once, without a second pause."""
     starts = "down mysql@a at 5s for 10s; down mysql@b at 7s for 8.3s"
-    trial = tried(starts, **{"start-time": "1s"})
+    trial = run_faults(starts, **{"start-time": "1s"})
     views = [record for record in trial.world.trace.records if record.event == "view"]
     assert [dict(view.fields)["members"] for view in views] == [2, 1, 2, 1, 3]
     assert views[-1].time_ns - views[2].time_ns > from_seconds(2.2)
@@ -201,14 +205,14 @@ BEHIND_ONE_PROXYSQL: dict[str, Any] = {
 
 
 def test_no_node_is_drawn_as_a_master() -> None:
-    """If this fails, a review shows a cluster as a master with standbys."""
+    """A review would draw the cluster as a master with replicas."""
     arrows = topology_of(sengu.design(BEHIND_ONE_PROXYSQL).spec).replication
     assert len(arrows) == 6
     assert {(target, source) for source, target in arrows} == {*arrows}
 
 
 def test_a_single_proxysql_is_proposed_beside_each_application() -> None:
-    """If this fails, `sengu improve` leaves the one host alone whose loss stops all."""
+    """`sengu improve` would miss the one host whose loss stops everything."""
     design = sengu.design(BEHIND_ONE_PROXYSQL)
     (change,) = propose_local_proxies(design.spec, PROXYSQL)
     better = sengu.Design.of(design, change.settings).spec
@@ -216,21 +220,21 @@ def test_a_single_proxysql_is_proposed_beside_each_application() -> None:
     assert not [*propose_local_proxies(better, PROXYSQL)]
 
 
-def test_a_sheet_sends_no_query_to_an_arbitrator() -> None:
-    """If this fails, people wait for an answer of a host that has no MySQL."""
+def test_runbook_sends_no_query_to_an_arbitrator() -> None:
+    """An operator would wait for a response from a host without MySQL."""
     design = {**BEHIND_ONE_PROXYSQL, "galera": {"db": {"members": ["a", "b"], "garbd": ["c"]}}}
     assert "for h in a b; do" in sengu.plan(sengu.design(design), trials=1).sheet()
 
 
-def test_a_sheet_waits_for_what_proxysql_shows() -> None:
-    """If this fails, people wait for a word of HAProxy."""
+def test_runbook_waits_for_proxysql() -> None:
+    """An operator would be told to wait for a state of HAProxy."""
     sheet = sengu.plan(sengu.design(BEHIND_ONE_PROXYSQL), upgrade="mysql", trials=1).sheet()
     assert "is not among the writers" in sheet
 
 
-def test_a_link_is_cut_again_before_it_is_made_anew() -> None:
-    """If this fails, two faults in a row end in a traceback."""
-    trial = tried("isolate c at 5s for 10s; isolate c at 15.05s for 10s")
+def test_second_partition_during_the_reconnect() -> None:
+    """Two faults in a row would cause a traceback."""
+    trial = run_faults("isolate c at 5s for 10s; isolate c at 15.05s for 10s")
     assert writers(trial) == "abc"
 
 

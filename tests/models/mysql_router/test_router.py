@@ -16,7 +16,7 @@ DESIGN = {
 
 
 def routes(fault: str, *settings: str) -> list[tuple[float, str]]:
-    """Each change of the server that Router leads to, in seconds after the fault."""
+    """Return each change of Router's target, with its time in seconds after the fault."""
     design = sengu.Design.of(DESIGN, [*settings]).spec
     trial = run_trial(TrialConfig(design, parse_script(design, (fault,)), from_seconds(200)))
     return [
@@ -54,7 +54,7 @@ def world_after(faults: tuple[str, ...], until_s: float, *settings: str) -> Worl
 
 
 def test_a_slow_refresh_reads_the_group_as_it_is_at_its_end() -> None:
-    """A refresh would begin only when the group has news, and a failover take 16 s."""
+    """A refresh would start only after the group has changed, and a failover take 16 s."""
     ((at_s, server),) = routes("isolate a at 10s", "group-replication.db.member-expel-timeout=0s")
     assert server == "mysql@b"
     assert 10 < at_s < 12
@@ -62,8 +62,8 @@ def test_a_slow_refresh_reads_the_group_as_it_is_at_its_end() -> None:
 
 def test_connections_stay_open_while_no_member_has_a_majority() -> None:
     """Clients would get an error at once, where they wait for their own timeout."""
-    patient = "applications.app.stores.db.read-timeout=10min"
-    world = world_after(("down b at 10s", "down c at 10s"), 100, patient)
+    long_timeout = "applications.app.stores.db.read-timeout=10min"
+    world = world_after(("down b at 10s", "down c at 10s"), 100, long_timeout)
     (pool,) = world.applications["app"][0].pools
     assert pool.server is world.stores["db"].first_master
     assert not pool.resolution.servers

@@ -1,4 +1,4 @@
-"""Orchestrator: when it promotes, whom, and when it does not; and ProxySQL before replication."""
+"""Orchestrator: when it promotes and which replica; and ProxySQL in front of replication."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ SHORT = {
     "proxysql": {"db": ["x"]},
     "applications": {"app": ["x"]},
 }
-OWN = "orchestrator.db"
+ORCHESTRATOR = "orchestrator.db"
 STEADY = ("mysql.db.io-thread-lag=1ms", "mysql.db.sql-thread-lag=1ms")
 DEAD = "down a at 10s for 1h"
 
 
-def tried(
+def run_faults(
     fault: str, *settings: str, lasts_s: float = 120, people: PeopleSpec | None = None
 ) -> Trial:
     design = sengu.Design.of(SHORT, [*STEADY, *settings]).spec
@@ -38,48 +38,48 @@ def tried(
 
 
 def writers(trial: Trial) -> str:
-    """The hosts of all servers that take writes in the end."""
-    return "".join(one.process.host.name for one in trial.world.stores["db"].accepting)
+    """Return the hosts of all servers that accept writes at the end."""
+    return "".join(server.process.host.name for server in trial.world.stores["db"].accepting)
 
 
 def down_s(trial: Trial) -> float:
     return dict(trial.class_seconds()).get("down", 0.0)
 
 
-def test_a_silent_source_is_replaced_when_the_replicas_give_it_up() -> None:
-    """If this fails, the time-out that decides most looks like one that does not matter."""
-    quick, usual = tried(DEAD), tried(DEAD, "mysql.db.replica-net-timeout=60s")
+def test_silent_source_is_replaced_after_the_replica_timeout() -> None:
+    """The most important timeout would appear to have no effect."""
+    quick, usual = run_faults(DEAD), run_faults(DEAD, "mysql.db.replica-net-timeout=60s")
     assert writers(quick) == writers(usual) == "b"
     assert 4 < down_s(quick) < 15
     assert 60 < down_s(usual) < 70
 
 
 @pytest.mark.parametrize("fault", ["cut a-y at 10s for 1h", "cut a-b at 10s; cut a-c at 10s"])
-def test_it_takes_both_the_replicas_and_itself(fault: str) -> None:
-    """If this fails, one broken path makes a failover, as with a monitor that asks nobody."""
-    trial = tried(fault)
+def test_failover_needs_both_orchestrator_and_replicas_to_lose_the_source(fault: str) -> None:
+    """One broken link would cause a failover, as with a monitor that consults no replicas."""
+    trial = run_faults(fault)
     assert (writers(trial), down_s(trial)) == ("a", 0)
 
 
-def test_nobody_fences_a_source_that_is_cut_off() -> None:
-    """If this fails, Orchestrator looks as safe as a group."""
-    assert writers(tried("isolate a at 10s for 60s")) == "ab"
+def test_isolated_source_is_not_fenced() -> None:
+    """Orchestrator would look as safe as Group Replication."""
+    assert writers(run_faults("isolate a at 10s for 60s")) == "ab"
 
 
 @pytest.mark.parametrize(("read_only", "writing"), [("yes", "b"), ("replicas", "ab")])
-def test_the_old_source_comes_back_as_its_file_says(read_only: str, writing: str) -> None:
-    """If this fails, the most common split brain of ProxySQL is not seen."""
-    trial = tried("down a at 10s for 30s", f"mysql.db.read-only={read_only}", lasts_s=1200)
+def test_old_source_restarts_with_its_configured_read_only(read_only: str, writing: str) -> None:
+    """The most common split brain behind ProxySQL would be missed."""
+    trial = run_faults("down a at 10s for 30s", f"mysql.db.read-only={read_only}", lasts_s=1200)
     assert writers(trial) == writing
     assert (trial.writes_lost > 100) == (writing == "ab")
 
 
-def test_a_second_failover_waits_for_an_hour_or_for_people() -> None:
-    """If this fails, two failures in a row cost no more than two apart."""
+def test_second_failover_waits_for_an_hour_or_an_operator() -> None:
+    """Two failures in quick succession would cost no more than two separate ones."""
     twice = f"{DEAD}; down b at 60s for 1h"
-    assert writers(tried(twice, lasts_s=600)) == ""
-    assert writers(tried(twice, f"{OWN}.recovery-period-block-seconds=30")) == "c"
-    assert writers(tried(twice, lasts_s=600, people=AT_ONCE)) == "c"
+    assert writers(run_faults(twice, lasts_s=600)) == ""
+    assert writers(run_faults(twice, f"{ORCHESTRATOR}.recovery-period-block-seconds=30")) == "c"
+    assert writers(run_faults(twice, lasts_s=600, people=AT_ONCE)) == "c"
 
 
 @pytest.mark.parametrize(
@@ -92,17 +92,23 @@ def test_a_second_failover_waits_for_an_hour_or_for_people() -> None:
 )
 def test_making_a_source_writable_counts_as_a_recovery(faults: str) -> None:
     """RecoverNonWriteableMaster would seem free, and really blocks for an hour."""
-    settings = (f"{OWN}.recover-non-writeable-master=yes", "mysql.db.read-only=yes")
-    assert writers(tried(faults, *settings, lasts_s=600)) == ""
-    assert writers(tried(faults, *settings, f"{OWN}.recovery-period-block-seconds=30", lasts_s=600))
-    assert writers(tried(faults, *settings, lasts_s=600, people=AT_ONCE))
+    settings = (f"{ORCHESTRATOR}.recover-non-writeable-master=yes", "mysql.db.read-only=yes")
+    assert writers(run_faults(faults, *settings, lasts_s=600)) == ""
+    assert writers(
+        run_faults(
+            faults, *settings, f"{ORCHESTRATOR}.recovery-period-block-seconds=30", lasts_s=600
+        )
+    )
+    assert writers(run_faults(faults, *settings, lasts_s=600, people=AT_ONCE))
 
 
 @pytest.mark.parametrize(("raft", "promoted"), [("yes", ""), ("no", "b")])
 def test_an_unfinished_failover_blocks_the_next_raft_leader(raft: str, promoted: str) -> None:
     """The loss of the leader during a failover would cost seconds, where it costs an hour."""
     settings = ("hosts=[y, b, c]", f"raft-enabled={raft}", "pre-failover-processes=30s")
-    trial = tried(f"{DEAD}; down y at 35s for 1h", *(f"{OWN}.{x}" for x in settings), lasts_s=600)
+    trial = run_faults(
+        f"{DEAD}; down y at 35s for 1h", *(f"{ORCHESTRATOR}.{x}" for x in settings), lasts_s=600
+    )
     assert writers(trial) == promoted
 
 
@@ -117,9 +123,9 @@ def test_an_unfinished_failover_blocks_the_next_raft_leader(raft: str, promoted:
         ("apply-mysql-promotion-after-master-failover=no", ""),
     ],
 )
-def test_whom_it_promotes(setting: str, promoted: str) -> None:
-    """If this fails, a server becomes the source that was not meant to."""
-    trial = tried(DEAD, f"{OWN}.{setting}")
+def test_promotion_rules_choose_the_replica(setting: str, promoted: str) -> None:
+    """The wrong server would become the source."""
+    trial = run_faults(DEAD, f"{ORCHESTRATOR}.{setting}")
     assert writers(trial) == promoted
     assert trial.writes_lost < 1
     if promoted:
@@ -128,21 +134,23 @@ def test_whom_it_promotes(setting: str, promoted: str) -> None:
 
 
 def test_it_may_keep_the_source_at_its_site() -> None:
-    """If this fails, the loss of a site is survived by a design that forbids it."""
-    near = f"{OWN}.prevent-cross-data-center-master-failover=yes"
-    assert writers(tried("down east at 10s for 1h")) == "c"
-    assert writers(tried("down east at 10s for 1h", near)) == ""
-    assert writers(tried(DEAD, near, f"{OWN}.promotion-rules={{c: prefer}}")) == "b"
+    """A design that forbids a cross-site failover would survive the loss of a site."""
+    near = f"{ORCHESTRATOR}.prevent-cross-data-center-master-failover=yes"
+    assert writers(run_faults("down east at 10s for 1h")) == "c"
+    assert writers(run_faults("down east at 10s for 1h", near)) == ""
+    assert writers(run_faults(DEAD, near, f"{ORCHESTRATOR}.promotion-rules={{c: prefer}}")) == "b"
 
 
 @pytest.mark.parametrize(
     ("option", "promoted", "loses"), [("", "b", True), ("delay", "b", False), ("fail", "", False)]
 )
 def test_a_relay_log_that_is_not_applied(option: str, promoted: str, loses: bool) -> None:
-    """If this fails, semi-synchronous replication looks safe by itself."""
+    """Semi-synchronous replication would look safe on its own."""
     semi_sync = [f"mysql.db.rpl-semi-sync-{side}-enabled=yes" for side in ("source", "replica")]
-    wanted = [f"{OWN}.{option}-master-promotion-if-sql-thread-not-up-to-date=yes"] * bool(option)
-    trial = tried(DEAD, "mysql.db.sql-thread-lag=60s", *semi_sync, *wanted)
+    options = [f"{ORCHESTRATOR}.{option}-master-promotion-if-sql-thread-not-up-to-date=yes"] * bool(
+        option
+    )
+    trial = run_faults(DEAD, "mysql.db.sql-thread-lag=60s", *semi_sync, *options)
     assert (writers(trial), trial.writes_lost > 100) == (promoted, loses)
 
 
@@ -155,20 +163,23 @@ def test_a_relay_log_that_is_not_applied(option: str, promoted: str, loses: bool
     ],
 )
 def test_its_leader_needs_a_majority(settings: list[str], promoted: str) -> None:
-    """If this fails, two Orchestrators look as good as three."""
-    assert writers(tried(DEAD, *(f"{OWN}.{one}" for one in settings))) == promoted
+    """Two Orchestrators would look as good as three."""
+    assert (
+        writers(run_faults(DEAD, *(f"{ORCHESTRATOR}.{setting}" for setting in settings)))
+        == promoted
+    )
 
 
-def test_it_cannot_both_wait_and_give_up() -> None:
-    """If this fails, a configuration is simulated with which Orchestrator does not start."""
+def test_delay_and_fail_options_are_mutually_exclusive() -> None:
+    """A configuration would be simulated that Orchestrator refuses to start with."""
     option = "master-promotion-if-sql-thread-not-up-to-date=yes"
     with pytest.raises(sengu.SpecError, match="does not start with both"):
-        tried(DEAD, f"{OWN}.delay-{option}", f"{OWN}.fail-{option}")
+        run_faults(DEAD, f"{ORCHESTRATOR}.delay-{option}", f"{ORCHESTRATOR}.fail-{option}")
 
 
 def test_a_takeover_loses_nothing_and_turns_the_source_into_a_replica() -> None:
-    """If this fails, planned work looks like a failure."""
-    trial = tried("switchover db at 10s", "mysql.db.io-thread-lag=1s")
+    """Planned work would look like a failure."""
+    trial = run_faults("switchover db at 10s", "mysql.db.io-thread-lag=1s")
     store = trial.world.stores["db"]
     assert (writers(trial), round(trial.writes_lost)) == ("b", 0)
     assert len([*store.in_sync(store.accepting[0])]) == 2
@@ -176,35 +187,35 @@ def test_a_takeover_loses_nothing_and_turns_the_source_into_a_replica() -> None:
 
 
 @pytest.mark.parametrize(("count", "stops"), [(1, False), (2, True)])
-def test_a_commit_waits_for_as_many_replicas_as_it_is_told(count: int, stops: bool) -> None:
-    """If this fails, two acknowledgements of two replicas look free."""
+def test_commit_waits_for_the_configured_number_of_replicas(count: int, stops: bool) -> None:
+    """Waiting for both of two replicas would appear to cost nothing."""
     semi_sync = [f"mysql.db.rpl-semi-sync-{side}-enabled=yes" for side in ("source", "replica")]
-    wanted = f"mysql.db.rpl-semi-sync-source-wait-for-replica-count={count}"
-    assert (9 < down_s(tried("down c at 10s", *semi_sync, wanted)) < 12) == stops
+    wait_count = f"mysql.db.rpl-semi-sync-source-wait-for-replica-count={count}"
+    assert (9 < down_s(run_faults("down c at 10s", *semi_sync, wait_count)) < 12) == stops
     at_once = "mysql.db.rpl-semi-sync-source-wait-no-replica=no"
-    assert down_s(tried("kill mysql@c at 10s", *semi_sync, wanted, at_once)) < 1.5
+    assert down_s(run_faults("kill mysql@c at 10s", *semi_sync, wait_count, at_once)) < 1.5
 
 
 @pytest.mark.parametrize(("version", "replicas"), [("8.0", 2), ("8.4", 1)])
 def test_a_replica_of_8_4_gives_up_after_ten_attempts(version: str, replicas: int) -> None:
-    """If this fails, a long cut heals by itself where it takes a person."""
-    trial = tried("cut a-c at 10s for 20min", f"mysql.db.version='{version}'", lasts_s=1500)
+    """A long partition would heal by itself, where it really needs an operator."""
+    trial = run_faults("cut a-c at 10s for 20min", f"mysql.db.version='{version}'", lasts_s=1500)
     store = trial.world.stores["db"]
     assert len([*store.in_sync(store.first_master)]) == replicas
 
 
 def test_proxysql_follows_the_primary_of_a_group() -> None:
-    """If this fails, a group behind ProxySQL is down for good when its primary dies."""
+    """A group behind ProxySQL would stay down after its primary dies."""
     group = {"mysql": {}, "orchestrator": {}, "group-replication": {"db": ["a", "b", "c"]}}
     design = sengu.design(SHORT | group).spec
     trial = run_trial(TrialConfig(design, parse_script(design, (DEAD,)), from_seconds(120)))
     assert 20 < down_s(trial) < 35
 
 
-def test_tune_chooses_the_time_out_of_the_replicas() -> None:
-    """If this fails, only the poll is tuned, which decides little."""
-    found = {one.key: one.today for one in time_outs_of(sengu.design(SHORT).spec)}
-    assert found == {
+def test_tune_includes_the_replica_timeout() -> None:
+    """Only the poll interval would be tuned, which has little effect."""
+    current = {timeout.key: timeout.today for timeout in time_outs_of(sengu.design(SHORT).spec)}
+    assert current == {
         "instance-poll-seconds": "5s",
         "slave-net-timeout": "4s",
         "monitor-read-only-interval": "1s",
@@ -218,12 +229,12 @@ def draft_of(versions: dict[str, str] | None = None, **own: Any) -> str:
     }
     if own:
         files["orchestrator.conf.json"] = json.dumps(own, indent=2)
-    configs = [one for name, text in files.items() for one in parse_configs(text, name)]
+    configs = [config for name, text in files.items() for config in parse_configs(text, name)]
     return drafted(Deployment(configs, versions=versions or {}))
 
 
 def test_its_file_becomes_a_design() -> None:
-    """If this fails, what the file forbids or leaves out is simulated all the same."""
+    """The file's restrictions and omissions would be ignored in the simulation."""
     text = draft_of(
         MySQLTopologyPassword="s3cret",
         RaftEnabled=True,
@@ -249,7 +260,7 @@ def test_its_file_becomes_a_design() -> None:
     ("runs", "version"), [("5.7.44", "5.7"), ("8.0.36", "8.0"), ("9.1", "8.4")]
 )
 def test_files_alone_are_promoted_by_hand_in_their_version(runs: str, version: str) -> None:
-    """If this fails, a run-sheet for MySQL 8.4 has words that it does not know."""
+    """A runbook for MySQL 8.4 would use statements that it does not support."""
     design = sengu.parse_design(draft_of({"mysql": runs})).spec
     assert design.mysql["mysql"].version == version
     assert design.operator is not None
@@ -257,6 +268,6 @@ def test_files_alone_are_promoted_by_hand_in_their_version(runs: str, version: s
 
 
 def test_proxysql_spreads_writes_over_two_sources() -> None:
-    """If this fails, a client stays with one of them, and a split brain may lose no write."""
+    """A client would stay on one source, so a split brain might lose no writes."""
     trials = sengu.inject("mysql-orchestrator", "isolate a at 60s for 3min", trials=4)
     assert trials.milestones["db_lost"].min() > 1000

@@ -1,4 +1,4 @@
-"""Redis Cluster: who is promoted, who is not, and what the other shards do meanwhile."""
+"""Redis Cluster: which replicas are promoted, and how the other shards are affected."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ AT_ONCE = PeopleSpec(
 )
 
 
-def tried(
+def run_faults(
     fault: str,
     shards: list[list[str]] = THREE,
     lasts_s: float = 60,
@@ -38,7 +38,7 @@ def tried(
     delay: str = "1ms",
     **more: Any,
 ) -> Trial:
-    """Strike a cluster with an application on a host of its own."""
+    """Inject faults into a cluster whose application runs on its own host."""
     use = {"resolver": "cluster", "write-rate": "30/s", "client": more.pop("client", "redis-py")}
     use |= {key: more.pop(key) for key in ("keeps-slots", "workers") if key in more}
     operator = more.pop("operator", None)
@@ -46,7 +46,7 @@ def tried(
     design = sengu.design(
         {
             "title": "cluster",
-            "hosts": {one: {"site": "lan", "boot": "1s"} for one in "abcdefx"},
+            "hosts": {host: {"site": "lan", "boot": "1s"} for host in "abcdefx"},
             "network": {"within-site": delay},
             "redis-cluster": {"cache": {"shards": shards, "cluster-node-timeout": "5s", **more}},
             "applications": {"app": {"instances": {"app": "x"}, "stores": {"cache": use}}},
@@ -54,18 +54,18 @@ def tried(
         }
     ).spec
     script = parse_script(design, tuple(fault.split("; ")))
-    order = TrialConfig(design, script, from_seconds(lasts_s), replication=number, people=people)
-    return run_trial(order)
+    config = TrialConfig(design, script, from_seconds(lasts_s), replication=number, people=people)
+    return run_trial(config)
 
 
 def masters(trial: Trial) -> list[str]:
-    """The servers that take writes in the end."""
-    return [one.address for one in trial.world.service.accepting]
+    """Return the servers that accept writes at the end."""
+    return [server.address for server in trial.world.service.accepting]
 
 
 def test_a_lost_host_costs_seconds() -> None:
-    """If this fails, the smallest good cluster does not survive what it is built for."""
-    trial = tried("down a at 5s")
+    """The smallest sound cluster would not survive the loss of a host."""
+    trial = run_faults("down a at 5s")
     assert masters(trial) == ["cache-1@b", "cache-2@b", "cache-3@c"]
     assert 5 < trial.class_seconds()["down"] < 20
     assert not trial.world.managers["cache-1"].protected
@@ -79,123 +79,128 @@ def test_a_lost_host_costs_seconds() -> None:
         [["a", "b"], ["b", "a"]],  # two masters
     ],
 )
-def test_a_host_with_too_much_ends_the_cluster(shards: list[list[str]]) -> None:
-    """If this fails, a layout counts as redundant whose replicas are never promoted."""
-    trial = tried("down a at 5s", shards)
+def test_badly_placed_cluster_does_not_survive_a_host_loss(shards: list[list[str]]) -> None:
+    """A layout whose replicas are never promoted would count as redundant."""
+    trial = run_faults("down a at 5s", shards)
     assert masters(trial) == []
     assert trial.classes[-1][0] == "down"
 
 
-def test_other_shards_go_on_if_they_may() -> None:
-    """If this fails, `cluster-require-full-coverage no` changes nothing for the other shards."""
+def test_other_shards_keep_serving_without_full_coverage() -> None:
+    """`cluster-require-full-coverage no` would have no effect on the other shards."""
     alone = [["a"], ["b"], ["c"]]
-    assert masters(tried("down a at 5s", alone)) == []
-    trial = tried("down a at 5s", alone, **{"cluster-require-full-coverage": "no"})
+    assert masters(run_faults("down a at 5s", alone)) == []
+    trial = run_faults("down a at 5s", alone, **{"cluster-require-full-coverage": "no"})
     assert masters(trial) == ["cache-2@b", "cache-3@c"]
     assert trial.world.service.success_share == pytest.approx(2 / 3)
 
 
 def test_a_replica_that_lost_its_master_long_ago_is_not_promoted() -> None:
-    """If this fails, a failover silently goes back by minutes of acknowledged writes."""
+    """A failover would silently lose minutes of acknowledged writes."""
     apart = "cut a-d at 5s for 5min; kill cache-1@a at 4min"
     spread = [["a", "d"], ["b", "e"], ["c", "f"]]
-    assert "cache-1@d" not in masters(tried(apart, spread, 285))
+    assert "cache-1@d" not in masters(run_faults(apart, spread, 285))
     always = {"cluster-replica-validity-factor": 0}
-    assert "cache-1@d" in masters(tried(apart, spread, 285, **always))
+    assert "cache-1@d" in masters(run_faults(apart, spread, 285, **always))
 
 
-def test_a_hung_master_of_an_idle_moment_is_kept() -> None:
-    """If this fails, a pause that is shorter than the time-out costs a failover."""
-    trial = tried("hang cache-1@a at 5s for 3s")
+def test_short_hang_causes_no_failover() -> None:
+    """A pause that is shorter than the timeout would cost a failover."""
+    trial = run_faults("hang cache-1@a at 5s for 3s")
     assert masters(trial) == ["cache-1@a", "cache-2@b", "cache-3@c"]
 
 
-def test_people_swap_master_and_replica_by_cluster_failover() -> None:
-    """If this fails, planned work on a host of a cluster cannot be simulated."""
-    trial = tried("swap cache-1 at 5s", operator={"swaps": SWAPS})
+def test_operator_swaps_master_and_replica() -> None:
+    """Planned work on a cluster host could not be simulated."""
+    trial = run_faults("swap cache-1 at 5s", operator={"swaps": SWAPS})
     assert masters(trial) == ["cache-1@b", "cache-2@b", "cache-3@c"]
     assert trial.world.stores["cache-1"].lost == 0
 
 
 @pytest.mark.parametrize("shards", [THREE, [["a", "b"]], [["a", "b"], ["b", "a"]]])
-def test_a_bus_rests_while_nothing_can_change(shards: list[list[str]]) -> None:
-    """If this fails, a host that is down for hours costs minutes of a processor."""
-    trial = tried("isolate b at 5s for 10min", shards, 120)
+def test_bus_is_idle_while_nothing_can_change(shards: list[list[str]]) -> None:
+    """A host that is down for hours would cost minutes of CPU time."""
+    trial = run_faults("isolate b at 5s for 10min", shards, 120)
     manager = trial.world.managers["cache-1"]
     assert isinstance(manager, ShardManager)
-    assert not manager.bus.astir
+    assert not manager.bus.is_active
 
 
-def test_people_take_the_masters_apart_again() -> None:
-    """If this fails, a cluster stays one host away from its end, whoever looks after it."""
+def test_operator_separates_masters_that_share_a_host() -> None:
+    """A cluster would stay one host failure away from an outage, despite its operator."""
     operator = {"restore-redundancy": {"after": "5min"}}
-    trial = tried("down a at 5s for 1min", lasts_s=600, operator=operator)
+    trial = run_faults("down a at 5s for 1min", lasts_s=600, operator=operator)
     assert masters(trial) == ["cache-1@a", "cache-2@b", "cache-3@c"]
     assert trial.world.managers["cache-1"].protected
 
 
-def test_people_take_over_when_most_masters_are_lost() -> None:
-    """If this fails, nothing helps but the repair of the hosts, which people can do better."""
+def test_operator_takes_over_when_most_masters_are_lost() -> None:
+    """Only repairing the hosts would help, although an operator can force a takeover."""
     together = [["a", "b"], ["a", "c"], ["b", "c"]]
-    assert masters(tried("down a at 5s", together, 600)) == []
+    assert masters(run_faults("down a at 5s", together, 600)) == []
     operator = {"alert-after": "1min", "promote-by-hand": ["cache-1", "cache-2", "cache-3"]}
-    trial = tried("down a at 5s", together, 600, operator=operator)
+    trial = run_faults("down a at 5s", together, 600, operator=operator)
     assert masters(trial) == ["cache-1@b", "cache-2@c", "cache-3@b"]
 
 
 def test_a_spare_replica_moves_to_a_master_that_has_none() -> None:
-    """If this fails, a seventh server protects one shard only, and not all."""
+    """A seventh server would protect only one shard instead of all."""
     spare = [["a", "d", "e"], ["b", "f"], ["c", "a"]]
-    trial = tried("down f at 5s; kill cache-2@b at 2min", spare, 180)
-    moved = [one for one in trial.world.trace.records if one.event == "migrating"]
+    trial = run_faults("down f at 5s; kill cache-2@b at 2min", spare, 180)
+    moved = [record for record in trial.world.trace.records if record.event == "migrating"]
     assert len(moved) == 1 and dict(moved[0].fields) == {"master": "cache-2@b"}
     assert moved[0].entity in masters(trial)
     server = trial.world.stores["cache-2"].servers[moved[0].entity]
     assert isinstance(server, RedisServer)
     assert server.write_rate_per_s == 10
     assert trial.world.stores["cache-2"].lost < 2
-    stays = tried(
+    stays = run_faults(
         "down f at 5s; kill cache-2@b at 2min", spare, 180, **{"cluster-migration-barrier": 2}
     )
     assert masters(stays) == []
 
 
-def test_a_client_may_never_hear_of_the_new_master() -> None:
-    """If this fails, the best cluster looks safe for applications that stay with a dead master."""
+def test_client_without_topology_refresh_stays_on_the_old_master() -> None:
+    """A cluster would look safe for an application that stays on a dead master."""
     fault = "down a at 5s for 5min"
-    trial = tried(fault, lasts_s=400, **{"keeps-slots": "yes"})
+    trial = run_faults(fault, lasts_s=400, **{"keeps-slots": "yes"})
     assert 300 < trial.class_seconds()["down"] < 320
-    assert tried(fault, lasts_s=400).class_seconds()["down"] < 20
+    assert run_faults(fault, lasts_s=400).class_seconds()["down"] < 20
 
 
 FIVE = [["a", "d"], ["b", "e"], ["c"], ["f"], ["x"]]
 
 
 def times(trial: Trial, event: str) -> dict[str, list[float]]:
-    """When it happened, s since the fault, by node."""
-    found: dict[str, list[float]] = {}
-    for one in EventLog(trial.world.trace.records, trial.fault_ns).all(event):
-        found.setdefault(one.entity, []).append(one.at_s)
-    return found
+    """Return the times of an event, in seconds since the fault, by node."""
+    by_node: dict[str, list[float]] = {}
+    for record in EventLog(trial.world.trace.records, trial.fault_ns).all(event):
+        by_node.setdefault(record.entity, []).append(record.at_s)
+    return by_node
 
 
 def test_elections_that_begin_together_disturb_each_other() -> None:
-    """If this fails, all shards of a lost host seem to be back at once; one may be late."""
+    """All shards of a lost host would recover together, although one may be late."""
     far = [
-        tried("kill cache-1@a at 5s; kill cache-2@b at 5s", FIVE, delay="150ms", number=one)
-        for one in range(5)
+        run_faults("kill cache-1@a at 5s; kill cache-2@b at 5s", FIVE, delay="150ms", number=number)
+        for number in range(5)
     ]
-    late = [max(at for of in times(one, "election-won").values() for at in of) > 20 for one in far]
+    late = [
+        max(at_s for won_s in times(trial, "election-won").values() for at_s in won_s) > 20
+        for trial in far
+    ]
     assert any(late) and not all(late)
-    near = tried("kill cache-1@a at 5s; kill cache-2@b at 5s", FIVE)
+    near = run_faults("kill cache-1@a at 5s; kill cache-2@b at 5s", FIVE)
     assert len(masters(near)) == 5 and near.class_seconds()["down"] < 12
 
 
 def test_an_old_replica_that_finds_out_first_gets_no_vote() -> None:
-    """If this fails, a cluster before 6.0.6 seems to be back in seconds, and often is not."""
+    """A cluster before 6.0.6 would always recover in seconds, which it often does not."""
 
     def longest(version: str) -> float:
-        trials = (tried("down a at 5s", number=one, version=version) for one in range(12))
+        trials = (
+            run_faults("down a at 5s", number=number, version=version) for number in range(12)
+        )
         return max(trial.class_seconds()["down"] for trial in trials)
 
     assert longest("7.0") < 12
@@ -204,49 +209,52 @@ def test_an_old_replica_that_finds_out_first_gets_no_vote() -> None:
 
 @pytest.mark.parametrize(("version", "most_s"), [("7.0", 20), ("valkey-8.0.1", 10)])
 def test_a_second_failover_of_a_shard(version: str, most_s: float) -> None:
-    """If this fails, Redis and Valkey wait equally long when the new master dies, too."""
+    """Redis and Valkey would wait equally long when the new master dies too."""
     shards = [["a", "d", "e"], ["b"], ["c"]]
-    first = tried("kill cache-1@a at 5s", shards, version=version)
-    new = next(one for one in masters(first) if one.startswith("cache-1"))
-    again = tried(f"kill cache-1@a at 5s; kill {new} at 18s", shards, 90, version=version)
-    won = times(again, "election-won")
+    first = run_faults("kill cache-1@a at 5s", shards, version=version)
+    new = next(address for address in masters(first) if address.startswith("cache-1"))
+    second = run_faults(f"kill cache-1@a at 5s; kill {new} at 18s", shards, 90, version=version)
+    won = times(second, "election-won")
     assert len(won) == 2
-    waited_s = max(at for of in won.values() for at in of) - 13
+    waited_s = max(at_s for won_s in won.values() for at_s in won_s) - 13
     assert most_s / 2 < waited_s < most_s
 
 
 def test_before_3_0_6_a_promoted_master_gets_no_spare() -> None:
-    """If this fails, an old cluster with a spare replica looks as safe as a new one."""
+    """An old cluster with a spare replica would look as safe as a new one."""
     spare = [["a", "d", "e"], ["b", "f"], ["c", "a"]]
     for version, moves in {"3.0.5": 0, "3.0.6": 1}.items():
-        trial = tried("kill cache-2@b at 5s", spare, version=version)
+        trial = run_faults("kill cache-2@b at 5s", spare, version=version)
         assert len(times(trial, "migrating")) == moves
 
 
 def test_a_shard_may_be_handed_back_at_once() -> None:
-    """If this fails, an upgrade that hands a shard over and back costs a failover."""
-    trial = tried("swap cache-1 at 5s; swap cache-1 at 9s", operator={"swaps": SWAPS})
+    """An upgrade that hands a shard over and back would cost a failover."""
+    trial = run_faults("swap cache-1 at 5s; swap cache-1 at 9s", operator={"swaps": SWAPS})
     assert masters(trial) == ["cache-1@a", "cache-2@b", "cache-3@c"]
 
 
 def test_some_releases_leave_writers_waiting_after_a_swap() -> None:
-    """If this fails, an upgrade from 6.2.6 seems to cost a second, and costs some clients ten."""
+    """An upgrade from 6.2.6 would appear to cost a second, where some clients wait ten."""
 
     def down_s(version: str) -> float:
         more = {"version": version, "delay": "20ms", "client": "ioredis"}
-        trials = (tried("switchover cache-1 at 5s", number=one, **more) for one in range(6))
+        trials = (
+            run_faults("switchover cache-1 at 5s", number=number, **more) for number in range(6)
+        )
         return max(trial.class_seconds()["down"] for trial in trials)
 
     assert down_s("6.2.8") < 1
     assert 9 < down_s("6.2.7") < 11
 
 
-def test_who_waits_for_the_map_of_the_slots() -> None:
-    """If this fails, redis-py looks worse with many threads than it is, or better with few."""
+def test_slot_map_refresh_blocks_few_workers() -> None:
+    """redis-py would look too bad with many threads, or too good with few."""
 
     def longest(**more: Any) -> float:
         trials = (
-            tried("isolate a at 5s for 4min", THREE, 200, number=one, **more) for one in range(6)
+            run_faults("isolate a at 5s for 4min", THREE, 200, number=number, **more)
+            for number in range(6)
         )
         return max(trial.class_seconds()["down"] for trial in trials)
 
