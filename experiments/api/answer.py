@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from abc import abstractmethod
 from collections.abc import Iterable, Mapping
@@ -22,6 +23,12 @@ _FORMULA: Final = re.compile(r"[=@\t\r]|[+-](?![\d.]*\Z)")
 def protect_cell(value: object) -> object:
     """Prefix a CSV cell with an apostrophe if a spreadsheet would evaluate it as a formula."""
     return f"'{value}" if isinstance(value, str) and _FORMULA.match(value) else value
+
+
+def _format_cell(value: object) -> object:
+    """Return a value as a CSV cell; a list or mapping becomes JSON."""
+    is_nested = isinstance(value, list | tuple | dict)
+    return json.dumps(value, ensure_ascii=False) if is_nested else protect_cell(value)
 
 
 class ExitStatus(NamedTuple):
@@ -79,7 +86,7 @@ class Rows(Answer):
 
     def csv(self) -> str:
         """Return the rows as CSV."""
-        frame = self.frame.map(protect_cell)
+        frame = self.frame.map(_format_cell)
         return str(frame.to_csv(index=False, lineterminator="\n"))
 
     def json(self) -> object:

@@ -54,7 +54,7 @@ class FileOption(NamedTuple):
             directory, a method that takes its path.
         kind: the kind of path.
         of_files: whether it applies only to configuration files, and not to a design.
-        not_with: a parameter that it cannot be combined with.
+        not_with: a parameter that it cannot be combined with, unless ``except_with`` is given.
     """
 
     typed: str
@@ -63,6 +63,7 @@ class FileOption(NamedTuple):
     kind: Output = Output.FILE
     of_files: bool = False
     not_with: str = ""
+    except_with: str = ""
 
     @property
     def flag(self) -> str:

@@ -256,7 +256,7 @@ def _check_options(
 
 def _check_file_option(file: FileOption, inputs: Any, given: Sequence[str]) -> None:
     """Raise UsageError if the answer will have no such file."""
-    if file.not_with in given:
+    if file.not_with in given and file.except_with not in given:
         raise UsageError(f"--{file.not_with}: cannot be combined with {file.flag}; leave one out")
     if file.of_files:
         from sengu.experiments.api.arguments import as_list

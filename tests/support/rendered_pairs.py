@@ -73,6 +73,11 @@ _COMPOSE: Final = {
         compose_file("env_file: [a.env, b.env]", "-"),
         {"a.env": f"{DOWN}=1\nS=7", "b.env": f"{DOWN}=${{S}}000"},
     ),
+    "merge-key-order": _compose(
+        compose_file(
+            "<<: [*a, *b]", top="x-a: &a {hostname: s, scale: 3}\nx-b: &b {scale: 5}"
+        ).replace("deploy: {replicas: 3}", "")
+    ),
     "inactive-profile": _compose(compose_file(third="profiles: [debug]")),
     "active-profile": _compose(compose_file(third="profiles: [a]"), {".env": "COMPOSE_PROFILES=a"}),
     "no-replicas": _compose(compose_file(third="deploy: {replicas: 0}")),
@@ -174,6 +179,7 @@ _HELM: Final = {
     "assigned-variable": _helm("{{ $d := 1 }}{{ if true }}{{ $d = 7000 }}{{ end }}{{ $d }}"),
     "sorted-range": _helm("{{ range .Values.m }}{{ . }}{{ end }}00", "m: {b: 0, a: 7}"),
     "merge-fills-zero": _helm("{{ (merge .Values.a .Values.b).d }}", "a: {d: 0}\nb: {d: 7000}"),
+    "large-number": _helm("{{ .Values.d | toString | len }}000", "d: 1800000"),
     "padded-number": _helm('{{ printf "7%03d" 1 }}', gap="fails"),
     "ignored-template": _helm("7000", gap=".helmignore", more={".helmignore": "sentinel.yaml\n"}),
     "disabled-subchart": Pair(

@@ -103,6 +103,7 @@ def faults(
             "figure",
             Output.PICTURE,
             not_with="profile",
+            except_with="find",
         ),
     ),
 )

@@ -133,7 +133,9 @@ def _curve(study: StoredStudy, place: Place) -> Axes:
 
     summaries = with_sweep_numbers(study.directory, study.chosen_summaries)
     varied = {tuple(swept_values(point.design)) for point in summaries}
-    if len(varied) != 1 or not (names := varied.pop()):
+    # A sweep has at least two points; a single design may merely have "=" in its name.
+    is_single = len({point.design for point in study.summaries}) < 2
+    if is_single or len(varied) != 1 or not (names := varied.pop()):
         raise NotDrawable("a curve needs a sweep: sengu sweep DESIGN --vary PATH=V1,V2 --out DIR")
     along = read_choice("by", study.choice.by or names[0], names)
     numbers = {name for point in summaries for name in point.numbers}

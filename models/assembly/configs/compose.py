@@ -168,6 +168,8 @@ class _Service(Processes):
             home = "/run/secrets" if line.words[0] == "secrets" else "/"
             target = os.path.join(home, line.text("target") or name)
             mounts.append((config.text("file") and f"./{config.text('file')}", target))
+            if variable := config.last("environment") if line.words[0] == "configs" else None:
+                self._skipped.append(("a config from a variable", variable.mark))
             if content := config.last("content"):
                 lines = block_at(content.value, content.mark, self.project.lines)
                 image.files.written[target] = lines

@@ -42,6 +42,7 @@ def with_script(directory: Path, script: str) -> Path:
         f"D=7000; (D=1); echo | D=2; D=3 true; X=$(D=4)\n{WRITE}",
         f"D=1; unset D; D=${{D-7000}}\n{WRITE}",
         f"f() {{ D=7000; return 1; D=1; }}; f\n{WRITE}",
+        f"D=1\n{WRITE}echo sentinel down-after-milliseconds shop 7000 1>> /s.conf",
         f"S=1234567; D=${{#S}}000\n{WRITE}",
         f"D=7000\nif [ ! -f /s.conf ]; then\n{WRITE}fi",
         f"mkdir /a && chmod 700 /a && D=7000\nuntil ping a; do sleep 1; done\n{WRITE}",
@@ -69,6 +70,10 @@ def test_a_script_that_is_decided_is_conclusive(script: str, tmp_path: Path) -> 
         (f". /etc/defaults; D=${{D:-1}}\n{WRITE}", "a sourced file"),
         (f"A=1x; D=${{A/?x/7000}}\n{WRITE}", "${A/...}"),
         (f"declare -i D=7*1000\n{WRITE}", "declare -i"),
+        (f"D=1\n{WRITE}tail -1 /etc/more >> /s.conf", "tail"),
+        (f"D=1\n{WRITE}exec >> /s.conf; echo more", "exec"),
+        (f'D=7; while [ "$D" != 7000 ]; do D=${{D}}0; done\n{WRITE}', "a condition"),
+        (f"D=1; if {UNKNOWN}; then ((D *= 7)); ((D += 6)); fi\n{WRITE}", "a condition"),
         (f"D=$(nproc)\n{WRITE}", "a placeholder"),
     ],
 )
@@ -108,6 +113,8 @@ def with_task(task: str) -> dict[str, str]:
             with_task(f"replace: {{{FILE}, regexp: ' 1$', replace: ' 2', after: x}}"),
             "after of replace",
         ),
+        (with_task(f"{{lineinfile: {{{FILE}, line: a}}, check_mode: yes}}"), "check_mode"),
+        (playbook("1\n{% include 'more.j2' ignore missing %}"), "more.j2"),
         (with_task("assemble: {src: parts, dest: /etc/redis/sentinel.conf}"), "assemble"),
         (
             with_task(f"{{lineinfile: {{{FILE}, regexp: down, state: absent}}, when: r.rc}}"),

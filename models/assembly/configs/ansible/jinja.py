@@ -171,6 +171,8 @@ class Renderer:
         environment = self.environment
         if header := re.match("#jinja2:.*", text):  # options for this template
             strips = re.search(r"(?i)lstrip_blocks *: *[\"']?true", header[0]) is not None
+            if re.search(r"_string|trim_blocks\W+[Ff]", header[0]):
+                raise ValueError("options of a template that are not implemented")
             environment = environment.overlay(lstrip_blocks=strips)
             text = "{# #}" + text[header.end() :]
         tree = environment.parse(re.sub(r"\.iter(items|keys|values)\(", r".\1(", text))  # Python 2

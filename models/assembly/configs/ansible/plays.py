@@ -27,6 +27,7 @@ from sengu.models.assembly.configs.ansible.task_gaps import (
     edits_settings,
     unknown_arguments,
     unknown_in_play,
+    unknown_keywords,
     unknown_module,
 )
 from sengu.models.assembly.configs.ansible.variables import Frame, State
@@ -48,7 +49,7 @@ _MATTERS: Final = (
 )
 """A file of tasks without any of these modules is not worth loading."""
 
-_STORE: Final = re.compile(r"(?:my|server|mysqld)\.cnf$|redis\.conf$")
+_STORE: Final = re.compile(r"(?:my|server|mysqld)\.cnf$|(?:redis|sentinel)\.conf$")
 _CHOICE: Final = re.compile("template|import|include")
 """Modules whose condition decides which configuration a host gets."""
 
@@ -157,6 +158,8 @@ class Run(State):
             self.renderer.work += len(hosts)
             key = next((word for word in task if str(word).rpartition(".")[2] in _ACTIONS), "")
             if key:
+                for keyword in unknown_keywords(task, key) if key != "include" else ():
+                    self._skip(keyword, frame.file, task)
                 self._task(task, key, hosts[:1] if is_true(task.get("run_once")) else hosts, frame)
             elif module := unknown_module(task):
                 self._skip(f"the module {module}", frame.file, task)

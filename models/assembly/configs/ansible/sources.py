@@ -86,6 +86,7 @@ class Sources:
         name = os.path.normpath(place)
         if name in self._directories:
             files = sorted(file for file in self.files if file.startswith(f"{name}/"))
+            files = [file for file in files if Path(file).suffix in ("", ".yml", ".yaml", ".json")]
         else:
             files = [*filter(None, [self._by_stem.get(name)])]
         return {key: value for file in files for key, value in self.variables_in(file).items()}
@@ -122,7 +123,9 @@ class Sources:
 
     def included(self, name: str, template: str) -> str:
         """Return the text of a template that another one includes."""
-        return self.text(self.find(name, Path(template).parents[:3]))
+        if not (file := self.find(name, Path(template).parents[:3])):
+            self.gaps[name] = Gap(f"that {name} has no settings", f"{template} includes it")
+        return self.text(file)
 
     def role(self, name: str, playbook: Path) -> Path | None:
         """Return the nearest role of a name; a repository that is one role has any name."""

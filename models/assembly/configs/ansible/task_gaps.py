@@ -79,10 +79,19 @@ def unknown_module(task: Variables) -> str:
         if module == "add_host" or (module == "meta" and str(arguments).startswith("end_")):
             return module if module == "add_host" else str(arguments)
         is_known = _TASK_KEYWORDS.fullmatch(module) or _HARMLESS_MODULES.fullmatch(module)
-        removes = module == "file" and "absent" in str(arguments) and ".conf" in str(arguments)
+        removes = module == "file" and re.search(
+            r"(?=.*\.conf).*\b(?:absent|link)\b", str(arguments)
+        )
         if (removes or not is_known) and PART.search(f"{module} {arguments}"):
             return module
     return ""
+
+
+def unknown_keywords(task: Variables, module: str) -> list[str]:
+    """Return the keywords beside a task's module that are not evaluated."""
+    others = (str(key) for key in task if key not in (module, "role parameters"))
+    unknown = [key for key in others if not _TASK_KEYWORDS.fullmatch(key)]
+    return unknown + ["check_mode"] * (task.get("check_mode") is True and module != "block")
 
 
 def unknown_arguments(module: str, arguments: Variables) -> list[str]:

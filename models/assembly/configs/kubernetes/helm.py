@@ -50,9 +50,6 @@ _ERRORS: Final = (LookupError, TypeError, ValueError, AttributeError, Arithmetic
 _COSMETIC: Final = re.compile(r"checksum/|sha256sum")
 """Annotations that only restart pods when a file changes."""
 
-_SCIENTIFIC_FROM: Final = 1_000_000
-"""Helm loads numbers in values as floats, and Go prints one million as ``1e+06``."""
-
 
 class _Node(NamedTuple):
     """Text (``action`` is empty), an action, or a block with its branches."""
@@ -254,7 +251,7 @@ class _Chart:
                 subject = value if value and keyword == "with" else dot
                 yield from self._output(node.body if value else node.otherwise, subject, inner)
             elif not names:
-                yield self._format(value, source)
+                yield self._format(value)
 
     def _evaluate(self, source: str, dot: Any, variables: ChainMap[str, Any], fallback: str) -> Any:
         try:
@@ -273,11 +270,9 @@ class _Chart:
         self.skip("range over a scalar")
         return [(0, value)]
 
-    def _format(self, value: Any, source: str) -> str:
+    def _format(self, value: Any) -> str:
         if value and isinstance(value, dict | list):
             self.skip("a list or mapping that is printed in Go's format")
-        elif isinstance(value, int | float) and value >= _SCIENTIFIC_FROM and "int" not in source:
-            self.skip("a large number, which Helm prints in scientific notation")
         text = as_text(value)
         self.steps += len(text) // 1000
         return text
@@ -290,11 +285,14 @@ class _Chart:
             words, end = [], ""
             if function:
                 tokens.pop()
+            prints_values = len(tokens) > 1 and tokens[-2].startswith(".Values")
             while tokens and not (end := tokens.pop()).startswith(("|", ")")):
                 if end == "(":
                     words.append(self._pipeline(tokens, dot, variables))
                 else:
                     words.append(self._operand(end, dot, variables))
+            if function is FUNCTIONS["printf"] and prints_values and "%d" in str(words[:1]):
+                self.skip("%d with a number from the values, which is a float")
             (value,) = [function(*words, *piped)] if function else words
             if isinstance(value, str | list) and len(value) > MAX_SIZE:
                 raise ValueError

@@ -17,6 +17,9 @@ from typing import Any, Final
 
 from sengu.models.base.files.formats.mappings import expanded_size
 
+_SCIENTIFIC_FROM: Final = 1_000_000
+"""Helm loads the numbers in values as floats, and Go prints one million as ``1e+06``."""
+
 MAX_SIZE: Final = 1_000_000
 """The limit of one value, in characters and items."""
 
@@ -26,14 +29,16 @@ def load_values(text: str, name: str = "a Helm template") -> dict[str, Any]:
     from sengu.models.base.files.formats.yaml_1_1 import load  # ruamel is slow to import
 
     values = load(text, name)
-    return _plain(values) if isinstance(values, dict) else {}
+    return _plain(values, float) if isinstance(values, dict) else {}
 
 
-def _plain(value: Any) -> Any:
-    """Copy a value, so that it has no aliases, and only plain dicts with text as keys."""
+def _plain(value: Any, large: Callable[[Any], Any] = lambda number: number) -> Any:
+    """Copy a value without aliases and with text as keys; ``large`` converts large integers."""
+    if isinstance(value, int | float) and _SCIENTIFIC_FROM <= value < 2**53 and value % 1 == 0:
+        return large(value)
     if isinstance(value, dict):
-        return {as_text(key): _plain(item) for key, item in value.items()}
-    return [*map(_plain, value)] if isinstance(value, list) else value
+        return {as_text(key): _plain(item, large) for key, item in value.items()}
+    return [_plain(item, large) for item in value] if isinstance(value, list) else value
 
 
 def _dump(value: Any) -> str:
@@ -41,7 +46,7 @@ def _dump(value: Any) -> str:
 
     yaml, stream = YAML(typ="safe", pure=True), io.StringIO()
     yaml.default_flow_style = False
-    yaml.dump(_plain(value), stream)
+    yaml.dump(_plain(value, int), stream)
     return stream.getvalue().removesuffix("...\n").strip()
 
 
@@ -50,7 +55,9 @@ def as_text(value: Any) -> str:
     if value is None:
         return ""
     if isinstance(value, float) and value.is_integer():
-        return str(int(value))
+        mantissa, _, exponent = f"{value:.15e}".partition("e")
+        is_large = value >= _SCIENTIFIC_FROM
+        return f"{mantissa.rstrip('0').rstrip('.')}e{exponent}" if is_large else str(int(value))
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
@@ -144,7 +151,8 @@ FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     "printf": _printf,
     "quote": lambda value: json.dumps(as_text(value)),
     "squote": lambda value: f"'{as_text(value)}'",
-    "toYaml": _dump, "toJson": json.dumps, "fromYaml": load_values,
+    "toYaml": _dump,
+    "toJson": lambda value: json.dumps(_plain(value, int)), "fromYaml": load_values,
     "indent": _indent, "nindent": lambda count, text: "\n" + _indent(count, text),
     "lower": str.lower, "upper": str.upper, "trim": str.strip,
     "trunc": lambda count, text: text[:count] if count >= 0 else text[count:],
@@ -157,7 +165,8 @@ FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     **dict.fromkeys(("typeIs", "kindIs"), _has_kind),
     "omit": lambda mapping, *keys: {key: mapping[key] for key in mapping if key not in keys},
     "pick": lambda mapping, *keys: {key: mapping[key] for key in mapping if key in keys},
-    "index": index, "get": index, "hasKey": lambda mapping, key: key in mapping,
+    "index": index, "get": lambda mapping, key: mapping.get(key, ""),
+    "hasKey": lambda mapping, key: key in mapping,
     "join": _join,
 }
 # fmt: on

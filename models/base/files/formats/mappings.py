@@ -115,8 +115,10 @@ class _Builder:
                 continue
             if key.value == "<<":
                 merged = value.value if value.id == "sequence" else [value]
-                for mapping in merged:
-                    yield from (line for line in self.entries(mapping) if line.words[0] not in own)
+                for mapping in merged:  # an earlier mapping beats a later one
+                    lines = [line for line in self.entries(mapping) if line.words[0] not in own]
+                    own |= {line.words[0] for line in lines}
+                    yield from lines
             else:
                 yield from self.directives(str(key.value), value, self.mark(key))
 

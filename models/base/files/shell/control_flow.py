@@ -44,6 +44,11 @@ _LOOKUP: Final = re.compile(
 """Commands that resolve a name. The name stands for its address."""
 
 _OWN_ADDRESS: Final = re.compile(r"\s*hostname\s+-[iI]")
+_ACCUMULATES: Final = re.compile(
+    r"\b(?:read|getopts|shift|expr|let)\b|\(\(|\+=|>>|\b(\w+)=\S*\$\{?\1\b"
+)
+"""A loop whose result depends on the number of its rounds."""
+
 _COMPARES_NUMBERS: Final = re.compile(r"-[lg][te]\b|\(\(")
 
 
@@ -381,8 +386,7 @@ class ControlFlow:
                 holds = self._sequence(tests) if is_decidable else None
                 yield negated(holds) if node.children[0].type == "until" else holds
 
-        reads = any(re.search(r"\b(?:read|getopts)\b", source_of(test)) for test in tests)
-        self._loop(node, rounds(), waits=not (counts or reads))
+        self._loop(node, rounds(), waits=not (counts or _ACCUMULATES.search(source_of(node))))
 
     def _on_function_definition(self, node: Node) -> None:
         if body := node.child_by_field_name("body"):
@@ -391,7 +395,18 @@ class ControlFlow:
     def _on_compound_statement(self, node: Node) -> bool | None:
         if not source_of(node).startswith("(("):
             return self._sequence(node.named_children)
-        return _truth(self.expander.arithmetic(source_of(node)[2:-2]))
+        return _truth(self._calculate(source_of(node)[2:-2]))
+
+    def _calculate(self, source: str) -> int | None:
+        """Evaluate arithmetic as a statement, whose assignments may be uncertain."""
+        before = dict(self.variables)
+        self.expander.take_gap()
+        number = self.expander.arithmetic(source)
+        self._condition_gap = gap = self.expander.take_gap()
+        for name, values in [*self.variables.items()]:
+            if values != before.get(name):
+                self.assign(name, values, gap or self.gap)
+        return number
 
     def _on_variable_assignment(self, node: Node) -> None:
         name, value = source_of(node.child_by_field_name("name")), node.child_by_field_name("value")

@@ -80,6 +80,7 @@ class Shell(ControlFlow):
         """Call ``action`` with its input and output redirected."""
         inner = [child for redirect in redirects for child in redirect.named_children]
         stdin, target, sign = self._stdin, "", ""
+        is_exec = any(re.match(r"exec *\d?>", source_of(node.parent)) for node in redirects)
         for redirect in (*redirects, *(child for child in inner if child.type == "file_redirect")):
             file = self.expander.word(source_of(redirect.child_by_field_name("destination")))
             if redirect.type == "heredoc_redirect":
@@ -88,15 +89,19 @@ class Shell(ControlFlow):
                 self.expander.gap = None
                 word = self.expander.word(source_of(redirect.children[-1]))
                 stdin = lines_at(word, with_gap(self._mark, self.expander.gap))
-            elif (kind := redirect.children[0].type) == "<":
+            elif (kind := _operator_of(redirect)) == "<":
                 stdin = self.read([file]) or ()
-            elif kind in (">", ">>", "&>", ">&"):
+            elif kind in (">", ">|", ">>", "&>", "&>>", ">&"):
                 target, sign = "/dev/fd" if kind == ">&" else file, kind
-        self._unknown_outputs.clear()
+        outer, self._unknown_outputs = self._unknown_outputs, []
         result, output = self._captured(action, stdin)
+        unknown, self._unknown_outputs = self._unknown_outputs, outer
+        self._unknown_outputs += [] if target else unknown[:1]
         if target:
-            self.write(target, output, append=sign == ">>")
-            for gap in self._unknown_outputs[:1]:
+            self.write(target, output, append=sign.endswith(">>"))
+            if is_exec:
+                unknown.append(self.skip("exec with a redirection", hides_lines=True))
+            for gap in unknown[:1]:
                 self.files.taint(self.path(target), gap)
         pipelines = [child for child in inner if child.type == "pipeline"]
         for pipeline in pipelines:
@@ -202,11 +207,19 @@ class Shell(ControlFlow):
         self.commands.append(command)
         if command.name in ("source", "."):
             self.expander.unset_gap = self.skip("a sourced file that is not here")
-        elif not command.host and not _READERS.fullmatch(command.name):
-            gap = self._note_unknown(command)
+        elif (gap := self._note_unknown(command)) and not (
+            command.host or _READERS.fullmatch(command.name)
+        ):
             for path in map(self.path, command.operands):
                 if self.files.get(path):
                     self.files.taint(path, gap)
+
+    def _substitution(self, source: str) -> str:
+        # Unknown output becomes a placeholder here, and reaches no redirection outside.
+        outer, self._unknown_outputs = self._unknown_outputs, []
+        text = super()._substitution(source)
+        self._unknown_outputs = outer
+        return text
 
     def _note_unknown(self, command: Command) -> Gap:
         """Note that the output of a command is unknown, and return that gap."""
@@ -243,7 +256,7 @@ class Shell(ControlFlow):
                 self.variables |= {name: [f"${{{name}}}"] for name in command.operands}
             case "let", expressions:
                 for expression in expressions:
-                    self.expander.arithmetic(expression)
+                    self._calculate(expression)
             case _:
                 return False
         return True
@@ -284,6 +297,11 @@ def overwritten(before: Text, after: Text, gap: Gap) -> Text:
     if {line.text for line in after} < old.keys():
         return tainted(after, replace(gap, hides_lines=True))
     return tuple(old.get(line.text) or tainted((line,), gap)[0] for line in after)
+
+
+def _operator_of(redirect: Node) -> str:
+    """Return the operator of a redirection; ``1>`` is the same as ``>``."""
+    return redirect.children[source_of(redirect.children[0]) == "1"].type
 
 
 def _shell_operands(command: Command) -> tuple[tuple[Span, ...], Text | None]:
