@@ -19,7 +19,13 @@ from sengu.experiments.figures.drawings.layout import (
     layout_of,
     program_name,
 )
-from sengu.experiments.figures.drawings.scene import MASTER, Pair, ProcessState, Scene
+from sengu.experiments.figures.drawings.scene import (
+    MASTER,
+    Pair,
+    ProcessState,
+    Scene,
+    requests_at_rest,
+)
 from sengu.experiments.figures.drawings.topology import Topology, address_of, topology_of
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.system import CALM, Look, PlacedProgram, System
@@ -27,7 +33,7 @@ from sengu.models.base.system import CALM, Look, PlacedProgram, System
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
-ArrowKind = Literal["replication", "stopped", "monitoring", "writes", "partition"]
+ArrowKind = Literal["replication", "stopped", "monitoring", "requests", "partition"]
 
 HOST_LOOKS: Final[dict[str, Look]] = {
     "down": "failed",
@@ -35,6 +41,9 @@ HOST_LOOKS: Final[dict[str, Look]] = {
     "partitioned": "isolated",
     "slow": "impaired",
 }
+_REQUEST_OFFSET: Final = 15
+"""Requests attach below the middle of a program, where replication does."""
+
 _SERVICE: Final = {
     "good": ProcessState("users are served", "nominal"),
     "unprotected": ProcessState("served, no redundancy", "recovering"),
@@ -103,8 +112,9 @@ def draw(design: DesignSpec, *, small: bool = False) -> Drawing:
     return Drawing(design, topology, spacing, layout_of(topology, spacing), dashed)
 
 
-def scene_at_rest(topology: Topology) -> Scene:
-    """Return the scene with the roles and replication stated in the design file."""
+def scene_at_rest(drawing: Drawing) -> Scene:
+    """Return the scene before any fault: initial roles, replication and the path of requests."""
+    topology = drawing.topology
     return Scene(
         processes={
             address_of(server): ProcessState(MASTER, "leading")
@@ -114,6 +124,7 @@ def scene_at_rest(topology: Topology) -> Scene:
             for server in servers
         },
         replication=frozenset(topology.replication),
+        requests=requests_at_rest(drawing.design),
     )
 
 
@@ -150,7 +161,7 @@ def drawn_arrows(drawing: Drawing, scene: Scene) -> Iterator[Arrow]:
     fed = {target for _, target in flowing}
     pairs: dict[ArrowKind, Collection[Pair]] = {
         "monitoring": topology.monitoring if drawing.spacing.named else (),
-        "writes": scene.writes if drawing.spacing.named else (),
+        "requests": scene.requests,
         "stopped": [
             pair for pair in topology.replication if pair not in connected and pair[1] not in fed
         ],
@@ -159,9 +170,13 @@ def drawn_arrows(drawing: Drawing, scene: Scene) -> Iterator[Arrow]:
     }
     box_of = {host: box for box, hosts in topology.members.items() for host in hosts}
     for kind, own in pairs.items():
+        paths = set()
         for pair in sorted(own):
             source, target = (box_of.get(end.rpartition("@")[2]) for end in pair)
-            if source is not None and target is not None and source != target:
+            # The hosts of one box share one arrow.
+            key = source, target, pair[1] if kind == "requests" else pair
+            if source is not None and target is not None and source != target and key not in paths:
+                paths.add(key)
                 yield _arrow(drawing, kind, pair, source, target)
 
 
@@ -170,13 +185,13 @@ def _arrow(drawing: Drawing, kind: ArrowKind, pair: Pair, source: str, target: s
     start, end = layout.hosts[source], layout.hosts[target]
     # An endpoint that is not a drawn program attaches to the host's name.
     y1, y2 = (
-        layout.programs.get(address, box).y + 9
+        layout.programs.get(address, box).y + (_REQUEST_OFFSET if kind == "requests" else 9)
         for address, box in zip(pair, (start, end), strict=True)
     )
     if start.x == end.x:
         column = layout.columns[source]
         # Only replication and monitoring have a margin reserved at the outer side.
-        outwards = kind not in ("writes", "partition")
+        outwards = kind not in ("requests", "partition")
         leftwards = column == (LEFT if outwards else RIGHT)
         x1 = x2 = start.x if leftwards else start.x + start.width
         pull1 = pull2 = (drawing.spacing.margin + 4) * (-1 if leftwards else 1)

@@ -41,7 +41,7 @@ def svg(drawing: shapes.Drawing, scene: Scene | None = None) -> Markup:
     Sites, links, hosts and programs carry ``data-site``, ``data-path``, ``data-host`` and
     ``data-program`` attributes.
     """
-    shown = scene or shapes.scene_at_rest(drawing.topology)
+    shown = scene or shapes.scene_at_rest(drawing)
     template = environment().get_template("topology.svg")
     return Markup(
         template.render(

@@ -6,7 +6,7 @@ A :class:`Scene` is one frame. Processes are named by address (``redis@a``).
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import combinations
+from itertools import combinations, pairwise
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
@@ -20,6 +20,7 @@ from sengu.sim.watch import Watch
 if TYPE_CHECKING:
     from sengu.experiments.simulation.world.service_state import SecondClass
     from sengu.experiments.simulation.world.world import World
+    from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.network.server import Server
     from sengu.models.base.stores.store import Store
 
@@ -55,7 +56,7 @@ class Scene(NamedTuple):
         processes: the state of each process that has one.
         masters: the servers that acknowledge writes, by store; two are a split brain.
         replication: (source, target) wherever data flows.
-        writes: (application instance, server) wherever writes are acknowledged.
+        requests: (client, server) for each hop of the requests that succeed, including proxies.
         notes: votes and quorums, such as "1 of 3 Sentinels see the master of foo down".
     """
 
@@ -67,7 +68,7 @@ class Scene(NamedTuple):
     processes: Mapping[str, ProcessState] = MappingProxyType({})
     masters: Mapping[str, tuple[str, ...]] = MappingProxyType({})
     replication: frozenset[Pair] = frozenset()
-    writes: frozenset[Pair] = frozenset()
+    requests: frozenset[Pair] = frozenset()
     notes: tuple[str, ...] = ()
 
 
@@ -106,12 +107,7 @@ class SceneRecorder:
             replication=frozenset(
                 pair for store in stores.values() for pair in _replication(world, store)
             ),
-            writes=frozenset(
-                (instance.process.path, pool.writes_to.address)
-                for instance in world.instances
-                for pool in instance.pools
-                if pool.writes_to is not None
-            ),
+            requests=frozenset(_request_hops(world)),
             notes=tuple(_notes(world)),
         )
 
@@ -121,6 +117,16 @@ def record_scenes(order: TrialConfig) -> tuple[Trial, list[Scene]]:
     recorders: list[SceneRecorder] = []
     trial = run_trial(order, lambda trial: recorders.append(SceneRecorder(trial)))
     return trial, recorders[0].scenes
+
+
+def requests_at_rest(design: DesignSpec) -> frozenset[Pair]:
+    """Return the hops of the requests before any fault, by simulating the design briefly.
+
+    Drawing must not run a user's code, so a design with scripts has none.
+    """
+    if design.scripts or not design.applications:
+        return frozenset()
+    return frozenset(_request_hops(run_trial(TrialConfig(design, (), NS_PER_S)).world))
 
 
 def key_scenes(
@@ -200,6 +206,24 @@ def _server_state(store: Store, server: Server) -> ProcessState:
         # "Leading" here is a node of a multi-master cluster that is not the writer.
         return ProcessState(word if look == "leading" else "replica", "following")
     return ProcessState(word, look)
+
+
+def _request_hops(world: World) -> Iterator[Pair]:
+    for instance in world.instances:
+        routes = [
+            (connection.relay and connection.relay.process, pool.writes_to.address)
+            for pool in instance.pools
+            if pool.writes_to is not None and (connection := pool.connection) is not None
+        ]
+        routes += [
+            (target.proxy, target.backend.process.path)
+            for call in instance.calls
+            if instance.process.running and call.success_for(())
+            for target in call.shares
+            if target.share and target.backend.process.running
+        ]
+        for proxy, server in routes:
+            yield from pairwise([instance.process.path, *([proxy.path] if proxy else []), server])
 
 
 def _replication(world: World, store: Store) -> Iterator[Pair]:

@@ -22,6 +22,13 @@ SHOP = parse_design(
 ).spec
 
 
+PROXIED = parse_design(
+    "{hosts: [a, b, c, lb, web], postgresql: {pg: [a, b]}, patroni: [pg], etcd: [a, b, c],"
+    " haproxy: [lb], applications: {shop: [web]}}",
+    "proxied",
+).spec
+
+
 def play(fault: str, design: DesignSpec = SHOP) -> list[Scene]:
     script = parse_script(design, (f"{fault} at 10s for 3min",))
     return record_scenes(TrialConfig(design, script, from_seconds(400)))[1]
@@ -67,7 +74,7 @@ def test_boxes_of_a_drawing_do_not_overlap(name: str, small: bool) -> None:
 def test_every_remote_monitor_is_drawn() -> None:
     """Who decides on a failover is what a reviewer looks for in the drawing."""
     drawing = draw(load_design("deck-full-third-site", [])[1])
-    titles = [arrow.title for arrow in drawn_arrows(drawing, scene_at_rest(drawing.topology))]
+    titles = [arrow.title for arrow in drawn_arrows(drawing, scene_at_rest(drawing))]
     watched = {title.rpartition("@")[2] for title in titles if "@judge01 to" in title}
     assert watched == {"a01", "a02", "b01", "b02", "db01", "db02"}
 
@@ -108,6 +115,18 @@ def test_each_kind_of_fault_looks_different(
 def test_the_drawing_at_rest_is_the_simulation_before_a_fault(name: str) -> None:
     """Roles and arrows would jump when a fault starts to play."""
     _, design = load_design(name, [])
-    first, rest = play(f"down {next(iter(design.hosts))}", design)[0], draw(design).topology
-    assert first.replication == scene_at_rest(rest).replication
-    assert scene_at_rest(rest).processes.items() <= first.processes.items()
+    first, rest = play(f"down {next(iter(design.hosts))}", design)[0], scene_at_rest(draw(design))
+    assert first.replication == rest.replication
+    assert first.requests == rest.requests
+    assert rest.processes.items() <= first.processes.items()
+
+
+@pytest.mark.parametrize("small", [False, True])
+def test_the_request_path_leads_through_the_proxy(small: bool) -> None:
+    """If this fails, the only HAProxy is a single point of failure without any line to it."""
+    drawing = draw(PROXIED, small=small)
+    arrows = drawn_arrows(drawing, scene_at_rest(drawing))
+    assert {arrow.title for arrow in arrows if arrow.kind == "requests"} == {
+        "requests: shop1@web to haproxy@lb",
+        "requests: haproxy@lb to postgresql@a",
+    }
