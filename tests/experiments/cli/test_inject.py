@@ -1,4 +1,4 @@
-"""``sengu inject`` and ``sengu validate`` as one types them."""
+"""The commands ``sengu inject`` and ``sengu validate``."""
 
 from __future__ import annotations
 
@@ -47,12 +47,12 @@ def test_downtime_includes_that_during_a_split_brain() -> None:
 
 
 def test_json_holds_events_and_summary(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, a program cannot read what a person reads."""
+    """If this fails, JSON lacks something that the text output has."""
     assert main([*KILL, "--json"]) == 0
-    told = json.loads(capsys.readouterr().out)
-    assert told["events"][0]["time_s"] == 60
-    assert told["milestones"]["failover"] == 1
-    assert sum(told["seconds"].values()) == pytest.approx(80)
+    document = json.loads(capsys.readouterr().out)
+    assert document["events"][0]["time_s"] == 60
+    assert document["milestones"]["failover"] == 1
+    assert sum(document["seconds"].values()) == pytest.approx(80)
 
 
 NOT_OVER = "not recovered when the trial ends: down"
@@ -74,10 +74,10 @@ NOT_OVER = "not recovered when the trial ends: down"
         ("deck-full", ["kill monitor@admin01 at 1s"], ["the process stays down"]),
     ],
 )
-def test_a_fault_that_is_perhaps_not_meant_is_remarked_on(
+def test_a_probably_unintended_fault_gets_a_note(
     design: str, faults: list[str], remarks: list[str], capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A newcomer would take a wrong link or a dead process for a design that bears all."""
+    """If this fails, a fault on the wrong target makes a design look robust."""
     words = [word for fault in faults for word in ("--fault", fault)]
     assert main(["inject", design, *words, "--until", "30s"]) == 0
     captured = capsys.readouterr()
@@ -87,8 +87,10 @@ def test_a_fault_that_is_perhaps_not_meant_is_remarked_on(
         assert line.startswith("sengu: note: ") and remark in line
 
 
-def test_nobody_is_sent_in_circles(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
-    """If this fails, each longer trial says that an even longer one is needed."""
+def test_an_endless_outage_does_not_suggest_a_longer_trial(
+    capsys: pytest.CaptureFixture[str], tmp_path: Path
+) -> None:
+    """If this fails, each longer trial asks for an even longer one."""
     design = tmp_path / "pair.yaml"
     design.write_text(
         "hosts: [db01, db02, web]\n"
@@ -98,12 +100,12 @@ def test_nobody_is_sent_in_circles(capsys: pytest.CaptureFixture[str], tmp_path:
     )
     words = ["inject", str(design), "--fault", "down db01 at 60s", "--until", "3h"]
     assert main(words) == 0
-    said = capsys.readouterr().err
-    assert "No operator is on call: this lasts until db01 is back" in said
-    assert "--until" not in said
+    notes = capsys.readouterr().err
+    assert "No operator is on call: this lasts until db01 is back" in notes
+    assert "--until" not in notes
     assert main([*words, "--profile", "cloud-2026", "--set", "profile.people.crew=1"]) == 0
-    came = capsys.readouterr()
-    assert "promotes server=mysql@db02" in came.out and "not recovered" not in came.err
+    captured = capsys.readouterr()
+    assert "promotes server=mysql@db02" in captured.out and "not recovered" not in captured.err
     assert main([*words, "--set", "profile.people.crew=1"]) == 2
     assert "--profile: is required" in capsys.readouterr().err
 
@@ -111,7 +113,7 @@ def test_nobody_is_sent_in_circles(capsys: pytest.CaptureFixture[str], tmp_path:
 def test_the_trace_says_whose_calls_fail(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """If this fails, users are down for half a minute, and no line says where, or why."""
+    """If this fails, users are down and no event says where or why."""
     design = tmp_path / "consul.yaml"
     design.write_text(
         "hosts: [c1, c2, c3, w1, w2, w3, api1]\n"
@@ -138,7 +140,7 @@ def test_repeated_trials_become_a_table(tmp_path: Path, capsys: pytest.CaptureFi
     assert len({row["sdown_first"] for row in rows}) == 5
 
 
-def test_the_seed_decides(tmp_path: Path) -> None:
+def test_a_trial_is_reproducible_by_its_seed(tmp_path: Path) -> None:
     """If this fails, a trial cannot be repeated."""
     files = [tmp_path / name for name in "abc"]
     for file, seed in zip(files, "112", strict=True):
@@ -156,14 +158,14 @@ def test_an_override_changes_the_outcome(capsys: pytest.CaptureFixture[str]) -> 
 
 @pytest.mark.slow
 def test_a_picture_is_drawn(tmp_path: Path) -> None:
-    """If this fails, --timeline promises a picture and draws none."""
+    """If this fails, --timeline writes no figure."""
     file = tmp_path / "kill.png"
     assert main([*KILL, "--timeline", str(file)]) == 0
     assert file.stat().st_size > 10_000
 
 
 @pytest.mark.parametrize(
-    ("words", "said"),
+    ("words", "message"),
     [
         (["inject", "sentinel-3-hosts", "--fault", "kill redis@x at 1s"], "redis@x"),
         (["inject", "sentinel-3-hosts", "--fault", "kil redis@a at 1s"], "did you mean 'kill'"),
@@ -179,12 +181,12 @@ def test_a_picture_is_drawn(tmp_path: Path) -> None:
     ],
 )
 def test_errors_are_one_line(
-    words: list[str], said: str, capsys: pytest.CaptureFixture[str]
+    words: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """If this fails, a slip of the finger ends in a traceback or in silence."""
+    """If this fails, a typo ends in a traceback or is ignored."""
     assert main(words) == 2
     caught = capsys.readouterr()
-    assert said in caught.err
+    assert message in caught.err
     assert len(caught.err.splitlines()) == 1
 
 
@@ -196,16 +198,13 @@ def test_help_teaches_by_example(capsys: pytest.CaptureFixture[str]) -> None:
     assert "--repeat 500" in out
 
 
-@pytest.mark.parametrize(("site", "least_s", "most_s"), [("west", 20, 120), ("east", 880, 1400)])
-def test_a_site_is_one_network_segment(site: str, least_s: float, most_s: float) -> None:
-    """The manual says how much hangs on it; if this fails, it says it wrongly.
-
-    The monitor is on site west.
-    """
+@pytest.mark.parametrize(("site", "min_s", "max_s"), [("west", 20, 120), ("east", 880, 1400)])
+def test_a_site_is_one_network_segment(site: str, min_s: float, max_s: float) -> None:
+    """If this fails, the manual is wrong about how much the monitor's site (west) matters."""
     design = design_of("deck-mysql").set("hosts.db01.site", site)
     trials = inject(design, "down db01 at 60s", trials=12, until="30min")
     promoted_s = trials.milestones["db_promoted"]
-    assert least_s < promoted_s.median() < most_s
+    assert min_s < promoted_s.median() < max_s
 
 
 @pytest.mark.slow

@@ -1,4 +1,4 @@
-"""``sengu plot`` draws every kind of figure from studies on disk, or says in a line why not."""
+"""``sengu plot`` draws every kind of figure from a stored study, or gives a one-line error."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def study(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def sweep(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Two values of each of two options."""
     out = tmp_path_factory.mktemp("studies") / "sweep"
-    vary = [f"sentinel.foo.{one}" for one in ("down-after-milliseconds=1s,30s", "quorum=1,2")]
+    vary = [f"sentinel.foo.{values}" for values in ("down-after-milliseconds=1s,30s", "quorum=1,2")]
     command = ["sweep", "deck-redis", "--vary", vary[0], "--vary", vary[1], "--years", "2", *SHORT]
     assert main([*command, "--out", str(out)]) == 0
     return out
@@ -46,7 +46,7 @@ def test_every_kind_is_drawn(kind: str, study: Path, tmp_path: Path) -> None:
 
 
 def test_a_picture_is_written_to_several_files(study: Path, tmp_path: Path) -> None:
-    """Who needs it for a slide and for a page would draw it twice."""
+    """If this fails, a second format needs a second command."""
     files = [tmp_path / "nines.png", tmp_path / "nines.svg"]
     assert main(["plot", "nines", str(study), "--out", str(files[0]), "--out", str(files[1])]) == 0
     assert files[0].read_bytes().startswith(PNG)
@@ -55,7 +55,7 @@ def test_a_picture_is_written_to_several_files(study: Path, tmp_path: Path) -> N
 
 
 @pytest.mark.slow
-def test_downtime_is_cut_by_stage_or_by_cause(study: Path, tmp_path: Path) -> None:
+def test_downtime_is_split_by_stage_or_by_cause(study: Path, tmp_path: Path) -> None:
     """The bars of both would be the same, or the command would end in a traceback."""
     written = []
     for by in ("stage", "cause"):
@@ -102,7 +102,7 @@ def test_without_out_the_file_has_the_name_of_the_kind(
 
 
 @pytest.mark.parametrize(
-    ("words", "said"),
+    ("words", "message"),
     [
         (["ccfd", "STUDY"], "there is no figure 'ccfd'; did you mean 'ccdf'?"),
         (["ccdf", "EMPTY"], "holds no study"),
@@ -129,20 +129,20 @@ def test_without_out_the_file_has_the_name_of_the_kind(
         (["ccdf", "STUDY", "--out", "nowhere/x.png"], "no such directory"),
     ],
 )
-def test_what_cannot_be_drawn_is_said_in_a_line(
+def test_errors_are_one_line(
     words: list[str],
-    said: str,
+    message: str,
     study: Path,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """A slip of the keyboard would end in a traceback, or in an empty picture."""
+    """If this fails, a typo ends in a traceback or an empty figure."""
     monkeypatch.chdir(tmp_path)
     places = {"STUDY": str(study), "EMPTY": str(tmp_path)}
     assert main(["plot", *(places.get(word, word) for word in words)]) == 2
     complaint = capsys.readouterr().err
-    assert said in complaint
+    assert message in complaint
     assert complaint.count("\n") == 1
     assert not list(tmp_path.iterdir())
 
@@ -160,11 +160,11 @@ def test_an_unfinished_study_is_not_drawn(
 
 
 def test_the_help_lists_every_kind_and_metric(capsys: pytest.CaptureFixture[str]) -> None:
-    """A figure would be there and nobody would find it."""
+    """If this fails, a figure exists but is not documented."""
     assert main(["plot", "--help"]) == 0
-    told = " ".join(capsys.readouterr().out.replace("│", " ").split())
+    text = " ".join(capsys.readouterr().out.replace("│", " ").split())
     for name, kind in KINDS.items():
-        assert f"{name}: {kind.line}" in told
+        assert f"{name}: {kind.line}" in text
     for words in METRICS.values():
         for word in words:
-            assert word in told or "-".join(reversed(word.split("-"))) in told
+            assert word in text or "-".join(reversed(word.split("-"))) in text

@@ -1,4 +1,4 @@
-"""The page of ``sengu review`` holds all that it promises, and needs nothing from outside."""
+"""The page of ``sengu review`` is complete and self-contained."""
 
 import re
 from collections.abc import Callable
@@ -23,14 +23,14 @@ FETCHING = ("src", "href", "srcset", "data", "poster", "action", "xlink:href")
 
 
 class Reader(HTMLParser):
-    """Collects elements, and complaints where start and end tags do not pair."""
+    """Collects the elements of a page, and any tags that are not properly nested."""
 
     def __init__(self) -> None:
         super().__init__(convert_charrefs=True)
         self.open: list[str] = []
         self.elements: list[tuple[str, dict[str, str]]] = []
         self.wrong: list[str] = []
-        self.said: dict[str, list[str]] = {}
+        self.texts: dict[str, list[str]] = {}
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         self.elements.append((tag, {key: value or "" for key, value in attrs}))
@@ -48,11 +48,11 @@ class Reader(HTMLParser):
 
     def handle_data(self, data: str) -> None:
         for tag in set(self.open):
-            self.said.setdefault(tag, []).append(data)
+            self.texts.setdefault(tag, []).append(data)
 
     def words(self, tag: str) -> str:
-        """All text inside elements of that name."""
-        return "".join(self.said.get(tag, []))
+        """Return all text inside elements with this tag."""
+        return "".join(self.texts.get(tag, []))
 
 
 def read(text: str) -> Reader:
@@ -68,14 +68,14 @@ def text(page: Path) -> str:
 
 
 def front_of(text: str) -> str:
-    """The words of the page above its appendix, without those of the drawings."""
+    """Return the text above the appendix, without that of the drawings."""
     front = text.partition("<body>")[2].partition('<section id="appendix">')[0]
     return " ".join(unescape(re.sub(r"(?s)<svg.*?</svg>|<[^>]+>", " ", front)).split())
 
 
-def write_review(folder: Path, design: str, *options: str) -> str:
-    """The page of a design, or manifest, that is given as text."""
-    file, out = folder / "mine.yaml", folder / "page.html"
+def write_review(directory: Path, design: str, *options: str) -> str:
+    """Return the review page of a design or manifest that is given as text."""
+    file, out = directory / "mine.yaml", directory / "page.html"
     file.write_text(design)
     words = ["review", str(file), "--incidents", "0", "--workers", "1", "--out", str(out)]
     with pytest.MonkeyPatch.context() as patch:
@@ -85,7 +85,7 @@ def write_review(folder: Path, design: str, *options: str) -> str:
 
 
 def test_the_page_is_short_and_the_rest_is_folded(text: str) -> None:
-    """The page had 4,100 words, and its best part began 12,000 pixels down."""
+    """If this fails, the findings are buried in thousands of words."""
     elements = read(text).elements
     assert [attrs["id"] for tag, attrs in elements if tag == "section"] == [*SECTIONS]
     folded = [attrs for tag, attrs in elements if tag == "details"]
@@ -95,7 +95,7 @@ def test_the_page_is_short_and_the_rest_is_folded(text: str) -> None:
 
 
 def test_tags_pair_and_ids_are_unique(text: str) -> None:
-    """Browsers mend broken markup each in its own way, and what one shows another hides."""
+    """If this fails, browsers repair the markup differently and may hide content."""
     reader = read(text)
     ids = [attrs["id"] for _, attrs in reader.elements if "id" in attrs]
     assert not reader.wrong
@@ -124,7 +124,7 @@ def test_it_can_be_mailed(text: str) -> None:
 
 
 def test_every_picture_has_words(text: str) -> None:
-    """Who cannot see a picture would be told nothing of it."""
+    """If this fails, screen readers cannot describe a figure."""
     elements = read(text).elements
     images = [attrs for tag, attrs in elements if tag == "img"]
     drawings = [attrs for tag, attrs in elements if tag == "svg" and attrs.get("role") == "img"]
@@ -135,7 +135,7 @@ def test_every_picture_has_words(text: str) -> None:
 
 
 def test_several_designs_get_a_recommendation(text: str) -> None:
-    """The head of the page is the part that is read: it must answer, with numbers."""
+    """If this fails, the top of the page does not say which design to choose."""
     assert re.match(
         r"Take “|No design is better|The simulated years do not", read(text).words("h1")
     )
@@ -156,14 +156,14 @@ def test_every_source_is_quoted(text: str) -> None:
 
 
 @pytest.mark.slow
-def test_the_same_words_write_the_same_page(
+def test_the_same_command_writes_the_same_page(
     text: str, write_page: Callable[..., Path], tmp_path: Path
 ) -> None:
-    """A page with a date or a machine in it could not be compared with the next one."""
+    """If this fails, two versions of a page cannot be compared."""
     assert write_page(tmp_path / "again.html", "--workers", "2").read_text("utf-8") == text
 
 
-def test_what_comes_from_a_file_is_text(tmp_path: Path) -> None:
+def test_text_from_a_design_file_is_escaped(tmp_path: Path) -> None:
     """A design that somebody mails could otherwise run scripts in the reader's browser."""
     markup = "</title><script>alert(1)</script><img src=x onerror=alert(2)>"
     design = f"{{title: '{markup}', hosts: [a], redis: {{cache: [a]}}, applications: {{web: [a]}}}}"
@@ -176,15 +176,15 @@ def test_what_comes_from_a_file_is_text(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_what_was_decided_comes_first(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """A reader would be told that the years are too few, and not what to do about it."""
+def test_the_decision_comes_first(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, the reader learns that the years are too few, but not what to do."""
     out = tmp_path / "page.html"
     words = ["review", "deck-redis", "deck-redis-never-moved", "--profile", "cloud-2015"]
     words += ["--horizon", "5d", "--years", "30", "--incidents", "0", "--out", str(out)]
     assert main([*words, "--max-years", "30", "--decide", "downtime"]) == 1
-    told = capsys.readouterr()
-    assert told.out.startswith("Not decided after 30 runs: which of ")
-    assert "not decided within --max-years" in told.err
+    captured = capsys.readouterr()
+    assert captured.out.startswith("Not decided after 30 runs: which of ")
+    assert "not decided within --max-years" in captured.err
     page = read(out.read_text(encoding="utf-8"))
     assert "Not decided after 30 runs: which of " in page.words("header")
     assert "--years 30 --seed 0 --horizon 5d --decide downtime --max-years 30" in page.words("pre")
@@ -213,7 +213,7 @@ applications: {web: [a, b]}
 
 
 def test_a_manifest_shows_what_was_assumed_and_left_out(tmp_path: Path) -> None:
-    """The terminal warned of both, and whoever got the page by mail never saw the terminal."""
+    """If this fails, only the terminal shows what was assumed, and the mailed page does not."""
     manifest = """
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
@@ -249,10 +249,10 @@ def test_varied_values_are_shown(tmp_path: Path) -> None:
         (["--out", "no/such/place.html"], "no such directory"),
     ],
 )
-def test_mistakes_are_told_before_anything_is_run(
+def test_invalid_options_are_reported_before_simulating(
     arguments: list[str], complaint: str, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
-    """Who waits two minutes for a page should not learn then that an option was wrong."""
+    """If this fails, a wrong option is reported only after minutes of simulation."""
     place = [] if "--out" in arguments else ["--out", str(tmp_path / "page.html")]
     command = ["review", "deck-redis", "--profile", "cloud-2015", "--years", "100000"]
     assert main([*command, *place, *arguments]) == 2

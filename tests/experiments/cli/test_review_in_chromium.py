@@ -25,35 +25,35 @@ WIDTHS = (390, 1280, 1920)
 PROBE = """
 <script>
 window.addEventListener("load", function () {
-  var found = {};
+  var report = {};
   document.querySelectorAll("details").forEach(function (part) { part.open = true; });
-  found.drawn = Array.prototype.filter.call(document.images, function (image) {
+  report.drawn = Array.prototype.filter.call(document.images, function (image) {
     return image.complete && image.naturalWidth > 0;
   }).length;
-  found.frame = window.innerWidth;
-  found.width = document.documentElement.scrollWidth;
+  report.frame = window.innerWidth;
+  report.width = document.documentElement.scrollWidth;
   var small = Array.prototype.filter.call(document.querySelectorAll("p, li, td, th"),
-    function (one) { return parseFloat(getComputedStyle(one).fontSize) < 12; });
-  found.small = small.length;
+    function (node) { return parseFloat(getComputedStyle(node).fontSize) < 12; });
+  report.small = small.length;
   var result = document.createElement("pre");
   result.id = "probe";
-  result.textContent = JSON.stringify(found);
+  result.textContent = JSON.stringify(report);
   parent.document.body.appendChild(result);
 });
 </script>
 """
 
 
-def opened(page: Path, profile: Path, *does: str) -> tuple[str, str]:
-    """What the browser wrote and logged, after the scripts of the page ran."""
+def opened(page: Path, profile: Path, *flags: str) -> tuple[str, str]:
+    """Return the browser's output and log after the page's scripts have run."""
     assert CHROMIUM is not None
-    done = subprocess.run(
+    process = subprocess.run(
         [
             *(CHROMIUM, "--headless", "--no-sandbox", "--disable-gpu", "--no-first-run"),
             *("--disable-background-networking", "--disable-component-update", "--disable-sync"),
             "--hide-scrollbars",
             *("--enable-logging=stderr", "--v=0", f"--user-data-dir={profile}"),
-            *("--window-size=2000,1000", "--virtual-time-budget=4000", *does),
+            *("--window-size=2000,1000", "--virtual-time-budget=4000", *flags),
             page.as_uri(),
         ],
         capture_output=True,
@@ -61,23 +61,23 @@ def opened(page: Path, profile: Path, *does: str) -> tuple[str, str]:
         timeout=60,
         check=True,
     )
-    return done.stdout, done.stderr
+    return process.stdout, process.stderr
 
 
 @pytest.fixture(scope="module")
 def probed(page: Path, tmp_path_factory: pytest.TempPathFactory) -> dict[int, Any]:
-    """What is found in the page, by its width: a phone's, a notebook's and a large screen's."""
-    folder = tmp_path_factory.mktemp("frames")
+    """The probe's measurements at each width: a phone, a laptop and a large screen."""
+    directory = tmp_path_factory.mktemp("frames")
     inner = escape(page.read_text().replace("</body>", f"{PROBE}</body>"), quote=True)
     frame = '<iframe style="width:{}px;height:900px;border:0" srcdoc="{}"></iframe>'
     frames = "".join(frame.format(width, inner) for width in WIDTHS)
-    copy = folder / "copy.html"
+    copy = directory / "copy.html"
     copy.write_text(f"<!DOCTYPE html><html><body>{frames}</body></html>")
-    document, log = opened(copy, folder / "profile", "--dump-dom")
+    document, log = opened(copy, directory / "profile", "--dump-dom")
     assert not [line for line in log.splitlines() if "CONSOLE" in line]
-    found = re.findall(r'<pre id="probe">(.*?)</pre>', document, re.DOTALL)
-    assert len(found) == len(WIDTHS), "the script of the test did not run to its end"
-    return {one["frame"]: one for one in map(json.loads, map(unescape, found))}
+    results = re.findall(r'<pre id="probe">(.*?)</pre>', document, re.DOTALL)
+    assert len(results) == len(WIDTHS), "the script of the test did not run to its end"
+    return {result["frame"]: result for result in map(json.loads, map(unescape, results))}
 
 
 @pytest.mark.parametrize("width", WIDTHS)
@@ -85,14 +85,14 @@ def test_every_figure_is_drawn_without_a_complaint(
     page: Path, probed: dict[int, Any], width: int
 ) -> None:
     """A broken image would leave a hole, and a wide table would push the page off a phone."""
-    found = probed[width]
-    assert found["drawn"] == page.read_text().count("<img ")
-    assert found["small"] == 0, "text too small to read"
-    assert found["width"] == width, "the page scrolls sideways"
+    result = probed[width]
+    assert result["drawn"] == page.read_text().count("<img ")
+    assert result["small"] == 0, "text too small to read"
+    assert result["width"] == width, "the page scrolls sideways"
 
 
 def test_the_page_prints_on_two_sheets(page: Path, tmp_path: Path) -> None:
-    """The review of one design once took 15."""
+    """If this fails, the printed review is too long to be read in a meeting."""
     paper = tmp_path / "review.pdf"
     opened(page, tmp_path / "profile", "--no-pdf-header-footer", f"--print-to-pdf={paper}")
     assert len(re.findall(rb"/Type\s*/Page\b", paper.read_bytes())) <= 2

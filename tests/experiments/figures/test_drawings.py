@@ -34,26 +34,26 @@ def play(fault: str, design: DesignSpec = SHOP) -> list[Scene]:
     return record_scenes(TrialConfig(design, script, from_seconds(400)))[1]
 
 
-def overlap(one: Box, other: Box) -> bool:
+def overlap(first: Box, other: Box) -> bool:
     return (
-        one.x < other.x + other.width
-        and other.x < one.x + one.width
-        and one.y < other.y + other.height
-        and other.y < one.y + one.height
+        first.x < other.x + other.width
+        and other.x < first.x + first.width
+        and first.y < other.y + other.height
+        and other.y < first.y + first.height
     )
 
 
 @pytest.mark.parametrize("small", [False, True])
 @pytest.mark.parametrize("name", shipped("design"))
 def test_boxes_of_a_drawing_do_not_overlap(name: str, small: bool) -> None:
-    """A host over another, or outside its site, would be a drawing of another design."""
+    """If this fails, a host overlaps another or lies outside its site."""
     _, design = load_design(name, [])
     layout = draw(design, small=small).layout
     assert set(layout.hosts) == set(design.hosts)
-    for one, other in combinations(layout.hosts.values(), 2):
-        assert not overlap(one, other)
-    for one, other in combinations(layout.sites.values(), 2):
-        assert not overlap(one, other)
+    for first, other in combinations(layout.hosts.values(), 2):
+        assert not overlap(first, other)
+    for first, other in combinations(layout.sites.values(), 2):
+        assert not overlap(first, other)
     for host, box in layout.hosts.items():
         site = layout.sites[design.hosts[host].site]
         assert site.x <= box.x
@@ -72,7 +72,7 @@ def test_boxes_of_a_drawing_do_not_overlap(name: str, small: bool) -> None:
 
 
 def test_every_remote_monitor_is_drawn() -> None:
-    """Who decides on a failover is what a reviewer looks for in the drawing."""
+    """If this fails, the drawing does not show which hosts decide on a failover."""
     drawing = draw(load_design("deck-full-third-site", [])[1])
     titles = [arrow.title for arrow in drawn_arrows(drawing, scene_at_rest(drawing))]
     watched = {title.rpartition("@")[2] for title in titles if "@judge01 to" in title}
@@ -80,7 +80,7 @@ def test_every_remote_monitor_is_drawn() -> None:
 
 
 def test_a_split_brain_shows_two_masters_and_the_broken_link() -> None:
-    """The drawing showed the link whole and the new master as a replica."""
+    """If this fails, the link looks intact and the new master looks like a replica."""
     scenes = play("cut east-west")
     before, during, after = key_scenes(scenes, 390)
     assert before.at_s < 0 and before.replication == {("redis@a", "redis@b")}

@@ -1,4 +1,4 @@
-"""Many equal application servers: one row and one box, so that the databases stay visible."""
+"""Identical application servers share one row and one box, so that the databases stay visible."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ SHOP = parse_design(
 ).spec
 
 
-def test_instances_that_fare_alike_have_one_row() -> None:
+def test_instances_with_the_same_history_share_one_row() -> None:
     """Twenty rows of one application would leave no room for the database that failed."""
     script = parse_script(SHOP, ("down db1 at 60s", "kill shop7@app07 at 61s"))
     _, timeline = trial_timeline(TrialConfig(SHOP, script, from_seconds(180)))
@@ -30,13 +30,13 @@ def test_instances_that_fare_alike_have_one_row() -> None:
 
 def test_equal_hosts_are_one_box() -> None:
     """The drawing on the review page would be a wall of application servers."""
-    found = topology_of(SHOP)
-    assert found.sites == {"fra": ["app[01-10]", "db1"], "ber": ["app11", "app12", "db2", "db3"]}
-    assert [one.text for one in found.programs["app[01-10]"]] == ["shop (10 instances)"]
+    topology = topology_of(SHOP)
+    assert topology.sites == {"fra": ["app[01-10]", "db1"], "ber": ["app11", "app12", "db2", "db3"]}
+    assert [program.text for program in topology.programs["app[01-10]"]] == ["shop (10 instances)"]
 
 
-def test_names_in_short_are_the_same_names() -> None:
-    """A design that sengu writes would have other hosts than the one that it was made from."""
+def test_host_ranges_round_trip() -> None:
+    """If this fails, a design that sengu writes has different hosts than its source."""
     for names in (["a9", "a10", "a11"], ["a08", "a09", "a10", "b"], ["a98", "a99", "a100"], ["x"]):
         assert [name for short in compress_names(names) for name in expand_range(short)] == names
     assert compress_names(["a08", "a09", "a10"]) == ["a[08-10]"]

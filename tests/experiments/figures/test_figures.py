@@ -1,4 +1,4 @@
-"""What each figure draws of a small table: heights, places, words. Data and not pixels."""
+"""The data, positions and texts of each figure, drawn from small tables."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ NAN = float("nan")
 
 
 def metrics(*rows: tuple[str, str, float, float, float, int]) -> list[DesignSummary]:
-    """Summaries of (design, metric, estimate, low, high, events); no events: never seen."""
+    """Build summaries from (design, metric, estimate, low, high, events); 0 events is unseen."""
     numbers: dict[str, dict[str, Interval]] = {}
     for design, metric, estimate, low, high, events in rows:
         never, upper = None if events else 0.03, None if np.isnan(high) else high
@@ -58,7 +58,7 @@ def metrics(*rows: tuple[str, str, float, float, float, int]) -> list[DesignSumm
 
 
 def both_harms(design: str, downtime: float, split_brain: float) -> list[tuple]:  # type: ignore[type-arg]
-    """The two numbers of a trade, with intervals from half to double; 0 was never seen."""
+    """Return downtime and split brain with intervals from half to double; 0 is unseen."""
     return [
         (design, metric, value, value / 2, value * 2 or 9.0, 99 if value else 0)
         for metric, value in (
@@ -69,7 +69,7 @@ def both_harms(design: str, downtime: float, split_brain: float) -> list[tuple]:
 
 
 def all_numbers(design: str, downtime: float) -> list[tuple]:  # type: ignore[type-arg]
-    """The numbers of the nines table."""
+    """Return the metrics of the nines table."""
     return [
         (design, "uptime", 0.99975, 0.9996, 0.9998, 50),
         (design, "uptime_nines", 3.6, 3.4, 3.7, 50),
@@ -81,10 +81,7 @@ def all_numbers(design: str, downtime: float) -> list[tuple]:  # type: ignore[ty
 
 
 def stages(*, thin: bool = False) -> pd.DataFrame:
-    """Two designs of which one promotes and the other waits for repair.
-
-    ``thin``: seen in too few years for a mean.
-    """
+    """Return the stages of a design that promotes and one that waits; ``thin`` marks them rough."""
     rows = [
         ("auto", "cloud", "elect", 3.0),
         ("auto", "cloud", "detect", 6.0),
@@ -98,7 +95,7 @@ def stages(*, thin: bool = False) -> pd.DataFrame:
 def minutes_of(
     rows: list[tuple[str, str, str, float]], by: str, *, thin: bool = False
 ) -> pd.DataFrame:
-    """Parts of downtime, the greatest of which surely is the greatest."""
+    """Return a downtime breakdown whose largest part leads significantly."""
     table = pd.DataFrame(rows, columns=["design", "profile", by, "downtime_min_per_year"])
     minutes = table["downtime_min_per_year"]
     of_design = minutes.groupby(table["design"])
@@ -118,25 +115,25 @@ def dominated(*designs: str) -> frozenset[tuple[str, str]]:
 
 
 def difference(estimate: float, low: float, high: float, events: int = 40) -> Interval:
-    """The mean of what one design has more than another."""
+    """Return a mean difference between two designs."""
     return Interval(estimate, low, high, "m", events, events, thin=events < 30)
 
 
 def verdict(estimate: float, low: float, high: float, events: int = 40) -> Verdict:
-    """How a, which has less downtime on average, stands against b."""
+    """Return the verdict on design a, which has less downtime than b on average."""
     more = difference(estimate, low, high, events)
     return Verdict(DOWNTIME, "a", "b", more, YearsApart(2, 1, events))
 
 
 def runs_of(design: str, minutes: list[float], **columns: list[float]) -> pd.DataFrame:
-    """Finished years with the given minutes of downtime."""
+    """Return finished years with the given minutes of downtime."""
     table = pd.DataFrame({"unserved_s": [60.0 * m for m in minutes], **columns})
     table["replication"] = range(len(minutes))
     return table.assign(design=design, profile="cloud", status="ok", horizon_s=YEAR_S)
 
 
 def named() -> list[DesignSummary]:
-    """Two designs with names that were not right."""
+    """Return two designs whose DNS names were empty, wrong or double."""
     minutes = {"a": (2.0, 0.5, 0.0), "b": (0.1, 5.0, 0.1)}
     states = ("empty", "wrong", "double")
     return metrics(
@@ -150,7 +147,7 @@ def named() -> list[DesignSummary]:
 
 
 def loads() -> pd.DataFrame:
-    """Two runs of three backends, of which the first gets most."""
+    """Return two runs of three backends, of which the first gets most requests."""
     rows = [
         ("deck", "cloud", run, "app", f"web{n}@h{n}", requests, requests / 1000, 0.0)
         for run, split in enumerate([(900.0, 60.0, 40.0), (700.0, 160.0, 140.0)])
@@ -161,7 +158,7 @@ def loads() -> pd.DataFrame:
 
 
 def sensitivity() -> pd.DataFrame:
-    """Three values of a design, given out of order."""
+    """Return three parameters, not sorted by their effect."""
     rows = [
         ("crew", "1", "3", 11.0, 10.0, 10.0),
         ("down-after", "1s", "60s", 25.0, 6.0, 10.0),
@@ -172,7 +169,7 @@ def sensitivity() -> pd.DataFrame:
 
 
 def sweep() -> list[DesignSummary]:
-    """Four points over two values, one of them without any downtime."""
+    """Return a 2 x 2 sweep in which one point has no downtime."""
     values = {("1s", "1"): 40.0, ("1s", "2"): 20.0, ("30s", "1"): 10.0, ("30s", "2"): 0.0}
     rows = [
         (f"down-after={d}, quorum={q}", "unserved_minutes_per_year", value, value * 0.9,
@@ -183,7 +180,7 @@ def sweep() -> list[DesignSummary]:
 
 
 def steps() -> pd.DataFrame:
-    """Two designs whose means settle."""
+    """Return the running means of two designs."""
     rows = [
         (design, "cloud", n, value, value - width / n, value + width / n, False, "downtime", True)
         for design, value, width in (("a", 100.0, 200.0), ("b", 90.0, 100.0))
@@ -201,7 +198,7 @@ class Drawn:
     ax: Axes
 
     def widths(self) -> dict[str, float]:
-        """Width (of lying bars) by gid."""
+        """Return the width of each horizontal bar, by gid."""
         return {
             str(patch.get_gid()): patch.get_width()
             for patch in self.ax.patches
@@ -209,7 +206,7 @@ class Drawn:
         }
 
     def lines(self) -> dict[str, tuple[list[float], list[float]]]:
-        """Line data by gid."""
+        """Return the data of each line, by gid."""
         return {
             str(line.get_gid()): (list(line.get_xdata()), list(line.get_ydata()))  # type: ignore[arg-type]
             for line in self.ax.get_lines()
@@ -217,20 +214,20 @@ class Drawn:
         }
 
     def written(self) -> list[Text]:
-        """Every text that is drawn: title, labels, ticks within the axes, notes, legend."""
-        found = [*self.ax.texts, *self.ax.findobj(lambda one: one is self.ax._left_title)]  # type: ignore[attr-defined]
+        """Return every visible text: title, labels, ticks, notes and legend."""
+        texts = [*self.ax.texts, *self.ax.findobj(lambda artist: artist is self.ax._left_title)]  # type: ignore[attr-defined]
         legend = self.ax.get_legend()
-        found += legend.get_texts() if legend is not None else []
+        texts += legend.get_texts() if legend is not None else []
         if self.ax.axison:
-            found += [self.ax.xaxis.label, self.ax.yaxis.label]
+            texts += [self.ax.xaxis.label, self.ax.yaxis.label]
             for axis in (self.ax.xaxis, self.ax.yaxis):
-                least, most = sorted(axis.get_view_interval())
-                found += [t.label1 for t in axis.get_major_ticks() if least <= t.get_loc() <= most]
-        return [text for text in found if text.get_text().strip() and text.get_visible()]
+                low, high = sorted(axis.get_view_interval())
+                texts += [t.label1 for t in axis.get_major_ticks() if low <= t.get_loc() <= high]
+        return [text for text in texts if text.get_text().strip() and text.get_visible()]
 
     @property
     def words(self) -> list[str]:
-        """All that is written inside and around, but for the axes' own labels."""
+        """The annotations, without the title and axis labels."""
         return [text.get_text() for text in self.ax.texts]
 
     @property
@@ -240,7 +237,7 @@ class Drawn:
 
 
 def drawn(draw: Callable[[Axes], Axes], size: str = "slide") -> Drawn:
-    """The figure, checked to have come back on the same axes."""
+    """Draw a figure, and check that the function returns the same axes."""
     figure, ax = new_figure(size_of(size))
     assert draw(ax) is ax
     return Drawn(figure, ax)
@@ -269,7 +266,7 @@ FIGURES: dict[str, Callable[[Axes], Axes]] = {
         seed=7,
     ),
     "pareto of many": lambda ax: plot_pareto(
-        metrics(*(one for n in range(9) for one in both_harms(f"design-{n}", 10 + n / 9, 100))),
+        metrics(*(row for n in range(9) for row in both_harms(f"design-{n}", 10 + n / 9, 100))),
         {f"design-{n}": 3 for n in range(9)},
         ax,
         dominated("design-8"),
@@ -291,23 +288,23 @@ FIGURES: dict[str, Callable[[Axes], Axes]] = {
 
 
 def names(number: int) -> list[str]:
-    """Names as long as people give them."""
+    """Return design names of realistic length."""
     ends = ("quorum-of-one", "manual-failover", "three-sites", "patient", "as-it-is", "x", "y", "z")
     return [f"redis-in-two-datacentres-{end}" for end in ends[:number]]
 
 
 LARGE: dict[str, Callable[[Axes, int], Axes]] = {
     "nines": lambda ax, number: plot_nines(
-        metrics(*(one for name in names(number) for one in all_numbers(name, 60.0))),
+        metrics(*(row for name in names(number) for row in all_numbers(name, 60.0))),
         ax, seed=7, grow=True,
     ),
     "ccdf": lambda ax, number: plot_downtime_distribution(
-        pd.concat([runs_of(name, [float(m + 9 * at) for m in range(60)])
-                   for at, name in enumerate(names(number))]),
+        pd.concat([runs_of(name, [float(m + 9 * index) for m in range(60)])
+                   for index, name in enumerate(names(number))]),
         ax, seed=7, grow=True,
     ),
     "waterfall": lambda ax, number: plot_waterfall(
-        minutes_of([(name, "cloud", stage, 9.0 + at) for at, name in enumerate(names(number))
+        minutes_of([(name, "cloud", stage, 9.0 + index) for index, name in enumerate(names(number))
                     for stage in ("detect", "promote", "repair")], "stage"),
         ax, sample="seed 7", grow=True,
     ),
@@ -320,64 +317,64 @@ LARGE: dict[str, Callable[[Axes, int], Axes]] = {
         ax, seed=7, grow=True,
     ),
     "pareto": lambda ax, number: plot_pareto(
-        metrics(*(one for at, name in enumerate(names(number))
-                  for one in both_harms(name, 10.0 * 2**at, 100.0 / 2**at))),
+        metrics(*(row for index, name in enumerate(names(number))
+                  for row in both_harms(name, 10.0 * 2**index, 100.0 / 2**index))),
         dict.fromkeys(names(number), 3), ax, dominated(), seed=7,
     ),
 }  # fmt: skip
-"""Pictures of so many designs, on figures that may grow."""
+"""Figures with a given number of designs, which may grow."""
 
 
-def struck(host: str, down_s: float) -> FaultOutcome:
-    """What follows if a host fails."""
-    found = Consequences(down_s, 0.0, 12.0, "by itself", "by itself", "by itself")
-    return FaultOutcome(f"down {host}", (f"down {host} at 60s",), "5min", 0, (found,))
+def host_failure(host: str, down_s: float) -> FaultOutcome:
+    """Return the outcome of a host failure."""
+    consequences = Consequences(down_s, 0.0, 12.0, "by itself", "by itself", "by itself")
+    return FaultOutcome(f"down {host}", (f"down {host} at 60s",), "5min", 0, (consequences,))
 
 
-def require_readable(found: Drawn, least_points: float) -> None:
-    """No text lies on another one, reaches beyond the figure, or is too small."""
-    found.figure.draw_without_rendering()
-    texts = found.written()
+def require_readable(plot: Drawn, least_points: float) -> None:
+    """Assert that no text overlaps another, leaves the figure, or is too small."""
+    plot.figure.draw_without_rendering()
+    texts = plot.written()
     boxes = [(text.get_text(), text.get_window_extent()) for text in texts]
-    page = found.figure.bbox
+    page = plot.figure.bbox
     for text, box in boxes:
         inside = box.x0 >= page.x0 and box.x1 <= page.x1 and box.y0 >= page.y0 and box.y1 <= page.y1
         assert inside, f"beyond the edge: {text!r}"
-    for (one, its), (other, theirs) in combinations(boxes, 2):
+    for (first, first_box), (other, other_box) in combinations(boxes, 2):
         apart = (
-            min(its.x1, theirs.x1) <= max(its.x0, theirs.x0) + 1
-            or min(its.y1, theirs.y1) <= max(its.y0, theirs.y0) + 2
+            min(first_box.x1, other_box.x1) <= max(first_box.x0, other_box.x0) + 1
+            or min(first_box.y1, other_box.y1) <= max(first_box.y0, other_box.y0) + 2
         )
-        assert apart, f"{one!r} lies on {other!r}"
+        assert apart, f"{first!r} lies on {other!r}"
     assert min(text.get_fontsize() for text in texts) >= least_points
 
 
 SIZES = {"slide": 12.0, "document": 7.0}
-"""By the size of a picture, that of its smallest letters."""
+"""The minimum font size for each figure size."""
 
 
 @pytest.mark.parametrize("size", slow_unless("slide".__eq__, SIZES))
 @pytest.mark.parametrize("name", FIGURES)
-def test_a_figure_explains_itself_and_nothing_overlaps(name: str, size: str) -> None:
-    """A slide would have words on words, text beyond its edge, or numbers from who knows where."""
-    found = drawn(FIGURES[name], size)
-    assert found.title
-    assert any("seed 7" in text for text in found.words)
+def test_figure_is_labelled_and_nothing_overlaps(name: str, size: str) -> None:
+    """If this fails, a slide has overlapping or clipped text, or does not name its sample."""
+    plot = drawn(FIGURES[name], size)
+    assert plot.title
+    assert any("seed 7" in text for text in plot.words)
     if name != "nines":
-        assert found.ax.get_xlabel()
-    require_readable(found, SIZES[size])
-    assert size != "slide" or not any(patch.get_hatch() for patch in found.ax.patches)
+        assert plot.ax.get_xlabel()
+    require_readable(plot, SIZES[size])
+    assert size != "slide" or not any(patch.get_hatch() for patch in plot.ax.patches)
 
 
 @pytest.mark.parametrize("size", SIZES)
 def test_faults_of_hosts_with_long_names_fit(size: str) -> None:
-    """Clouds give hosts names of 40 letters, and the finding above would be cut off."""
+    """If this fails, cloud host names of 40 characters push the title off the figure."""
     hosts = [f"ip-10-0-{n}-7.eu-central-1.compute.internal" for n in range(12)]
-    worst_first = [struck(host, 300.0 - n) for n, host in enumerate(hosts)]
+    worst_first = [host_failure(host, 300.0 - n) for n, host in enumerate(hosts)]
     design = "postgresql-behind-haproxy-in-three-zones"
-    found = drawn(lambda ax: plot_faults(worst_first, ax, design=design, grow=True), size)
-    assert design in found.title and not found.title.endswith("…")
-    require_readable(found, SIZES[size])
+    plot = drawn(lambda ax: plot_faults(worst_first, ax, design=design, grow=True), size)
+    assert design in plot.title and not plot.title.endswith("…")
+    require_readable(plot, SIZES[size])
 
 
 @pytest.mark.slow
@@ -385,71 +382,71 @@ def test_faults_of_hosts_with_long_names_fit(size: str) -> None:
 @pytest.mark.parametrize("size", SIZES)
 @pytest.mark.parametrize("name", LARGE)
 def test_one_or_eight_designs_with_long_names_fit(name: str, size: str, number: int) -> None:
-    """Real names have 30 letters, and a review more than two designs."""
-    found = drawn(lambda ax: LARGE[name](ax, number), size)
-    require_readable(found, SIZES[size])
-    width, height = found.figure.get_size_inches()
+    """If this fails, long names or many designs make a figure unreadable."""
+    plot = drawn(lambda ax: LARGE[name](ax, number), size)
+    require_readable(plot, SIZES[size])
+    width, height = plot.figure.get_size_inches()
     assert size != "slide" or width / height == pytest.approx(16 / 9)
 
 
-def test_the_stages_of_a_bar_add_up_and_stand_in_their_order() -> None:
-    """The minutes of a stage would be drawn under the name of another."""
-    found = drawn(lambda ax: plot_waterfall(stages(), ax))
-    bars = {p.get_gid(): (p.get_x(), p.get_width()) for p in found.ax.patches}  # type: ignore[attr-defined]
-    parts = [text.get_text() for text in found.ax.get_legend().get_texts()]  # type: ignore[union-attr]
+def test_stages_are_stacked_in_order() -> None:
+    """If this fails, a stage's minutes are drawn under the name of another."""
+    plot = drawn(lambda ax: plot_waterfall(stages(), ax))
+    bars = {p.get_gid(): (p.get_x(), p.get_width()) for p in plot.ax.patches}  # type: ignore[attr-defined]
+    parts = [text.get_text() for text in plot.ax.get_legend().get_texts()]  # type: ignore[union-attr]
     assert [bars[f"{part}/auto"] for part in parts] == [(0.0, 6.0), (6.0, 3.0), (9.0, 1.0)]
     assert bars["waiting for repair/hand"] == (2.0, 38.0)
-    assert {"10 min\n(95 % CI 1 to 99 min)", "38 min"} <= set(found.words)
-    assert found.title == (
+    assert {"10 min\n(95 % CI 1 to 99 min)", "38 min"} <= set(plot.words)
+    assert plot.title == (
         "Largest part of the downtime: detecting the failure (60 % with auto); waiting for repair "
         "(95 % with hand)"
     )
 
 
 def test_a_part_seen_in_few_years_is_marked_rough() -> None:
-    """One outage of a day in three years would be quoted as eight hours a year."""
-    found = drawn(lambda ax: plot_waterfall(stages(thin=True).query("design == 'hand'"), ax))
-    assert "19 to 76 min" in found.words
-    assert found.title.startswith("Largest part of the downtime in this sample:")
+    """If this fails, one day-long outage in three years is quoted as eight hours a year."""
+    plot = drawn(lambda ax: plot_waterfall(stages(thin=True).query("design == 'hand'"), ax))
+    assert "19 to 76 min" in plot.words
+    assert plot.title.startswith("Largest part of the downtime in this sample:")
 
 
-def test_too_many_causes_become_one_and_the_sum_stays() -> None:
-    """Twenty rows that nobody can read, or minutes that vanish."""
+def test_small_causes_are_merged_and_the_total_is_preserved() -> None:
+    """If this fails, the figure has twenty unreadable rows, or loses minutes."""
     rows = [("deck", "cloud", f"cause-{n:02}", float(20 - n)) for n in range(20)]
     widths = drawn(lambda ax: plot_waterfall(minutes_of(rows, "cause"), ax, by="cause")).widths()
     assert widths["14 other causes/0"] == sum(range(1, 15))
     assert widths["total/0"] == sum(range(1, 21))
 
 
-def test_bars_of_the_tornado_lead_from_the_base_and_the_widest_is_on_top() -> None:
-    """The value that decides would stand at the bottom, or on the wrong side."""
-    found = drawn(FIGURES["tornado"])
-    assert [label.get_text() for label in found.ax.get_yticklabels()] == [
+def test_tornado_bars_start_at_the_baseline_with_the_widest_on_top() -> None:
+    """If this fails, the most important parameter is at the bottom, or on the wrong side."""
+    plot = drawn(FIGURES["tornado"])
+    assert [label.get_text() for label in plot.ax.get_yticklabels()] == [
         "down-after", "flaps", "crew",
     ]  # fmt: skip
-    widths = found.widths()
+    widths = plot.widths()
     assert (widths["down-after/low"], widths["down-after/high"]) == (15.0, -4.0)
     assert (widths["flaps/low"], widths["flaps/high"]) == (-6.0, 7.0)
-    assert found.title == "Downtime a year, with each parameter low and high"
+    assert plot.title == "Downtime a year, with each parameter low and high"
     with pytest.raises(NotDrawable, match="at_low"):
         drawn(lambda ax: plot_tornado(sensitivity().drop(columns="at_low"), ax))
 
 
-def test_the_map_has_a_field_a_point_and_never_seen_is_not_zero() -> None:
-    """A field would be drawn at another point's place, or a lucky sample as a safe design."""
-    found = drawn(FIGURES["heat"])
-    image = found.ax.images[0].get_array()
+def test_heat_map_has_one_cell_for_each_point_and_unseen_is_not_zero() -> None:
+    """If this fails, a cell is misplaced, or a lucky sample looks like a safe design."""
+    plot = drawn(FIGURES["heat"])
+    image = plot.ax.images[0].get_array()
     assert np.ma.filled(image, -1.0).tolist() == [[40.0, 10.0], [20.0, -1.0]]
-    assert [t.get_text() for t in found.ax.get_xticklabels()] == ["1s", "30s"]
-    assert [t.get_text() for t in found.ax.get_yticklabels()] == ["1", "2"]
-    assert (found.ax.get_xlabel(), found.ax.get_ylabel()) == ("down-after", "quorum")
-    assert "none seen" in found.words and "at most 3.3 min" in found.words
+    assert [t.get_text() for t in plot.ax.get_xticklabels()] == ["1s", "30s"]
+    assert [t.get_text() for t in plot.ax.get_yticklabels()] == ["1", "2"]
+    assert (plot.ax.get_xlabel(), plot.ax.get_ylabel()) == ("down-after", "quorum")
+    assert "none seen" in plot.words and "at most 3.3 min" in plot.words
     with pytest.raises(NotDrawable, match="two values"):
         drawn(lambda ax: plot_heat(metrics(*both_harms("deck", 1.0, 1.0)), ax, title=""))
 
 
-def test_what_was_varied_is_read_from_the_name_of_a_point() -> None:
-    """Values with commas of their own would be torn apart."""
+def test_parameters_are_parsed_from_a_point_name() -> None:
+    """If this fails, values that contain commas are split."""
     assert swept_values("down-after=5s, quorum=2") == {"down-after": "5s", "quorum": "2"}
     assert swept_values("hosts=[a, b], x.y=1") == {"hosts": "[a, b]", "x.y": "1"}
     assert swept_values("deck-redis") == {}
@@ -465,17 +462,17 @@ def test_what_was_varied_is_read_from_the_name_of_a_point() -> None:
         ((1.0, 9.0), "down-after matters: downtime a year goes from 6 min at 60s to 25 min at 1s"),
     ],
 )
-def test_a_value_matters_most_if_that_is_more_than_chance(
+def test_a_parameter_matters_most_only_if_that_is_significant(
     others: tuple[float, float], title: str
 ) -> None:
-    """The luck of a few years would decide what a team works on."""
+    """If this fails, sampling noise decides what a team works on."""
     table = sensitivity().assign(high_less_base_low=float("nan"), high_less_base_high=float("nan"))
     low, high = others
-    known = table.assign(low_less_base=1.0, low_less_base_low=[low, 5.0, low],
+    significant = table.assign(low_less_base=1.0, low_less_base_low=[low, 5.0, low],
                          low_less_base_high=[high, 20.0, high])  # fmt: skip
-    assert drawn(lambda ax: plot_tornado(known, ax)).title == title
-    chance = known.assign(low_less_base_low=-1.0)
-    assert "matters" not in drawn(lambda ax: plot_tornado(chance, ax)).title
+    assert drawn(lambda ax: plot_tornado(significant, ax)).title == title
+    noisy = significant.assign(low_less_base_low=-1.0)
+    assert "matters" not in drawn(lambda ax: plot_tornado(noisy, ax)).title
 
 
 def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
@@ -499,7 +496,7 @@ def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
 
 
 def test_differences_are_of_the_same_year() -> None:
-    """Years would be paired with others, and the common luck would not cancel."""
+    """If this fails, years are paired wrongly, and shared faults do not cancel."""
     first = runs_of("a", [3.0, 0.5, 10.0, 0.0])
     other = runs_of("b", [4.0, 70.0, 0.5, 1.0]).iloc[::-1].assign(replication=[0, 1, 2, 3])
     unfinished = other.assign(status=["ok", "ok", "ok", "failed"])
@@ -527,7 +524,7 @@ def test_each_year_is_a_point_on_the_side_of_the_worse_design() -> None:
 
 
 def test_convergence_ends_at_the_estimate_of_all_years() -> None:
-    """The curve would settle at another number than the one in the table."""
+    """If this fails, the curve converges to a different number than the table shows."""
     rows = [
         {"design": "deck", "profile": "cloud", "replication": n, "status": "ok"}
         | {
@@ -556,50 +553,50 @@ def test_convergence_ends_at_the_estimate_of_all_years() -> None:
 
 
 def test_convergence_marks_the_stop() -> None:
-    """Nobody would see whether the study stopped or was stopped."""
-    found = drawn(FIGURES["convergence"])
-    lines = found.lines()
+    """If this fails, the figure does not show whether a stopping rule ended the study."""
+    plot = drawn(FIGURES["convergence"])
+    lines = plot.lines()
     assert lines["a"] == ([2.0, 10.0, 100.0], [100.0] * 3)
     assert lines["stop"][0] == [100, 100]
-    assert "stopped at 100 years\nwithin 5 %" in found.words
-    assert found.title == "After 100 years, the true mean downtime of a may be up to 2 % higher"
-    told = drawn(lambda ax: plot_convergence(steps(), ax))
-    assert any("number of years was fixed" in text for text in told.words)
+    assert "stopped at 100 years\nwithin 5 %" in plot.words
+    assert plot.title == "After 100 years, the true mean downtime of a may be up to 2 % higher"
+    fixed = drawn(lambda ax: plot_convergence(steps(), ax))
+    assert any("number of years was fixed" in text for text in fixed.words)
 
 
-def test_names_have_their_minutes_a_year() -> None:
-    """A wrong name would look like an empty one, or a year like a run."""
-    found = drawn(FIGURES["names"])
-    assert found.widths()["a wrong master/1"] == 5.0
-    assert {"30 s (95 % CI 15 to 60 s)", "none seen (at most 6 s)"} <= set(found.words)
-    assert found.title == "DNS has a wrong master for 5 min a year with b and 30 s a year with a"
+def test_name_states_are_shown_in_minutes_a_year() -> None:
+    """If this fails, a wrong name is confused with an empty one, or a year with a run."""
+    plot = drawn(FIGURES["names"])
+    assert plot.widths()["a wrong master/1"] == 5.0
+    assert {"30 s (95 % CI 15 to 60 s)", "none seen (at most 6 s)"} <= set(plot.words)
+    assert plot.title == "DNS has a wrong master for 5 min a year with b and 30 s a year with a"
     silent = metrics(*(("a", name, 0.0, 0.0, 6.0, 0) for name in named()[0].numbers))
     with pytest.raises(NotDrawable, match="no name"):
         drawn(lambda ax: plot_name_states(silent, ax))
 
 
-def test_shares_of_the_load_are_of_all_requests() -> None:
-    """A quiet run would count as much as a busy one, or the spread would be hidden."""
-    found = drawn(FIGURES["load"])
-    widths = found.widths()
+def test_load_shares_are_weighted_by_requests() -> None:
+    """If this fails, a quiet run counts as much as a busy one, or the spread is hidden."""
+    plot = drawn(FIGURES["load"])
+    widths = plot.widths()
     assert widths == pytest.approx({"web1@h1": 80.0, "web2@h2": 11.0, "web3@h3": 9.0})
-    assert found.lines()["web1@h1/runs"][0] == pytest.approx([70.0, 90.0])
-    assert found.lines()["fair"][0] == pytest.approx([100 / 3, 100 / 3])
-    assert found.title == (
+    assert plot.lines()["web1@h1/runs"][0] == pytest.approx([70.0, 90.0])
+    assert plot.lines()["fair"][0] == pytest.approx([100 / 3, 100 / 3])
+    assert plot.title == (
         "web1@h1 gets 80 % of the requests to app with deck; an even share would be 33 %"
     )
 
 
-def test_the_table_of_nines_says_what_it_knows() -> None:
-    """A zero, or a mean of a dozen events, would be quoted as if it were certain."""
-    found = drawn(FIGURES["nines"])
+def test_nines_table_shows_its_uncertainty() -> None:
+    """If this fails, a zero or a mean of a dozen events is presented as certain."""
+    plot = drawn(FIGURES["nines"])
     for cell in ("none seen", "at most 12 s", "50", "rough, 0 to 7.7 million", "99.96 to 99.98 %"):
-        assert found.words.count(cell) == 2, cell
-    assert found.title.startswith("The designs are down 1 h to 1 h 30 min a year")
+        assert plot.words.count(cell) == 2, cell
+    assert plot.title.startswith("The designs are down 1 h to 1 h 30 min a year")
 
 
-def test_the_table_of_numbers_keeps_bounds_and_their_absence() -> None:
-    """What has no bound would get one on the way to the figure."""
+def test_metrics_table_preserves_missing_bounds() -> None:
+    """If this fails, an estimate without a bound acquires one in the data frame."""
     numbers = {
         "nines": Interval(3.5, 3.1, float("inf"), "m", 10, 40),
         "unserved_minutes_per_year": Interval(0.0, 0.0, None, "m", 10, 0, True, 0.26),
@@ -613,7 +610,7 @@ def test_the_table_of_numbers_keeps_bounds_and_their_absence() -> None:
 
 
 def test_a_long_title_has_lines_of_about_equal_length() -> None:
-    """A title would leave the slide, or leave one word alone in a line."""
+    """If this fails, a title leaves the slide, or has an orphaned last word."""
     lines = wrap_title("word " * 24, 84).splitlines()
     assert [len(line) for line in lines] == [64, 54] or max(map(len, lines)) <= 84
     assert min(map(len, lines)) > 40
@@ -622,7 +619,7 @@ def test_a_long_title_has_lines_of_about_equal_length() -> None:
 
 
 def test_the_curve_is_the_share_of_years_with_more_downtime() -> None:
-    """The figure would promise fewer bad years than were simulated."""
+    """If this fails, the figure shows fewer bad years than were simulated."""
     _, ax = new_figure()
     minutes = [0.0] * 60 + [float(m) for m in range(1, 41)]
     assert plot_downtime_distribution(runs_of("deck", minutes), ax) is ax
@@ -635,23 +632,23 @@ def test_the_curve_is_the_share_of_years_with_more_downtime() -> None:
 
 
 def test_percentiles_are_marked_where_the_sample_reaches_them() -> None:
-    """A p99 would be drawn for ten years, or a median of zero on a logarithmic axis."""
+    """If this fails, a p99 is drawn from ten years, or a zero median on a log axis."""
     _, ax = new_figure()
     plot_downtime_distribution(runs_of("deck", [0.0] * 600 + [5.0] * 400), ax)
-    found = {
+    markers = {
         line.get_marker(): line.get_xydata()[0]
         for line in ax.get_lines()
         if line.get_marker() in "os^"
     }
-    assert set(found) == {"s", "^"}
-    assert found["s"] == pytest.approx((5.0, 0.05))
+    assert set(markers) == {"s", "^"}
+    assert markers["s"] == pytest.approx((5.0, 0.05))
     _, few = new_figure()
     plot_downtime_distribution(runs_of("deck", [1.0] * 10), few)
     assert [line.get_marker() for line in few.get_lines() if line.get_marker() in "os^"] == ["o"]
 
 
-def test_years_without_downtime_and_the_finding_are_in_words() -> None:
-    """The years that a logarithmic axis cannot show would be forgotten."""
+def test_years_without_downtime_are_stated_in_the_legend() -> None:
+    """If this fails, the years that a log axis cannot show are silently dropped."""
     _, ax = new_figure()
     runs = pd.concat(
         [runs_of("weak", [float(m) for m in range(100)]), runs_of("calm", [0.0] * 100)]

@@ -1,4 +1,4 @@
-"""Colours, letters and files of all pictures."""
+"""Colours, fonts, sizes and files of all figures."""
 
 from __future__ import annotations
 
@@ -24,35 +24,35 @@ YEAR_S = 365.25 * 86_400
 
 
 def runs_of(design: str, minutes: list[float]) -> pd.DataFrame:
-    """Finished years with the given minutes of downtime."""
+    """Return finished years with the given minutes of downtime."""
     rows = {"design": design, "profile": "cloud", "status": "ok", "horizon_s": YEAR_S}
     return pd.DataFrame({"unserved_s": [60.0 * m for m in minutes]}).assign(**rows)
 
 
-def test_dollar_signs_in_a_name_are_no_formula(tmp_path: Path) -> None:
-    """`$_$` in the name of a file would end in a traceback, or in an empty label."""
+def test_dollar_signs_in_a_name_are_not_parsed_as_tex(tmp_path: Path) -> None:
+    """If this fails, `$_$` in a design's name causes a traceback or an empty label."""
     name = "price $_$ of $x^2$"
     figure, ax = new_figure()
     plot_downtime_distribution(runs_of(name, [float(m) for m in range(100)]), ax)
     assert name in save(figure, tmp_path / "picture.svg").read_text()
 
 
-def test_letters_that_no_font_has_are_told_once(tmp_path: Path) -> None:
-    """A Japanese name would bring a warning for each letter of each label at each drawing."""
+def test_missing_glyphs_cause_one_warning(tmp_path: Path) -> None:
+    """If this fails, a Japanese name causes a warning for each character on each draw."""
     figure, ax = new_figure()
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         # A letter of a private area: no font has it, whatever is installed.
         plot_downtime_distribution(runs_of("a\U000f1234b", [1.0, 2.0]), ax)
-    with pytest.warns(UserWarning, match="no installed font has") as told:
+    with pytest.warns(UserWarning, match="no installed font has") as caught:
         save(figure, tmp_path / "picture.png")
-    assert len(told) == 1
+    assert len(caught) == 1
 
 
-def test_letters_that_the_house_font_lacks_come_from_another(
+def test_missing_glyphs_use_a_fallback_font(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Who has a Japanese font would see boxes all the same."""
+    """If this fails, users see boxes although they have a Japanese font."""
     figure, ax = new_figure()
     ax.set_title("設計", loc="left")
     monkeypatch.setattr(fonts, "_fonts_with", lambda letters: (["Some Gothic"], set()))
@@ -62,14 +62,14 @@ def test_letters_that_the_house_font_lacks_come_from_another(
 
 
 def test_no_two_states_of_a_lane_look_the_same_in_grey() -> None:
-    """On a copy, or to a colour-blind reader, down would look like frozen."""
+    """If this fails, down looks like frozen in greyscale or to a colour-blind reader."""
     for kind, looks in LOOKS.items():
         # Two words for the same thing may share a look.
         states = {(look.face, look.hatch): (state, look) for state, look in looks.items()}
         for state, look in states.values():
-            for other, theirs in states.values():
-                if state < other and look.hatch == theirs.hatch:
-                    gap = abs(lightness(look.face) - lightness(theirs.face))
+            for other, other_look in states.values():
+                if state < other and look.hatch == other_look.hatch:
+                    gap = abs(lightness(look.face) - lightness(other_look.face))
                     assert gap > 0.1, f"{kind}: {state} and {other}"
     classes = [lightness(look.face) for look in LOOKS["class"].values()]
     assert classes == sorted(classes, reverse=True)
@@ -95,7 +95,7 @@ def test_a_colour_has_one_meaning() -> None:
 def test_a_font_installed_after_matplotlib_cached_its_list_is_found(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Whoever follows the advice to install a font would still see boxes."""
+    """If this fails, users still see boxes after installing the suggested font."""
     from matplotlib import font_manager
 
     # matplotlib ships STIX, which has this letter; DejaVu Sans does not.
@@ -107,8 +107,8 @@ def test_a_font_installed_after_matplotlib_cached_its_list_is_found(
     assert fonts._fonts_with(frozenset(letter)) == (["STIXGeneral"], set())
 
 
-def test_other_endings_are_refused_and_the_style_does_not_leak(tmp_path: Path) -> None:
-    """A typing error would end in a format nobody asked for, or restyle the caller's figures."""
+def test_other_suffixes_are_refused_and_the_style_does_not_leak(tmp_path: Path) -> None:
+    """If this fails, a typo selects an unwanted format, or the caller's figures are restyled."""
     import matplotlib
 
     with pytest.raises(ValueError, match=r"\.png, \.svg or \.pdf"):
@@ -120,37 +120,37 @@ def test_other_endings_are_refused_and_the_style_does_not_leak(tmp_path: Path) -
 
 
 @pytest.mark.parametrize(
-    ("given", "width_mm", "height_mm"),
+    ("size_text", "width_mm", "height_mm"),
     [("document", 160, 105), ("slide", 338.7, 190.5), ("120x80mm", 120, 80), ((4, 3), 101.6, 76.2)],
 )
 def test_a_size_is_a_name_or_two_lengths(
-    given: str | tuple[float, float], width_mm: float, height_mm: float
+    size_text: str | tuple[float, float], width_mm: float, height_mm: float
 ) -> None:
-    """A picture for a column of text would come out as a slide."""
-    size = [25.4 * side for side in size_of(given)]
+    """If this fails, a figure for a text column comes out as a slide."""
+    size = [25.4 * side for side in size_of(size_text)]
     assert size == pytest.approx([width_mm, height_mm], abs=0.05)
 
 
-@pytest.mark.parametrize("given", ["wide", "120x80", (4,), None, "1x1mm", (400, 300), (4, "x")])
-def test_what_is_no_size_is_refused(given: object) -> None:
-    """Matplotlib would say it in ten lines, or fill the memory."""
+@pytest.mark.parametrize("size_text", ["wide", "120x80", (4,), None, "1x1mm", (400, 300), (4, "x")])
+def test_an_invalid_size_is_refused(size_text: object) -> None:
+    """If this fails, matplotlib raises an obscure error, or exhausts the memory."""
     with pytest.raises(ValueError, match=r"expected slide, document|a picture is 60 to 2000 mm"):
-        size_of(given)  # type: ignore[arg-type]
+        size_of(size_text)  # type: ignore[arg-type]
 
 
-@pytest.mark.parametrize("ending", one_in(3, ["svg", "png", "pdf"]))
-def test_equal_pictures_are_equal_files(tmp_path: Path, ending: str) -> None:
-    """Each rebuild of a document would be a change."""
+@pytest.mark.parametrize("suffix", one_in(3, ["svg", "png", "pdf"]))
+def test_equal_figures_produce_identical_files(tmp_path: Path, suffix: str) -> None:
+    """If this fails, every rebuild of a document changes its images."""
     written = []
     for name in "ab":
         figure, ax = new_figure(DOCUMENT)
         plot_downtime_distribution(runs_of("deck", [1.0, 2.0]), ax)
-        written.append(save(figure, tmp_path / f"{name}.{ending}").read_bytes())
+        written.append(save(figure, tmp_path / f"{name}.{suffix}").read_bytes())
     assert written[0] == written[1]
 
 
-def test_a_picture_stands_among_those_of_the_caller() -> None:
-    """Its title would run into the neighbour, and what was there before would shine through."""
+def test_a_figure_fits_into_the_callers_subplots() -> None:
+    """If this fails, the title runs into the next subplot, or old content remains."""
     import matplotlib.pyplot as plt
 
     figure, (left, right) = plt.subplots(1, 2, figsize=(12, 4))
@@ -172,5 +172,5 @@ def test_a_picture_stands_among_those_of_the_caller() -> None:
 
 
 def lightness(colour: str) -> float:
-    """Grey value from 0 to 1, as a copier sees it."""
+    """Return the greyscale value of a colour, from 0 to 1."""
     return float(np.dot(to_rgb(colour), (0.299, 0.587, 0.114)))

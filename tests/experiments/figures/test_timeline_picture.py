@@ -1,4 +1,4 @@
-"""The picture of an incident: lanes, bars, the labels of marks. Data and not pixels."""
+"""The timeline figure: its lanes, bars and mark labels."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ FAILOVER = (
 
 
 def incident() -> pd.DataFrame:
-    """A crash seen by a class lane (given first), a host, a Sentinel."""
+    """Return a crash as seen by the users, a host and a Sentinel."""
     rows = [
         ("class", "class", "good", 1000.0, 1020.0),
         ("class", "class", "down", 1020.0, 1062.0),
@@ -46,23 +46,25 @@ def incident() -> pd.DataFrame:
 
 
 def marks(*lanes: str) -> pd.DataFrame:
-    """The log of a failover, on each of the lanes."""
+    """Return the log of a failover on each of the lanes."""
     rows = [(lane, 1000.0 + time, label) for lane in lanes for time, label in FAILOVER]
     return pd.DataFrame(rows, columns=["lane", "time_s", "label"])
 
 
 def bars(ax: Axes) -> dict[str, list[tuple[float, float, float]]]:
-    """The bars by "lane/state": (start, end, lower edge)."""
-    found: dict[str, list[tuple[float, float, float]]] = {}
+    """Return the bars by "lane/state", as (start, end, lower edge)."""
+    by_gid: dict[str, list[tuple[float, float, float]]] = {}
     for patch in ax.patches:
         if isinstance(patch, Rectangle) and patch.get_gid():
             start, width = patch.get_x(), patch.get_width()
-            found.setdefault(str(patch.get_gid()), []).append((start, start + width, patch.get_y()))
-    return found
+            by_gid.setdefault(str(patch.get_gid()), []).append(
+                (start, start + width, patch.get_y())
+            )
+    return by_gid
 
 
-def test_lanes_stand_in_order_with_the_users_on_top() -> None:
-    """The reader would look for the verdict among the hosts."""
+def test_lanes_are_in_order_with_the_users_on_top() -> None:
+    """If this fails, the effect on users is hidden among the hosts."""
     _, ax = new_figure()
     assert plot_timeline(incident(), NO_MARKS, ax) is ax
     names = [label.get_text() for label in ax.get_yticklabels()]
@@ -94,7 +96,7 @@ def test_a_legend_that_is_too_wide_has_fewer_columns() -> None:
 
 
 def test_every_look_that_is_drawn_is_in_the_legend() -> None:
-    """A second of `sdown`, or a bar too narrow for its name, would be a colour without meaning."""
+    """If this fails, a bar that is too narrow for its name has an unexplained colour."""
     _, ax = new_figure()
     split = incident().iloc[[2]].assign(lane="split brain", kind="split-brain", state="split-brain")
     plot_timeline(pd.concat([incident(), split]), NO_MARKS, ax)
@@ -114,7 +116,7 @@ def test_every_look_that_is_drawn_is_in_the_legend() -> None:
 
 
 def labels_apart(figure: Figure, ax: Axes) -> int:
-    """How many marks have a label, none of which lies on another or leaves the picture."""
+    """Assert that no mark labels overlap or leave the figure, and return their number."""
     figure.draw_without_rendering()
     labels = (text for text in ax.texts if isinstance(text, Annotation) and not text.get_gid())
     boxes = [label.get_window_extent() for label in labels]
@@ -137,8 +139,8 @@ def test_labels_of_marks_do_not_collide(lanes: tuple[str, ...]) -> None:
 
 
 @pytest.mark.slow
-def test_labels_of_a_crowd_do_not_collide() -> None:
-    """An hour of a lossy link: a leader lost every few seconds, up to the last second."""
+def test_many_labels_do_not_collide() -> None:
+    """If this fails, an hour of leader changes on a lossy link is unreadable."""
     times = np.sort(np.random.default_rng(0).uniform(1000, 1180, 150))
     lanes = ["sentinel s1", "host a01", "class"]
     rows = [(lanes[n % 3], time, f"lost-{n}") for n, time in enumerate([*times, 1179.9])]
@@ -159,7 +161,7 @@ def test_eight_rows_unless_more_are_asked_for(options: dict[str, Any], rows: int
     assert figure.bbox.width / figure.bbox.height == pytest.approx(16 / 9)
 
 
-def test_of_a_burst_of_marks_the_last_are_labelled() -> None:
+def test_the_last_marks_of_a_burst_are_labelled() -> None:
     """A failover would show its first suspicion, and not its outcome."""
     _, ax = new_figure()
     ax.set_xlim(0, 180)
@@ -196,7 +198,7 @@ def test_a_failover_stays_visible_beside_a_long_repair() -> None:
 
 
 def test_text_is_legible_on_a_slide() -> None:
-    """The back row would see grey fur."""
+    """If this fails, the text is too small for the back row."""
     figure, ax = new_figure()
     plot_timeline(incident(), marks("sentinel s1"), ax)
     assert figure.get_size_inches()[0] / figure.get_size_inches()[1] == pytest.approx(16 / 9, 1e-3)
@@ -204,12 +206,12 @@ def test_text_is_legible_on_a_slide() -> None:
     assert min(sizes) >= 12
 
 
-def test_what_comes_again_and_again_is_told_once() -> None:
-    """A hundred calls to the person on duty would hide what users got."""
+def test_a_repeated_mark_is_drawn_once() -> None:
+    """If this fails, a hundred pages to the operator hide the effect on users."""
     calls = [("class", 1000.0 + 10 * n, "page stuck") for n in range(12)]
     often = pd.DataFrame([*calls, ("class", 1005.0, "fixed")], columns=["lane", "time_s", "label"])
     _, ax = new_figure()
     plot_timeline(incident(), often, ax)
-    said = [text.get_text() for text in ax.texts]
-    assert [one for one in said if "page" in one] == ["page stuck, 12 times"]
-    assert "fixed" in said
+    texts = [text.get_text() for text in ax.texts]
+    assert [text for text in texts if "page" in text] == ["page stuck, 12 times"]
+    assert "fixed" in texts

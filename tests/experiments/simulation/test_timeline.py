@@ -1,4 +1,4 @@
-"""Swim lanes: the states of a trial or of a window of a year, and what is marked on them."""
+"""Timeline lanes and marks, of a trial or of a window of a year."""
 
 from __future__ import annotations
 
@@ -55,13 +55,13 @@ def cut() -> Timeline:
     return picture("deck-redis", "cut east-west at 60s for 45s")
 
 
-def test_an_event_is_marked_in_one_way_whoever_logs_it() -> None:
-    """If this fails, the timeline of a design shows the marks of another system, or ends."""
+def test_an_event_has_the_same_label_in_every_system() -> None:
+    """If this fails, a timeline shows another system's label for an event, or raises."""
     labels: dict[str, set[object]] = {}
     for system in SYSTEMS:
         for event, label in system.marks.items():
             labels.setdefault(event, set()).add(label)
-    assert [event for event, found in labels.items() if len(found) > 1] == []
+    assert [event for event, variants in labels.items() if len(variants) > 1] == []
     marks = picture("innodb-cluster", "down a at 60s for 1min").marks
     assert {"expels a", "elects b", "leads to b"} <= set(marks["label"])
 
@@ -78,7 +78,7 @@ def test_lanes_have_neither_gaps_nor_overlaps(cut: Timeline) -> None:
 
 
 def test_a_split_brain_reads_from_top_to_bottom(cut: Timeline) -> None:
-    """If this fails, the picture does not show the cut, two masters, and what users got."""
+    """If this fails, the timeline misses the partition, the two masters or the downtime."""
     assert states(cut, "host a01") == ["up", "cut", "up"]
     assert states(cut, "redis@a01") == ["master", "slave"]
     assert states(cut, "redis@a02") == ["slave", "master"]
@@ -90,17 +90,17 @@ def test_a_split_brain_reads_from_top_to_bottom(cut: Timeline) -> None:
     assert lanes[-1] == "class of second"
 
 
-def test_marks_stand_on_the_lanes_of_those_who_logged_them(cut: Timeline) -> None:
+def test_marks_are_on_the_lane_of_the_entity_that_logged_them(cut: Timeline) -> None:
     """If this fails, a failover is marked on the wrong Sentinel, or a fault nowhere."""
-    found = set(zip(cut.marks["lane"], cut.marks["label"], strict=True))
-    assert {("host a01", "cut east-west begins"), ("host a01", "cut east-west ends")} <= found
-    assert ("s1@a01", "+switch-master") in found
-    assert ("s1@a01", "+promoted-slave") not in found
+    marks = set(zip(cut.marks["lane"], cut.marks["label"], strict=True))
+    assert {("host a01", "cut east-west begins"), ("host a01", "cut east-west ends")} <= marks
+    assert ("s1@a01", "+switch-master") in marks
+    assert ("s1@a01", "+promoted-slave") not in marks
     assert set(cut.marks["lane"]) <= set(cut.intervals["lane"])
 
 
-def test_what_people_did_is_marked() -> None:
-    """An outage would end by itself where somebody was paged and reconnected the clients."""
+def test_operator_actions_are_marked() -> None:
+    """If this fails, an outage seems to end by itself although an operator was paged."""
     (_, design), (_, profile) = load_design("deck-redis"), load_profile("cloud-2015")
     places = Places.in_world(build_world(design, profile, Kernel(), traced=False))
     records = [
@@ -115,8 +115,8 @@ def test_what_people_did_is_marked() -> None:
     ]
 
 
-def test_idle_lanes_give_way_where_there_are_many() -> None:
-    """If this fails, hosts to which nothing happens squeeze the lanes that matter."""
+def test_idle_lanes_are_dropped_if_there_are_many() -> None:
+    """If this fails, uneventful hosts crowd out the lanes that matter."""
     shown = picture("deck-redis", "down a01 at 60s for 2min")
     lanes = set(shown.intervals["lane"])
     assert "host a01" in lanes
@@ -126,7 +126,7 @@ def test_idle_lanes_give_way_where_there_are_many() -> None:
     assert "host c" in set(few.intervals["lane"])
 
 
-def test_a_hang_is_a_frozen_process_and_no_host() -> None:
+def test_a_hang_freezes_the_process_but_not_its_host() -> None:
     """If this fails, a stopped process looks like a dead one."""
     shown = picture("sentinel-3-hosts", "hang redis@a at 60s for 6s", until_s=100)
     assert states(shown, "redis@a") == ["master", "frozen", "master", "slave"]
@@ -142,8 +142,8 @@ def timeline_of(order: RunOrder, start_s: float, end_s: float) -> Timeline:
     return tables_of(collector, start_ns, end_ns, start_ns)
 
 
-def test_a_window_of_a_year_is_cut_to_its_edges() -> None:
-    """If this fails, the picture of an incident begins or ends somewhere else than asked."""
+def test_a_window_of_a_year_is_clipped_to_its_bounds() -> None:
+    """If this fails, an incident's timeline starts or ends at the wrong time."""
     design, profile = load_design("deck-redis"), load_profile("cloud-2015")
     run = RunOrder(*design, *profile, horizon_ns=int(9 * DAY_S) * NS_PER_S)
     shown = timeline_of(run, 8 * DAY_S, 8.5 * DAY_S)
@@ -173,10 +173,10 @@ def database() -> Timeline:
     return picture("deck-full", "down mysql@db01 at 60s", until_s=150)
 
 
-def test_a_database_failover_is_told_by_server_monitor_name_and_hosts_file(
+def test_a_database_failover_shows_server_monitor_name_and_hosts_file(
     database: Timeline,
 ) -> None:
-    """If this fails, the picture does not show who replaced the master and how clients learnt."""
+    """If this fails, the timeline omits what replaced the master, or how clients found it."""
     assert states(database, "mysql@db01") == ["master", "down"]
     assert states(database, "mysql@db02") == ["slave", "master"]
     assert states(database, "monitor@admin01") == ["calm", "suspects", "failing-over", "calm"]
@@ -205,7 +205,7 @@ def test_a_name_is_wrong_and_writes_are_stale_after_a_false_failover() -> None:
 
 
 def test_the_load_moves_from_backend_to_backend() -> None:
-    """If this fails, one does not see who carries the load, nor which check judged him."""
+    """If this fails, the timeline does not show which backend has the load, or its health check."""
     shown = picture("deck-names", "down foo1@foo-app01 at 60s", until_s=120)
     assert states(shown, "load on foo1@foo-app01")[:2] == ["all", "none"]
     assert states(shown, "load on foo2@foo-app02")[-1] == "all"
@@ -222,15 +222,15 @@ def test_consul_without_a_leader_and_without_members_are_two_states() -> None:
     assert states(picture("deck-redis", *servers, until_s=90), "consul")[-1] == "no leader"
 
 
-def test_hosts_that_fare_alike_share_a_lane_where_there_are_many() -> None:
-    """If this fails, a cut between two sites is nine lanes of the same bars."""
+def test_hosts_with_the_same_history_share_a_lane_if_there_are_many() -> None:
+    """If this fails, a partition between two sites is drawn as nine identical lanes."""
     shown = picture("deck-full", "cut east-west at 60s for 45s")
     hosts = [lane for lane in shown.intervals["lane"].unique() if lane.startswith("host ")]
     assert hosts == ["host a01"]
 
 
-def test_what_people_do_is_marked_on_the_server_concerned() -> None:
-    """If this fails, a planned swap looks like a failover that nobody asked for."""
+def test_a_planned_switchover_is_marked_on_its_server() -> None:
+    """If this fails, a planned switchover looks like an unintended failover."""
     _, spec = load_design("deck-redis")
     _, profile = load_profile("cloud-2015")
     sets = ("operator.swaps={every: 1h, stores: [foo], takes: 5s, p-goes-wrong: 0}",)
@@ -254,10 +254,10 @@ ENDS: list[tuple[str, str, str, str, str]] = [
 
 
 @pytest.mark.parametrize(("design", "fault", "second", "instance", "reason"), ENDS)
-def test_a_picture_that_ends_too_early_says_for_how_long_and_why(
+def test_a_truncated_timeline_states_the_remaining_time_and_reason(
     design: str, fault: str, second: str, instance: str, reason: str
 ) -> None:
-    """If this fails, a reader takes the last event for the end of the trouble."""
+    """If this fails, a reader mistakes the last event for the end of the outage."""
     trial, timeline = trial_timeline(order(design, fault))
     ends_s = timeline.intervals["end_s"].max()
     more_s = int(trial.end_ns / NS_PER_S - ends_s)
@@ -266,8 +266,8 @@ def test_a_picture_that_ends_too_early_says_for_how_long_and_why(
     assert (instance, reason) in marks
 
 
-def test_a_picture_that_ends_well_says_no_more() -> None:
-    """If this fails, a dead standby is told as an outage."""
+def test_a_recovered_timeline_has_no_closing_note() -> None:
+    """If this fails, a dead replica is reported as an outage."""
     timeline = picture("deck-redis", "down a02 at 60s")
     assert states(timeline, CLASS_LANE)[-1] == "unprotected"
     assert not states(timeline, SPLIT_BRAIN_LANE)

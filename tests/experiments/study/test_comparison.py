@@ -1,4 +1,4 @@
-"""Paired rankings: the years are paired, the best is found, and a flip is told."""
+"""Paired rankings: pairing of years, the best design, and rankings that change with the profile."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ COMMON_S = (600.0, 60.0, 6_000.0, 0.0, 1_200.0, 300.0, 900.0, 30.0, 2_400.0, 120
 
 
 def two_designs(profile: str, better: str, worse: str, times: int = 1) -> list[dict[str, object]]:
-    """Ten bad years that both share; the worse design is down for a minute more in each."""
+    """Return ten shared bad years, in each of which the worse design is down a minute longer."""
     return [
         run_row(design, profile, year, down_s + (60.0 + year) * (design == worse))
         for year, down_s in enumerate(COMMON_S * times)
@@ -26,12 +26,12 @@ def two_designs(profile: str, better: str, worse: str, times: int = 1) -> list[d
     ]
 
 
-def downtime(found: list[Ranking], profile: str) -> Ranking:
-    return next(r for r in found if r.profile == profile and r.metric.column == "downtime_s")
+def downtime(results: list[Ranking], profile: str) -> Ranking:
+    return next(r for r in results if r.profile == profile and r.metric.column == "downtime_s")
 
 
-def test_what_the_years_have_in_common_cancels() -> None:
-    """If this fails, luck that both designs share widens the interval of their difference."""
+def test_shared_variation_cancels() -> None:
+    """If this fails, variation that both designs share widens the interval of their difference."""
     ranking = downtime(rankings(tables(*two_designs("cloud", "a", "b"))), "cloud")
     best, other = ranking.standings
     assert (best.design, best.rank, other.design, other.rank) == ("a", 1, "b", 2)
@@ -43,13 +43,13 @@ def test_what_the_years_have_in_common_cancels() -> None:
     assert best.value.high is not None and best.value.high > other.value.estimate
 
 
-def test_a_difference_that_varies_has_an_interval_and_may_be_sure() -> None:
-    """If this fails, a ranking is called sure when it is not, or the other way round."""
+def test_significance_follows_the_interval_of_the_difference() -> None:
+    """If this fails, a difference is wrongly called significant, or wrongly not."""
     rows = [run_row("a", "p", year, 600.0) for year in range(50)]
-    sure = [run_row("b", "p", year, 700.0 + 2 * year) for year in range(50)]
-    unsure = [run_row("c", "p", year, 601.0 + 500 * (-1) ** year) for year in range(50)]
+    worse = [run_row("b", "p", year, 700.0 + 2 * year) for year in range(50)]
+    noisy = [run_row("c", "p", year, 601.0 + 500 * (-1) ** year) for year in range(50)]
     by_name = {
-        s.design: s for s in downtime(rankings(tables(*rows, *sure, *unsure)), "p").standings
+        s.design: s for s in downtime(rankings(tables(*rows, *worse, *noisy)), "p").standings
     }
     assert by_name["b"].sure
     assert not by_name["c"].sure
@@ -70,31 +70,31 @@ def test_a_replication_that_one_design_did_not_finish_is_left_out() -> None:
         rankings(tables(*[row for row in rows if row["replication"] == 1]))
 
 
-def test_a_ranking_that_turns_over_is_told() -> None:
-    """If this fails, the headline of a review (clean against real network) is missed."""
+def test_a_ranking_that_changes_with_the_profile_is_reported() -> None:
+    """If this fails, a review misses that the best design depends on the network."""
     rows = two_designs("lab", "a", "b", 5) + two_designs("cloud", "b", "a", 5)
     (sentence,) = flips(rankings(tables(*rows)))
     assert sentence == "downtime, min/year: a under lab, b under cloud"
     assert flips(rankings(tables(*two_designs("lab", "a", "b")))) == []
 
 
-def test_pairing_saves_what_the_years_have_in_common() -> None:
-    """If this fails, nobody sees what it brings that designs meet the same faults."""
+def test_pairing_reduces_the_variance() -> None:
+    """If this fails, the benefit of common random numbers is not reported."""
     best, other = downtime(rankings(tables(*two_designs("cloud", "a", "b"))), "cloud").standings
     assert best.pairing_factor is None
     assert other.pairing_factor is not None and other.pairing_factor > 1000
 
 
-def test_a_design_that_another_beats_in_everything_is_not_among_the_best() -> None:
+def test_a_dominated_design_is_not_on_the_pareto_front() -> None:
     """If this fails, a reviewer is shown a trade-off where there is none."""
-    found = rankings(tables(*two_designs("cloud", "a", "b")))
-    assert pareto_front(found, "cloud", {"a": 5, "b": 5}) == ["a"]
-    assert pareto_front(found, "cloud", {"a": 5, "b": 4}) == ["a", "b"]
+    results = rankings(tables(*two_designs("cloud", "a", "b")))
+    assert pareto_front(results, "cloud", {"a": 5, "b": 5}) == ["a"]
+    assert pareto_front(results, "cloud", {"a": 5, "b": 4}) == ["a", "b"]
 
 
 @pytest.mark.slow
-def test_two_designs_of_one_timer_share_most_of_their_luck() -> None:
-    """If this fails, comparing what differs little takes as many years as what differs much."""
+def test_similar_designs_share_most_of_their_variance() -> None:
+    """If this fails, comparing similar designs takes as many years as comparing different ones."""
     designs = [sengu.design("deck-redis-never-moved")]
     designs += [designs[0].set("sentinel.foo.down-after-milliseconds", "6s", name="6 s")]
     months = sengu.run(designs, "cloud-2015", years=25, horizon="60d", workers=1)
@@ -124,13 +124,13 @@ def test_compare_prints_tables_and_json(
     assert "more than the best" in details and "P(split brain > 60 s in a run)" in details
     assert main([*words, "--json"]) == 0
     document = json.loads(capsys.readouterr().out)
-    found = document["rankings"]
+    results = document["rankings"]
     assert " ".join(document["faults"]) in " ".join(shown.split())
     assert set(document["beaten_by_none"]["cloud-2015"]) <= {words[1], words[2]}
     assert document["recommendations"]["cloud-2015"]["design"] is None
     assert document["hosts"][words[1]] == 5
-    assert [one["metric"] for one in found][:2] == ["downtime_s", "split_brain_s"]
-    assert {place["design"] for place in found[0]["standings"]} == {words[1], words[2]}
+    assert [ranking["metric"] for ranking in results][:2] == ["downtime_s", "split_brain_s"]
+    assert {standing["design"] for standing in results[0]["standings"]} == {words[1], words[2]}
 
 
 @pytest.mark.parametrize(

@@ -24,15 +24,15 @@ MARGIN = 5.0
 def judged(
     means: Mapping[str, tuple[float, ...]], decided: Metric | None = None, needed: int | None = None
 ) -> Recommendation:
-    """The rule's answer for designs with these means of `METRICS`."""
+    """Apply the rule to designs with these means of `METRICS`."""
 
     def excess(metric: Metric, design: str, other: str) -> Interval | None:
         if metric not in METRICS:
             return None
         more = means[design][METRICS.index(metric)] - means[other][METRICS.index(metric)]
         short = needed if metric == DOWNTIME else None
-        found = Interval(more, more - MARGIN, more + MARGIN, "", 40, 40, needed=short)
-        return found if more else None
+        interval = Interval(more, more - MARGIN, more + MARGIN, "", 40, 40, needed=short)
+        return interval if more else None
 
     return recommend(
         [*means], excess, decided, lambda metric, design: means[design][METRICS.index(metric)]
@@ -62,7 +62,7 @@ def judged(
 def test_the_text_says_no_more_than_is_significant(
     means: Mapping[str, tuple[float, ...]], text: str
 ) -> None:
-    """Most readers read no further; if this fails, they take a design by chance."""
+    """If this fails, readers choose a design because of noise."""
     assert judged(means).text == text
 
 
@@ -76,7 +76,10 @@ def test_a_recommended_design_is_never_significantly_worse() -> None:
         if best:
             taken += 1
             for other in {*designs} - {best}:
-                gaps = [mine - its for mine, its in zip(designs[best], designs[other], strict=True)]
+                gaps = [
+                    mine - theirs
+                    for mine, theirs in zip(designs[best], designs[other], strict=True)
+                ]
                 assert max(gaps) <= MARGIN < -min(gaps), designs
     assert taken
 
@@ -125,14 +128,14 @@ def test_decide_follows_its_metric_and_names_the_cost() -> None:
     """With --decide split-brain the page would recommend the design with less downtime."""
     means = {"a": (10, 90, 0), "b": (50, 9, 0)}
     assert judged(means, DOWNTIME).design == "a"
-    found = judged(means, SPLIT_BRAIN)
-    assert found.design == "b"
-    assert found.text.endswith("But a has significantly less downtime than b.")
+    advice = judged(means, SPLIT_BRAIN)
+    assert advice.design == "b"
+    assert advice.text.endswith("But a has significantly less downtime than b.")
     assert not judged(means, WRITES_LOST).design
 
 
 def test_too_few_years_recommend_nothing() -> None:
-    """A design would be taken for its split brain while nobody knows its downtime."""
-    found = judged({"a": (10, 90, 0), "b": (11, 9, 0)}, needed=80)
-    assert (found.design, found.outcome) == ("", "too few years")
-    assert "about 80 needed" in found.text
+    """If this fails, a design is recommended although its downtime is unknown."""
+    advice = judged({"a": (10, 90, 0), "b": (11, 9, 0)}, needed=80)
+    assert (advice.design, advice.outcome) == ("", "too few years")
+    assert "about 80 needed" in advice.text

@@ -1,4 +1,4 @@
-"""Sweeps: what is read, which points there are, and that they differ in nothing but what varies."""
+"""Sweeps: parsing, the set of points, and that points differ only in their parameters."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ def test_values_are_split_at_commas_outside_brackets() -> None:
 
 
 @pytest.mark.parametrize("text", ["x.y", "=1,2", "x.y=1", "x.y=1,", "x.y="])
-def test_a_slip_in_a_variation_is_told(text: str) -> None:
-    """If this fails, a slip of the keyboard runs another sweep than was meant."""
+def test_an_invalid_variation_is_refused(text: str) -> None:
+    """If this fails, a typo runs a different sweep than intended."""
     with pytest.raises(ValueError, match=r"expected path=value|at least two"):
         read_variation(text)
 
 
 def test_every_combination_is_a_point_and_has_its_own_name() -> None:
-    """If this fails, points of a sweep are left out or cannot be told apart in the tables."""
+    """If this fails, points are missing or have the same name."""
     points = combinations([Variation("a.foo.x", ("1", "2")), Variation("a.bar.x", ("3", "4"))])
     assert points[1] == ("a.foo.x=1", "a.bar.x=4")
     assert [label(point) for point in points][:2] == ["foo.x=1, bar.x=3", "foo.x=1, bar.x=4"]
@@ -49,14 +49,14 @@ def test_a_point_is_the_run_of_its_own_settings(capsys: pytest.CaptureFixture[st
 
 
 def test_a_value_of_the_profile_can_be_varied(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, the sensitivity to the assumptions cannot be asked for."""
+    """If this fails, failure rates cannot be swept."""
     vary = "profile.faults.vpn-flap.every.mean=5d,50d"
     assert main(["sweep", "deck-redis", "--vary", vary, "--profile", "cloud-2015", *SHORT]) == 0
     assert re.search(r"vpn-flap\.every\.mean .* 50d ", capsys.readouterr().out, re.DOTALL)
 
 
 def test_a_wrong_variation_is_one_line(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, the writer of a wrong sweep sees a traceback."""
+    """If this fails, an invalid sweep ends in a traceback."""
     words = ["sweep", "deck-redis", "--profile", "cloud-2015", *SHORT, "--vary"]
     assert main([*words, "sentinel.foo.quorom=1,2"]) == 2
     assert "did you mean 'quorum'?" in capsys.readouterr().err

@@ -1,4 +1,4 @@
-"""A sweep concludes what its runs show, gives reasons for no effect, and draws its curve."""
+"""The conclusion of a sweep, its explanation of parameters without effect, and its curve."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def words(answer: object) -> str:
 def conclusion(
     downtimes: Sequence[float], split_brains: Sequence[float], needed: int | None = None
 ) -> str:
-    """The conclusion of points x=1, 2, ... whose 40 years scatter around these means."""
+    """Return the conclusion for points x=1, 2, ... whose 40 years scatter around these means."""
     rows, summaries = [], []
     for x, (minutes, seconds) in enumerate(zip(downtimes, split_brains, strict=True), 1):
         scatter = [1 + ((year + x) % 5 - 2) / 10 for year in range(40)]
@@ -52,7 +52,7 @@ def conclusion(
 
 
 def test_a_trade_off_names_both_sides() -> None:
-    """A reader would take the value that lowers one harm, and not hear of the other."""
+    """If this fails, a reader picks the value that lowers one harm and never sees the other."""
     assert conclusion([10, 20, 30], [900, 500, 100]) == (
         "From x=1 to 3, split brain falls from 15 min to 1.7 min a year, but downtime rises from "
         "10 min to 30 min a year."
@@ -116,7 +116,7 @@ def pings() -> sengu.Results:
 
 
 def test_detection_time_follows_the_retries(pings: sengu.Results) -> None:
-    """The detection time of a sweep would not be that of the tool's loop."""
+    """If this fails, the detection time does not follow mysqlfailover's retry loop."""
     frame = pings.overview().frame
     times = frame[frame["metric"] == "detection_time_s"]
     assert len(times) == 6
@@ -164,7 +164,7 @@ def test_title_and_axis_labels_can_be_replaced(pings: sengu.Results) -> None:
 def test_a_curve_that_cannot_be_drawn_says_why(
     pings: sengu.Results, choice: dict[str, Any], message: str
 ) -> None:
-    """A slip would end in a traceback or an empty picture."""
+    """If this fails, a typo ends in a traceback or an empty figure."""
     with pytest.raises(ValueError, match=message):
         pings.figure("curve", **choice)
 
@@ -203,7 +203,7 @@ def test_run_and_sweep_report_the_load() -> None:
 
 @pytest.mark.parametrize("leaves", ["no", "yes"])
 def test_stuck_clients_are_named_with_their_assumption(leaves: str) -> None:
-    """An assumed client would decide the result without a word, or be blamed in vain."""
+    """If this fails, an assumed client silently decides the result, or is wrongly blamed."""
     key = "applications.app.stores.foo.leaves-on-read-only"
     flaps = ["profile.faults.vpn-flap.mtbf=2d", f"{key}={leaves}"]
     printed = words(sengu.run("deck-redis", "cloud-2015", years=1, settings=flaps, **SHORT))

@@ -8,7 +8,7 @@ import { edit, view } from "./session.js";
 const THRESHOLD_PX = 6;
 let drag = null;
 
-/** The part under the pointer that accepts the dragged thing; "+ site" is a nameless site. */
+/** The part under the pointer that accepts the dragged item; "+ site" is a nameless site. */
 function dropTarget(event) {
   const node = document.elementFromPoint(event.clientX, event.clientY), part = partAt(node);
   if (node === $("add-site")) return { kind: "site", name: "" };

@@ -27,9 +27,9 @@ export function selectFinding(finding) {
 
 async function findRemedy(finding) {
   const store = remedies, { fault, harm } = finding;
-  let found = null;
-  if (await request("remedy", { text: active().text, fault, harm }, (remedy) => found = remedy)) {
-    store.set(keyOf(finding), found);
+  let result = null;
+  if (await request("remedy", { text: active().text, fault, harm }, (remedy) => result = remedy)) {
+    store.set(keyOf(finding), result);
     drawCard();
   }
 }

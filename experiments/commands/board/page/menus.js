@@ -92,10 +92,10 @@ function hostRows(part) {
   if (hosts.length > 1) {
     const counts = hosts.map((_, index) => String(index + 1));
     const keep = (count) => edit({ keep: Number(count), of: name });
-    const one = faultButton(FAULTS.host[0], hosts.slice(0, 1), "Power off one");
+    const powerOff = faultButton(FAULTS.host[0], hosts.slice(0, 1), "Power off one");
     return [
       moveRow(part, name, site),
-      row(one, select("Keep", counts, counts.at(-1), keep), remove),
+      row(powerOff, select("Keep", counts, counts.at(-1), keep), remove),
     ];
   }
   return [

@@ -116,7 +116,7 @@ function drawTimeline() {
   };
   fill($("users"), ...barsOf(users));
   fill($("lanes"), ...lanes.flatMap(laneOf));
-  // Half a word says nothing; the tooltip has it all.
+  // Omit a label that does not fit; the tooltip still has it.
   $("users").querySelectorAll("span").forEach((text) =>
     text.hidden = text.scrollWidth > text.clientWidth
   );
@@ -178,7 +178,7 @@ export function stop() {
   fill($("notes"), ...legend.map((entry) => make("span", {}, entry)));
 }
 
-/** Show the design anew. The same faults are played in it, unless their target is gone. */
+/** Redraw the design. The same faults are played in it, unless their target is gone. */
 function restart() {
   const previous = script;
   stop();

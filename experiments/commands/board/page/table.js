@@ -9,8 +9,8 @@ const [head, body] = $("faults").querySelectorAll("thead, tbody");
 /** The rows on the page by the name of their fault. */
 const nodes = new Map();
 
-/** The hosts, sites and links in the drawing that a fault strikes. */
-function struckParts({ target }) {
+/** The hosts, sites and links in the drawing that a fault affects. */
+function affectedParts({ target }) {
   const box = Object.keys(view.boxes).find((name) => view.boxes[name].hosts.includes(target));
   if (box) return [{ kind: "host", name: box }];
   const reversed = view.sites.flatMap((a) => view.sites.map((b) => [`${a}-${b}`, `${b}-${a}`]))
@@ -56,7 +56,7 @@ function drawRow(data, complete) {
     signature,
     onclick: () => playRow(data, data.cells[0] ? 0 : 1),
     onkeydown: (event) => event.key === "Enter" && node.click(),
-    onpointerenter: () => mark("struck", struckParts(data)),
+    onpointerenter: () => mark("struck", affectedParts(data)),
     onpointerleave: () => mark("struck", []),
   });
   Object.assign(node.dataset, { fault: data.fault, verdict: data.verdict });

@@ -52,7 +52,7 @@ applications: {web: {instances: [a, b], stores: [shop]}}
 
 
 def in_process() -> Simulator:
-    """One trial a fault, in this process: workers would take a second to start."""
+    """Return a simulator that runs one trial of each fault in this process, to start quickly."""
     return Simulator(1, lambda *count, **options: InThisProcess())
 
 
@@ -61,7 +61,7 @@ def board_of(text: str, file: Path = Path("unused.yaml"), **options: Any) -> Boa
 
 
 def ask(board: BoardState, route: str, **body: object) -> Any:
-    """The last message that a route sends, as the page receives it."""
+    """Return the last message that a route sends, as the page receives it."""
     messages: list[Any] = []
     defaults = {"text": board.original, "before": "", "rates": {}, "prices": ["", ""], "sent": 0}
     with PROCESS_LOCK:
@@ -114,7 +114,7 @@ def test_only_the_files_of_the_page_are_served(server: Server) -> None:
 
 
 @pytest.mark.parametrize("body", ["not JSON", "[]", "\xff"])
-def test_a_body_that_is_no_json_object_is_a_bad_request(server: Server, body: str) -> None:
+def test_a_body_that_is_not_a_json_object_is_a_bad_request(server: Server, body: str) -> None:
     """It would get no response, and print a traceback."""
     assert send(server, "/save", body, {"X-Key": server.token}).status == 400
 
@@ -146,18 +146,18 @@ def test_every_unsaved_variant_is_written_on_exit(tmp_path: Path) -> None:
     assert file.read_text() == DESIGN
 
 
-@pytest.mark.parametrize("given", [[], ["new.yaml"], ["empty.yaml"]], ids=str)
+@pytest.mark.parametrize("files", [[], ["new.yaml"], ["empty.yaml"]], ids=str)
 def test_the_board_opens_without_a_design(
-    given: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    files: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A new user would have to write YAML before seeing anything."""
     monkeypatch.chdir(tmp_path)
     Path("empty.yaml").write_text("\n")
-    board = open_board(given, None, (), NO_PRICES)
+    board = open_board(files, None, (), NO_PRICES)
     name, *_ = ask(board, "/open")["starters"][0]
     text = ask(board, "/start", name=name)["text"]
     board.simulator.close()
-    assert board.save(text) == {"saved": [*given, "my-design.yaml"][0]}
+    assert board.save(text) == {"saved": [*files, "my-design.yaml"][0]}
     assert sengu.design(board.file).spec == sengu.design(name).spec
 
 
@@ -192,21 +192,21 @@ def test_work_that_fails_because_it_was_stopped_is_no_error() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("end", [signal.SIGINT, signal.SIGHUP], ids=["Ctrl-C", "terminal closed"])
 def test_the_command_ends_while_a_year_is_simulated(tmp_path: Path, end: signal.Signals) -> None:
-    """It would wait for its workers for ever, or end without what nobody has saved."""
+    """If this fails, the command waits for its workers forever, or loses unsaved changes."""
     (tmp_path / "shop.yaml").write_text(DESIGN)
     words = [sys.executable, "-m", "sengu", "board", "shop.yaml", "--no-browser"]
     with Popen(words, cwd=tmp_path, stdout=PIPE, stderr=STDOUT, text=True) as board:
         assert board.stdout is not None
         address = next(
-            one for line in board.stdout if (one := re.search(r":(\d+)/.key=(.*)", line))
+            match for line in board.stdout if (match := re.search(r":(\d+)/.key=(.*)", line))
         )
         text = f"{DESIGN}# typed\n"
-        for path, asked in (
+        for path, fields in (
             ("/view", {"before": DESIGN}),
             ("/year", {"rates": {}, "prices": [0, 0]}),
         ):
             connection = HTTPConnection(LOOPBACK, int(address[1]), timeout=30)
-            body = json.dumps({"text": text, **asked})
+            body = json.dumps({"text": text, **fields})
             connection.request("POST", path, body, {"X-Key": address[2]})
             assert connection.getresponse().readline()
         board.send_signal(end)
@@ -217,7 +217,7 @@ def test_the_command_ends_while_a_year_is_simulated(tmp_path: Path, end: signal.
     assert (tmp_path / "shop-unsaved.yaml").read_text() == text
 
 
-def test_a_saved_file_stays_what_it_was(tmp_path: Path) -> None:
+def test_saving_preserves_line_endings_links_and_permissions(tmp_path: Path) -> None:
     """Every line of a file from Windows would differ, and a link would become a copy."""
     file, link = tmp_path / "shop.yaml", tmp_path / "link.yaml"
     file.write_text(DESIGN, newline="\r\n")
@@ -291,13 +291,17 @@ def test_an_error_of_check_is_shown_at_its_field() -> None:
     text = sengu.design("patroni-2-sites").text
     view = ask(board_of(text), "/view", before=text, edit={"settings": ["patroni.pg.ttl=20s"]})
     ttl = [setting["name"] for setting in view["settings"]].index("patroni ttl")
-    shown = {one["level"]: one["detail"] for one in view["problems"] if one["setting"] == ttl}
+    shown = {
+        problem["level"]: problem["detail"]
+        for problem in view["problems"]
+        if problem["setting"] == ttl
+    }
     assert "ttl 20 s < loop_wait 10 s" in shown["error"]
     assert "it uses loop-wait 1s" in shown["warning"]
 
 
 def test_the_downtime_of_assumed_hosts_is_set_apart(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The crashes of an application that sengu made up would count against the database."""
+    """If this fails, crashes of an assumed application count against the database."""
     monkeypatch.setattr(simulator, "REPLICATIONS", 1)
     board = board_of(f"{DESIGN}provenance: {{assumed-hosts: [app1]}}\n", profile=PROFILE)
     (rows,) = ask(board, "/year")["columns"]

@@ -1,4 +1,4 @@
-"""What somebody does on the board is written into the design's own text."""
+"""Edits on the board are written back into the design's own text."""
 
 import pytest
 
@@ -32,7 +32,7 @@ def moved(*place: str | int, on: str, to: str) -> dict[str, object]:
 
 
 @pytest.mark.parametrize(
-    ("wish", "old", "new"),
+    ("edit", "old", "new"),
     [
         ({"host": "w", "site": "fra"}, "w: office", "w: fra"),
         ({"host": "db2", "site": "fra"}, "{site: ber, boot", "{site: fra, boot"),
@@ -45,19 +45,19 @@ def moved(*place: str | int, on: str, to: str) -> dict[str, object]:
     ],
     ids=str,
 )
-def test_a_step_changes_one_place(wish: dict[str, object], old: str, new: str) -> None:
-    """A step on the board would cost people their comments, or the form in which they think."""
-    found = apply_edit(TEXT, wish)
-    wanted = TEXT.replace(old, new, 1)
-    if wish == {"remove": "w"}:
-        wanted = wanted.replace("  w: office\n", "")
-    assert found == wanted
+def test_an_edit_changes_one_place(edit: dict[str, object], old: str, new: str) -> None:
+    """If this fails, an edit destroys the user's comments or formatting."""
+    result = apply_edit(TEXT, edit)
+    expected = TEXT.replace(old, new, 1)
+    if edit == {"remove": "w"}:
+        expected = expected.replace("  w: office\n", "")
+    assert result == expected
 
 
 def test_one_host_of_a_range_moves_alone() -> None:
-    """Who drags one of twenty application servers would move all of them, or lose the range."""
-    found = with_settings(TEXT, ["hosts.app03.site=ber"])
-    assert {name: host.site for name, host in parse_design(found).spec.hosts.items()} == {
+    """If this fails, dragging one of twenty servers moves all of them, or loses the range."""
+    result = with_settings(TEXT, ["hosts.app03.site=ber"])
+    assert {name: host.site for name, host in parse_design(result).spec.hosts.items()} == {
         **dict.fromkeys(("app01", "app02", "app04", "db1"), "fra"),
         **dict.fromkeys(("app03", "db2"), "ber"),
         "w": "office",
@@ -90,7 +90,7 @@ applications:
 
 
 @pytest.mark.parametrize(
-    ("wish", "changes"),
+    ("edit", "changes"),
     [
         (moved("sentinel", "cart", "processes", "s2", on="mon", to="web1"), {"- mon ": "- web1"}),
         ({"keep": 4, "of": "web[1-6]"}, {"[1-6]": "[1-4]"}),
@@ -98,12 +98,12 @@ applications:
     ],
     ids=str,
 )
-def test_other_lines_stay_as_they_are(wish: dict[str, object], changes: dict[str, str]) -> None:
-    """The whole file would be indented anew, or a block become one line without its comments."""
-    wanted = BLOCKS
+def test_other_lines_stay_as_they_are(edit: dict[str, object], changes: dict[str, str]) -> None:
+    """If this fails, the whole file is re-indented, or a block loses its comments."""
+    expected = BLOCKS
     for old, new in changes.items():
-        wanted = wanted.replace(old, new)
-    assert apply_edit(BLOCKS, wish) == wanted
+        expected = expected.replace(old, new)
+    assert apply_edit(BLOCKS, edit) == expected
 
 
 @pytest.mark.parametrize(
@@ -115,63 +115,65 @@ def test_other_lines_stay_as_they_are(wish: dict[str, object], changes: dict[str
     ],
 )
 def test_a_program_gets_a_host_of_its_own(name: str, place: tuple[str, ...], host: str) -> None:
-    """An instance that is called like its host would be renamed; a Consul server would stay."""
-    wish = {"program": list(place), "on": host, "site": "office"}
-    found = parse_design(apply_edit(sengu.design(name).text, wish)).spec
-    assert found.hosts["host1"].site == "office"
+    """If this fails, an instance named after its host is renamed, or a Consul server stays put."""
+    edit = {"program": list(place), "on": host, "site": "office"}
+    spec = parse_design(apply_edit(sengu.design(name).text, edit)).spec
+    assert spec.hosts["host1"].site == "office"
     assert place[0] in {
-        one.place[0] for one in found.programs() if one.host == "host1" and one.text
+        program.place[0] for program in spec.programs() if program.host == "host1" and program.text
     }
 
 
 def test_a_master_alone_can_get_a_replica() -> None:
-    """Who begins with one server would have to know the word for the next."""
+    """If this fails, a user with one server must know the YAML key for replicas."""
     text = "hosts: {a: x, b: y}\nredis: {jobs: {master: a}}\napplications: b\n"
     (place,) = (
-        one["place"] for one in describe_design(parse_design(text))["groups"] if "a" in one["hosts"]
+        group["place"]
+        for group in describe_design(parse_design(text))["groups"]
+        if "a" in group["hosts"]
     )
     assert "{master: a, replicas: [b]}" in apply_edit(text, {"add": place, "to": "b"})
 
 
-def test_what_a_short_form_cannot_say_is_written_at_length() -> None:
+def test_a_short_form_is_expanded_when_necessary() -> None:
     """The page would refuse a quorum for Sentinels that are only a list of hosts."""
     text = (
         "hosts: {a: x, b: y, c: z}\nredis: {s: [a, b]}\nsentinel: {s: [a, b, c]}\napplications: a\n"
     )
-    found = with_settings(text, ["sentinel.s.quorum=3"])
-    assert parse_design(found).spec.sentinel["s"].quorum == 3
+    result = with_settings(text, ["sentinel.s.quorum=3"])
+    assert parse_design(result).spec.sentinel["s"].quorum == 3
 
 
-def test_what_cannot_be_is_refused() -> None:
-    """The text would be a design that nobody can simulate."""
+def test_an_impossible_edit_is_refused() -> None:
+    """If this fails, an edit produces a design that cannot be simulated."""
     with pytest.raises(SpecError):
         parse_design(with_settings(TEXT, ["redis.sessions.master=nowhere"]))
     with pytest.raises(ValueError, match="no longer exists"):
         apply_edit(TEXT, {"remove": ["patroni", "orders"], "on": "db1"})
 
 
-def test_what_names_a_server_follows_it() -> None:
-    """A step would be refused for the sake of a line that nobody in the meeting has in mind."""
+def test_references_follow_a_moved_server() -> None:
+    """If this fails, a move is refused because another block still names the old host."""
     design = sengu.design("galera-haproxy")
     text = apply_edit(design.text, moved("galera", "db", "members", 2, on="c", to="web1"))
     assert "members: [a, b, web1]" in text
     assert "backup: [b, web1]" in text
 
 
-def test_without_a_master_its_stand_by_leads() -> None:
-    """To take a master away would be refused, and people ask for just that."""
+def test_removing_a_master_promotes_its_replica() -> None:
+    """If this fails, a master cannot be removed."""
     design = sengu.design("patroni-3-hosts")
-    found = parse_design(apply_edit(design.text, {"remove": "a"})).spec
-    assert found.postgresql["pg"].primary == "b"
-    assert "a" not in found.hosts
+    spec = parse_design(apply_edit(design.text, {"remove": "a"})).spec
+    assert spec.postgresql["pg"].primary == "b"
+    assert "a" not in spec.hosts
 
 
-def test_what_is_assumed_can_be_moved() -> None:
-    """A short design names no etcd; who drags a member of it would be told to write first."""
+def test_an_assumed_program_can_be_moved() -> None:
+    """If this fails, an assumed etcd member cannot be dragged until it is written out."""
     text = "hosts: {a: x, b: y, c: z, d: z}\npostgresql: {s: [a, b, c]}\npatroni: [s]\n"
     text += "applications: d\n"
-    found = apply_edit(text, moved("etcd", "members", 2, on="c", to="d"))
-    etcd = parse_design(found).spec.etcd
+    result = apply_edit(text, moved("etcd", "members", 2, on="c", to="d"))
+    etcd = parse_design(result).spec.etcd
     assert etcd is not None
     assert etcd.members == ("a", "b", "d")
 

@@ -1,4 +1,4 @@
-"""Trials, their instruments and their milestones: what each column means."""
+"""The meaning of each milestone column, and the delays of the measuring instruments."""
 
 from __future__ import annotations
 
@@ -41,14 +41,14 @@ def row(*faults: str, **options: object) -> Milestones:
 
 def test_a_failover_passes_its_milestones_in_order() -> None:
     """If this fails, a column shows another event than the one that it is named after."""
-    told = row("kill redis@a at 5s")
+    result = row("kill redis@a at 5s")
     order = ["sdown_first", "odown_first", "try_first", "elected", "selected_slave"]
     order += ["slaveof_noone_sent", "new_master_first_write", "promoted", "addr_visible_first"]
     order += ["switch_first", "switch_last"]
-    times = [float(told[column]) for column in order]
+    times = [float(result[column]) for column in order]
     assert times == sorted(times)
-    assert told["failover"] == 1
-    assert told["final_master"] in ("redis@b", "redis@c")
+    assert result["failover"] == 1
+    assert result["final_master"] in ("redis@b", "redis@c")
 
 
 def test_times_count_from_the_first_fault() -> None:
@@ -60,40 +60,40 @@ def test_times_count_from_the_first_fault() -> None:
 
 def test_what_did_not_happen_has_no_value() -> None:
     """If this fails, a hang too short for a failover seems to have had one."""
-    told = row("hang redis@a at 5s for 3s")
-    assert "sdown_first" not in told
-    assert "switch_first" not in told
-    assert "old_demoted" not in told
-    assert (told["failover"], told["n_try"], told["final_master"]) == (0, 0, "redis@a")
+    result = row("hang redis@a at 5s for 3s")
+    assert "sdown_first" not in result
+    assert "switch_first" not in result
+    assert "old_demoted" not in result
+    assert (result["failover"], result["n_try"], result["final_master"]) == (0, 0, "redis@a")
 
 
 def test_a_sentinel_has_its_own_columns() -> None:
     """If this fails, S1 is not the process s1@a, which cannot see its own master from outside."""
-    told = row("isolate a at 5s for 10s", until_s=60)
-    assert "S1_sdown" not in told
-    assert float(told["S1_sdown_replica"]) > 5
-    assert float(told["S1_switch"]) > 10 > float(told["addr_visible_last"])
+    result = row("isolate a at 5s for 10s", until_s=60)
+    assert "S1_sdown" not in result
+    assert float(result["S1_sdown_replica"]) > 5
+    assert float(result["S1_switch"]) > 10 > float(result["addr_visible_last"])
 
 
 def test_writes_of_a_split_brain_are_counted_and_lost() -> None:
     """If this fails, what the isolated master acknowledged is not what was lost."""
-    told = row("isolate a at 5s for 10s", until_s=60)
-    demoted_s = float(told["old_demoted"])
-    assert told["lost_after_fault"] == pytest.approx(told["w_acked_after_fault"], abs=0.5)
-    assert float(told["w_acked_after_fault"]) == pytest.approx(100 * demoted_s, abs=12)
-    assert float(told["lost_before_fault"]) < 0.5
-    assert float(told["demote_after_heal"]) == pytest.approx(demoted_s - 10)
+    result = row("isolate a at 5s for 10s", until_s=60)
+    demoted_s = float(result["old_demoted"])
+    assert result["lost_after_fault"] == pytest.approx(result["w_acked_after_fault"], abs=0.5)
+    assert float(result["w_acked_after_fault"]) == pytest.approx(100 * demoted_s, abs=12)
+    assert float(result["lost_before_fault"]) < 0.5
+    assert float(result["demote_after_heal"]) == pytest.approx(demoted_s - 10)
 
 
 def test_a_restart_without_data_loses_what_was_there_before() -> None:
     """If this fails, an empty master that comes back in time seems harmless."""
-    told = row("restart redis@a at 5s after 1s")
-    assert told["lost_before_fault"] == pytest.approx(told["w_acked_before_fault"], abs=0.5)
-    assert told["lost_after_fault"] == 0
+    result = row("restart redis@a at 5s after 1s")
+    assert result["lost_before_fault"] == pytest.approx(result["w_acked_before_fault"], abs=0.5)
+    assert result["lost_after_fault"] == 0
 
 
 def test_phases_are_random_at_the_fault() -> None:
-    """If this fails, all trials strike at the same point of the timers' cycles."""
+    """If this fails, the fault hits every trial at the same phase of the timers."""
     rests = {trial("kill redis@a at 1s", until_s=2, replication=n).start_ns for n in range(20)}
     assert len(rests) == 20
     assert max(rests) - min(rests) > REST_NS // 2
@@ -105,7 +105,7 @@ def test_milestones_do_not_depend_on_the_engine() -> None:
     assert row(fault, engine="fast") == row(fault, engine="naive")
 
 
-def test_instruments_add_what_they_added_in_reality() -> None:
+def test_instrument_delays_match_the_measured_ones() -> None:
     """If this fails, a poll reads before the change, or later than it can."""
     for replication in range(50):
         kernel = Kernel(replication=replication)
@@ -117,31 +117,31 @@ def test_instruments_add_what_they_added_in_reality() -> None:
     assert math.isinf(Setup().writer_stops_s)
 
 
-def test_tables_leave_empty_what_did_not_happen(tmp_path) -> None:
+def test_events_that_did_not_occur_are_left_empty(tmp_path) -> None:
     """If this fails, a quantile counts trials in which nothing happened."""
     rows: list[Milestones] = [{"a": 1.0, "who": "x"}, {"a": 3.0, "b": 2.0}]
-    found = {one.column: one for one in spreads(rows)}
-    assert (found["a"].n, found["a"].median, found["b"].n) == (2, 2.0, 1)
-    assert "who" not in found
+    by_column = {spread.column: spread for spread in spreads(rows)}
+    assert (by_column["a"].n, by_column["a"].median, by_column["b"].n) == (2, 2.0, 1)
+    assert "who" not in by_column
     (tmp_path / "t.csv").write_text(csv_of(rows))
     assert (tmp_path / "t.csv").read_text() == "trial,a,who,b\n0,1.0,x,\n1,3.0,,2.0\n"
 
 
-def test_users_come_first() -> None:
-    """If this fails, a table tells each step, and not how long the service was down."""
+def test_rows_begin_with_the_downtime() -> None:
+    """If this fails, a table lists each step, but not how long the service was down."""
     replaced = trial("down a at 0s", design="patroni-3-hosts", until_s=120)
-    told = outcome(replaced)
-    assert next(iter(told)) == "down_s"
-    assert told["down_s"] == pytest.approx(replaced.class_seconds()["down"])
-    assert "down_at_end" not in told
-    assert 25 < float(told["down_s"]) < 45
-    gone = outcome(trial("down k at 5s", design="patroni-3-hosts", until_s=40))
-    assert gone["down_at_end"] == 1
-    assert gone["down_s"] == pytest.approx(35.0, abs=1.5)
-    said = describe_user_impact(
+    result = outcome(replaced)
+    assert next(iter(result)) == "down_s"
+    assert result["down_s"] == pytest.approx(replaced.class_seconds()["down"])
+    assert "down_at_end" not in result
+    assert 25 < float(result["down_s"]) < 45
+    unrecovered = outcome(trial("down k at 5s", design="patroni-3-hosts", until_s=40))
+    assert unrecovered["down_at_end"] == 1
+    assert unrecovered["down_s"] == pytest.approx(35.0, abs=1.5)
+    sentence = describe_user_impact(
         [{"unserved_s": 2.0}, {"unserved_s": 7.0, "unserved_at_end": 1}, {"unserved_s": 3.0}]
     )
-    assert said == (
+    assert sentence == (
         "Users were down for 3.0 s (median), 7.0 s at worst. "
         "They were still down at the end of 1 of 3 trials."
     )

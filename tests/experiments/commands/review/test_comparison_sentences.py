@@ -1,4 +1,4 @@
-"""What pictures and the review page say of two designs is what their years say."""
+"""The sentences that compare two designs agree with their paired years."""
 
 from __future__ import annotations
 
@@ -38,22 +38,20 @@ IN_YEARS = re.compile(r"(\w) has less downtime than (\w) in (\d+) of (\d+) years
 Floats = NDArray[np.float64]
 
 
-def years(draw: np.random.Generator) -> dict[str, Floats]:
-    """Minutes of two designs that share some luck: outages of one may be rare and long."""
-    size = int(draw.integers(5, 60))
-    luck = draw.exponential(10.0, size)
-    found = {}
+def years(rng: np.random.Generator) -> dict[str, Floats]:
+    """Return the downtime of two correlated designs, either of which may have rare long outages."""
+    size = int(rng.integers(5, 60))
+    shared = rng.exponential(10.0, size)
+    minutes = {}
     for design in "ab":
-        usual = luck * draw.choice([0.0, 0.5, 1.0]) + draw.exponential(
-            draw.choice([0.1, 5.0]), size
-        )
-        rare = draw.exponential(400.0, size) * (draw.random(size) < draw.choice([0.0, 0.02, 0.2]))
-        found[design] = np.round(usual + rare, 1)
-    return found
+        usual = shared * rng.choice([0.0, 0.5, 1.0]) + rng.exponential(rng.choice([0.1, 5.0]), size)
+        rare = rng.exponential(400.0, size) * (rng.random(size) < rng.choice([0.0, 0.02, 0.2]))
+        minutes[design] = np.round(usual + rare, 1)
+    return minutes
 
 
 def runs_of(minutes: dict[str, Floats]) -> pd.DataFrame:
-    """The table of such a study."""
+    """Return the runs table of such a study."""
     rows = [
         {**dict.fromkeys(NEEDED, 0), "design": design, "profile": "p", "status": "ok",
          "replication": year, "horizon_s": 365.25 * 86_400, "unserved_s": 60 * value}
@@ -65,20 +63,20 @@ def runs_of(minutes: dict[str, Floats]) -> pd.DataFrame:
 
 def ranking_of(runs: pd.DataFrame) -> Ranking:
     empty = {name: table_from_rows(name, []) for name in TABLES}
-    found = rankings(Tables(**{**empty, "runs": runs}))
-    return next(one for one in found if one.metric == DOWNTIME)
+    results = rankings(Tables(**{**empty, "runs": runs}))
+    return next(ranking for ranking in results if ranking.metric == DOWNTIME)
 
 
 @pytest.mark.slow
-def test_no_sentence_calls_chance_what_the_years_show() -> None:
-    """Less in 28 of 30 years would be "these years do not show which has less"."""
-    draw = np.random.default_rng(7)
-    told = set()
+def test_a_consistent_difference_is_never_called_undecided() -> None:
+    """If this fails, less downtime in 28 of 30 years is reported as "not decided"."""
+    rng = np.random.default_rng(7)
+    kinds = set()
     for _ in range(STUDIES):
-        minutes = years(draw)
+        minutes = years(rng)
         runs = runs_of(minutes)
         ranking = ranking_of(runs)
-        sentences = [one.text() for one in verdicts(ranking)]
+        sentences = [winner.text() for winner in verdicts(ranking)]
         best = " ".join(describe_typical_years([ranking], "p"))
         marked = "(!)" in render_text([render_rankings([ranking], "p")]).partition("In brackets")[0]
         assert marked == ranking.standings[1].sure, best
@@ -87,46 +85,46 @@ def test_no_sentence_calls_chance_what_the_years_show() -> None:
         differ = sum(less.values())
         apart = differ > 0 and binomtest(less["a"], differ).pvalue < 0.05
         assert apart <= (marked or bool(IN_YEARS.search(best))), best
-        for said in sentences:
+        for sentence in sentences:
             sure = ranking.standings[1].sure
-            open_ = "Not decided" in said
-            assert open_ == (not sure and not apart and differ > 0), said
-            if match := IN_YEARS.search(said):
-                one, other, number, of = match.groups()
-                assert (int(number), int(of)) == (less[one], minutes[one].size), said
-                assert less[one] > less[other] and not sure, said
-            told.add((open_, sure, bool(match)))
+            open_ = "Not decided" in sentence
+            assert open_ == (not sure and not apart and differ > 0), sentence
+            if match := IN_YEARS.search(sentence):
+                winner, other, number, total = match.groups()
+                assert (int(number), int(total)) == (less[winner], minutes[winner].size), sentence
+                assert less[winner] > less[other] and not sure, sentence
+            kinds.add((open_, sure, bool(match)))
     # Each kind of sentence was there.
-    assert {(True, False, False), (False, True, False), (False, False, True)} <= told
+    assert {(True, False, False), (False, True, False), (False, False, True)} <= kinds
 
 
-def test_what_is_decided_is_marked_in_the_table() -> None:
-    """The first line would name a winner that the table below it leaves open."""
-    draw = np.random.default_rng(11)
-    told = set()
+def test_a_decision_is_marked_as_significant_in_the_table() -> None:
+    """If this fails, the first line names a winner that the table does not mark."""
+    rng = np.random.default_rng(11)
+    kinds = set()
     for _ in range(STUDIES // 2):
-        minutes = years(draw)
+        minutes = years(rng)
         runs = runs_of(minutes)
         empty = {name: table_from_rows(name, []) for name in TABLES}
-        found = rankings(Tables(**{**empty, "runs": runs}), (), {DOWNTIME: CONFIDENCE})
-        ranking = next(one for one in found if one.metric == DOWNTIME)
+        results = rankings(Tables(**{**empty, "runs": runs}), (), {DOWNTIME: CONFIDENCE})
+        ranking = next(each for each in results if each.metric == DOWNTIME)
         best, other = ranking.standings
         goal = Decision("downtime")
         pair = minutes[other.design], minutes[best.design]
         share = distance(*pair, goal.worth_share, (other.value, best.value))
         look = Look(len(pair[0]), (Reach(other.design, "p", "downtime", share, None),))
         stopping = Stopping(goal, (look,), "" if share <= 1 else "years")
-        said, *_ = describe_decisions([ranking], stopping)
+        sentence, *_ = describe_decisions([ranking], stopping)
         marked = "(!)" in render_text([render_rankings([ranking], "p")]).partition("In brackets")[0]
-        wins = f"{best.design} has less downtime than {other.design}" in said
-        assert marked or not wins, said
-        assert not (marked and said.startswith("Not decided")), said
-        told.add((marked, wins))
-    assert {(True, True), (False, False)} <= told
+        wins = f"{best.design} has less downtime than {other.design}" in sentence
+        assert marked or not wins, sentence
+        assert not (marked and sentence.startswith("Not decided")), sentence
+        kinds.add((marked, wins))
+    assert {(True, True), (False, False)} <= kinds
 
 
-def test_nothing_is_decided_where_the_rates_are_open() -> None:
-    """'Decided after 80 years' would stand between 'may have more' and 'not decided'."""
+def test_uncertain_rates_prevent_a_decision() -> None:
+    """If this fails, "Decided after 80 years" is printed beside "may have more"."""
     minutes = {"a": np.arange(30.0), "b": np.arange(30.0) + 9}
     ranking = ranking_of(runs_of(minutes))
     best, other = ranking.standings
@@ -135,15 +133,17 @@ def test_nothing_is_decided_where_the_rates_are_open() -> None:
     assert other.difference is not None
     for low, decided in ((-9.0, False), (3.0, True)):
         more = replace(other.difference, low=low, high=12.0, method=UNKNOWN_RATES)
-        found = replace(ranking, standings=(best, replace(other, difference=more)))
-        said = " ".join(describe_decisions([found], stopping))
-        assert ("Decided after 30 years" in said) == decided, said
-        assert ("uncertainty of these rates" in said) != decided, said
+        changed = replace(ranking, standings=(best, replace(other, difference=more)))
+        text = " ".join(describe_decisions([changed], stopping))
+        assert ("Decided after 30 years" in text) == decided, text
+        assert ("uncertainty of these rates" in text) != decided, text
 
 
-def test_designs_are_close_by_downtime_only() -> None:
-    """A cut in 231 years may lose more writes than all else: 400 years could have none of them."""
-    luck = 50 + np.arange(40.0)
-    (found,) = verdicts(ranking_of(runs_of({"a": luck, "b": luck + np.tile([1.0, -1.0], 20)})))
-    assert "a year at most" in found.close
-    assert [one for one in HARM if found._replace(metric=one).close] == [DOWNTIME]
+def test_only_downtime_is_called_close() -> None:
+    """If this fails, lost writes are bounded although one unseen partition may dominate them."""
+    shared = 50 + np.arange(40.0)
+    (verdict,) = verdicts(
+        ranking_of(runs_of({"a": shared, "b": shared + np.tile([1.0, -1.0], 20)}))
+    )
+    assert "a year at most" in verdict.close
+    assert [metric for metric in HARM if verdict._replace(metric=metric).close] == [DOWNTIME]

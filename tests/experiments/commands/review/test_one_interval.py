@@ -29,12 +29,12 @@ PRINTED: Final = re.compile(
 
 @pytest.fixture(scope="module")
 def study() -> sengu.Results:
-    """Some years of two designs."""
+    """A few years of two designs."""
     return sengu.run(["deck-redis", "deck-redis-never-moved"], "cloud-2015", years=8, workers=1)
 
 
 def words_of(picture: sengu.Picture) -> str:
-    """All that is written in a picture, in one line."""
+    """Return all text of a figure as one line."""
     ax = picture.figure.axes[0]
     legend = ax.get_legend()
     written = [*ax.texts, *(legend.get_texts() if legend else ())]
@@ -43,7 +43,7 @@ def words_of(picture: sengu.Picture) -> str:
 
 
 def cells_of(page: str) -> str:
-    """What is written in HTML, with a bar between cells and paragraphs."""
+    """Return the text of an HTML page, with a bar between cells and paragraphs."""
     apart = re.sub(r"</?(?:td|th|tr|p|li|div|text)\b[^>]*>", " | ", page)
     return " ".join(unescape(re.sub("<[^>]+>", " ", apart)).split())
 
@@ -55,30 +55,34 @@ def test_the_mean_of_a_design_has_one_interval(study: sengu.Results) -> None:
     ranking = study.compare().rankings[0]
     text = cells_of(study._repr_html_())
     whole = [words_of(study.figure("waterfall", by=by)) for by in ("cause", "stage")]
-    for one in study.summary().designs:
-        mean = one.numbers[DOWNTIME]
-        (place,) = (place for place in ranking.standings if place.design == one.design)
-        assert place.value == mean
+    for summary in study.summary().designs:
+        mean = summary.numbers[DOWNTIME]
+        (standing,) = (
+            standing for standing in ranking.standings if standing.design == summary.design
+        )
+        assert standing.value == mean
         (row,) = adjusted[
-            (adjusted["design"] == one.design)
+            (adjusted["design"] == summary.design)
             & (adjusted["less"] == "")
             & (adjusted["metric"] == "downtime, min/year")
         ].to_dict("records")
         assert (row["plain"], row["plain_low"], row["plain_high"]) == (
             *(mean.estimate, mean.low, mean.high),
         )
-        said = mean.text(format_minutes)
+        expected = mean.text(format_minutes)
         causes, stages = (
-            words_of(study.figure("waterfall", by=by, designs=[one.design]))
+            words_of(study.figure("waterfall", by=by, designs=[summary.design]))
             for by in ("cause", "stage")
         )
-        assert all(said in words for words in (*whole, causes, stages))
+        assert all(expected in words for words in (*whole, causes, stages))
         assert mean.ci(format_minutes, brief=True) in text
         # The others are one part of the picture.
-        largest = sorted(one.unserved_minutes_by_cause.values(), key=lambda of: of.estimate or 0)
+        largest = sorted(
+            summary.unserved_minutes_by_cause.values(), key=lambda value: value.estimate or 0
+        )
         for cause in largest[-6:]:
-            said = cause.text(format_minutes)
-            assert not cause.estimate or "too few" in said or said in causes
+            expected = cause.text(format_minutes)
+            assert not cause.estimate or "too few" in expected or expected in causes
 
 
 @pytest.mark.slow
@@ -104,9 +108,9 @@ def test_the_difference_of_two_designs_has_one_interval(study: sengu.Results) ->
 def test_every_printed_number_has_its_interval(study: sengu.Results) -> None:
     """Each new table or picture could bring an interval of its own."""
     known: dict[str, set[str]] = {}
-    for one in study.summary().designs:
-        values = [(formatter_of(name), value) for name, value in one.numbers.items()]
-        values += [(format_minutes, value) for value in one.unserved_minutes_by_cause.values()]
+    for summary in study.summary().designs:
+        values = [(formatter_of(name), value) for name, value in summary.numbers.items()]
+        values += [(format_minutes, value) for value in summary.unserved_minutes_by_cause.values()]
         for number, value in values:
             known.setdefault(number(value.estimate), set()).add(value.ci(number, brief=True))
     # Counts and shares of two digits are too often equal by chance.
@@ -126,20 +130,20 @@ def test_every_printed_number_has_its_interval(study: sengu.Results) -> None:
         ),
     }
     for place, text in places.items():
-        found = 0
+        count = 0
         for estimate, bounds in PRINTED.findall(text):
             if estimate in known:
-                found += 1
+                count += 1
                 assert bounds in known[estimate], (place, estimate)
-        assert found, place
+        assert count, place
 
 
 def test_a_sensitivity_has_the_intervals_of_a_comparison(tmp_path: Path) -> None:
-    """What surely matters would be called chance, as if its years had nothing in common."""
+    """If this fails, a significant parameter is called noise, as if the years were unpaired."""
     place = tmp_path / "study"
     shutil.copytree(STUDIES / "sensitivity" / "results", place)
     results = sengu.open_study(place)
-    found = {
+    differences = {
         frozenset((best.design, other.design)): other.difference
         for ranking in results.compare().rankings[:1]
         for best, *others in [ranking.standings]
@@ -148,23 +152,23 @@ def test_a_sensitivity_has_the_intervals_of_a_comparison(tmp_path: Path) -> None
     compared = 0
     for effect in kept(place):
         for end in (effect.low, effect.high):
-            told = found.get(frozenset((AS_IT_IS, f"{effect.parameter}={end.value}")))
-            if told is not None:
+            difference = differences.get(frozenset((AS_IT_IS, f"{effect.parameter}={end.value}")))
+            if difference is not None:
                 compared += 1
                 assert {abs(end.more.low or 0), abs(end.more.high or 0)} == {
-                    *(abs(told.low or 0), abs(told.high or 0)),
+                    *(abs(difference.low or 0), abs(difference.high or 0)),
                 }
     assert compared == 1
 
 
 @pytest.mark.slow
-def test_a_bad_month_is_that_of_months() -> None:
-    """The p95 of months would be told as if a year were twelve of the worst."""
+def test_percentiles_of_short_runs_are_not_scaled_to_a_year() -> None:
+    """If this fails, the p95 of months is reported as if a year were twelve of the worst."""
     results = sengu.run("deck-redis", "cloud-2015", years=4, horizon="30d", workers=1)
-    one = results.summary().designs[0]
-    median = one.numbers["unserved_minutes_p50"]
+    summary = results.summary().designs[0]
+    median = summary.numbers["unserved_minutes_p50"]
     minutes = sorted(results.tables.runs["unserved_s"] / 60)
     assert median.estimate == pytest.approx(minutes[1])
-    assert one.period == median.period == "run"
+    assert summary.period == median.period == "run"
     title = re.sub(r"\s+", " ", results.figure("ccdf").figure.axes[0].get_title(loc="left"))
     assert title.startswith("Half of the runs have more than")

@@ -50,18 +50,18 @@ def test_designs_that_look_the_same_say_what_differs() -> None:
     assert describe_differences(two, moved) == "witness at a third site (room-c)"
 
 
-def test_the_page_leaves_out_what_the_model_cards_do() -> None:
-    """A reader would be told that something is not simulated which is."""
+def test_the_page_lists_the_same_omissions_as_the_model_cards() -> None:
+    """If this fails, the page claims that something is not simulated although it is."""
     cards = ROOT / "docs" / "models"
     for system in SYSTEMS:
         omitted = (cards / f"{system.name}.md").read_text().partition("## Left out")[2].lower()
-        listed, found, _ = system.omits.partition(" are left out")
-        for word in re.findall(r"[a-z0-9]{3,}", listed.lower()) if found else ():
+        listed, separator, _ = system.omits.partition(" are left out")
+        for word in re.findall(r"[a-z0-9]{3,}", listed.lower()) if separator else ():
             assert word in ("and", "that") or word in omitted, (system.name, word)
 
 
 @pytest.mark.parametrize(
-    ("seconds", "shown", "said"),
+    ("seconds", "clock", "elapsed"),
     [
         (0.0, "0:00:00", "0.0 s"),
         (4.25, "0:00:04.25", "4.2 s"),
@@ -73,10 +73,10 @@ def test_the_page_leaves_out_what_the_model_cards_do() -> None:
         (-20.0, "-0:00:20", "-20.0 s"),
     ],
 )
-def test_times_are_told_as_people_do(seconds: float, shown: str, said: str) -> None:
-    """A time that is off by a unit would tell another story of the incident."""
-    assert format_clock(seconds) == shown
-    assert format_elapsed(seconds) == said
+def test_durations_are_formatted_for_readers(seconds: float, clock: str, elapsed: str) -> None:
+    """If this fails, a time is off by a unit."""
+    assert format_clock(seconds) == clock
+    assert format_elapsed(seconds) == elapsed
 
 
 @pytest.mark.parametrize(
@@ -90,12 +90,12 @@ def test_times_are_told_as_people_do(seconds: float, shown: str, said: str) -> N
     ],
 )
 def test_assumptions_are_marked(source: str, mark: str) -> None:
-    """A number that nobody has measured must not look like one that somebody has."""
+    """If this fails, an assumed rate looks like a measured one."""
     assert source_status(source) == mark
 
 
 @pytest.mark.parametrize("text", ["a.b", "a.b=1", "a.b=1,2,3", "=1,2", "a.b=,2"])
-def test_what_is_varied_has_two_ends(text: str) -> None:
-    """One value or three would be run, and their meaning guessed."""
+def test_a_sensitivity_needs_exactly_two_values(text: str) -> None:
+    """If this fails, one or three values are accepted and their meaning is guessed."""
     with pytest.raises(ValueError, match=r"^sensitivity: "):
         page_plan("sentinel-2-hosts", "no-faults", varied=[text])
