@@ -7,7 +7,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
-from docs.writers import board, case_study, clients, examples, reference
+from docs.writers import board, case_study, clients, examples, reference, review
 
 WRITERS: Final[dict[str, Callable[[], None]]] = {
     "reference": reference.write,
@@ -15,6 +15,7 @@ WRITERS: Final[dict[str, Callable[[], None]]] = {
     "talk": case_study.write,
     "clients": clients.write,
     "board": board.write,
+    "review": review.write,
 }
 
 

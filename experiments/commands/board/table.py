@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator, Sequence
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.fmea.changes import Change
@@ -31,7 +32,7 @@ if TYPE_CHECKING:
 Json = dict[str, Any]
 
 _SEND_EVERY_S: Final = 0.3
-"""Chosen: nobody reads faster."""
+"""Chosen: the minimum interval between two updates of the table."""
 
 _BLIP_S: Final = 2.0
 _LONG_S: Final = 120.0
@@ -41,11 +42,11 @@ _TYPICAL: Final = 0.8
 """Chosen: if the median outage is this share of the longest, a cell shows the longest alone."""
 
 _VERDICTS: Final = {(-1,): "better", (1,): "worse", (-1, 1): "trade-off", (): ""}
-"""By the directions in which the harms of a fault have changed."""
+"""The verdict for each set of directions in which a fault's harms have changed."""
 
 
 def ordered_faults(design: DesignSpec) -> list[FailureMode]:
-    """All single faults: a master's death, site loss, partitions, other hosts, processes."""
+    """Return all single faults in the order of simulation: masters, sites, links, the rest."""
     masters = {f"down {host}" for host in hosts_of_masters(design)}
     sites = {f"down {site}" for site in design.sites}
 
@@ -90,12 +91,22 @@ class FaultTable:
         return [*map(_finding, findings[:SHOWN])]
 
     def _send_table(self, *, complete: bool = False, **more: object) -> None:
-        rows = [*self._rows(complete=complete)]
-        self._send({"rows": rows, "tried": len(self._outcomes[0]), "complete": complete, **more})
+        rows = sorted(self._rows(complete=complete), key=itemgetter(0), reverse=True)
+        self._send(
+            {
+                "rows": [row for _, row in rows],
+                "tried": len(self._outcomes[0]),
+                "complete": complete,
+            }
+            | more
+        )
         self._sent_s = time.monotonic()
 
-    def _rows(self, *, complete: bool) -> Iterator[Json]:
-        """Yield the harmful faults. Until the table is complete, a missing side may yet come."""
+    def _rows(self, *, complete: bool) -> Iterator[tuple[tuple[float, ...], Json]]:
+        """Yield the row of each harmful fault, with its harm on the worse side as a sort key.
+
+        Until the table is complete, a missing side may still arrive.
+        """
         results = [outcomes.values() for outcomes in self._outcomes]
         seen = set()
         for name, outcomes in match_faults([*zip(self._designs, results, strict=True)]):
@@ -110,7 +121,8 @@ class FaultTable:
             seen.add((target, harms))
             finding = finding_of(now, design) if now else None
             is_compared = len(outcomes) > 1 and (complete or None not in outcomes)
-            yield {
+            harm = max(outcome.badness for outcome in outcomes if outcome)
+            row = {
                 "fault": name,
                 "label": clause_of(name, design).text,
                 "target": host,
@@ -119,6 +131,7 @@ class FaultTable:
                 "verdict": _verdict(before, now) if is_compared else "",
                 "finding": finding and _finding(finding),
             }
+            yield harm, row
 
 
 def _harms(outcome: FaultOutcome) -> Iterator[tuple[str, str]]:
@@ -149,7 +162,7 @@ def _finding(finding: Finding) -> Json:
 
 
 def _verdict(before: FaultOutcome | None, now: FaultOutcome | None) -> str:
-    """Better, worse or a trade-off; empty if the same. A fault that is gone is not better."""
+    """Return "better", "worse", "trade-off" or "". A fault that no longer exists is not better."""
     if now is None:
         return ""
     directions = {*Change(now.fault, before, now).columns}

@@ -45,8 +45,12 @@ def definitions(review: Review) -> Iterator[tuple[str, str]]:
 
 
 def comparison_tables(review: Review) -> Markup:
-    """Render the paired differences, as `sengu compare` prints them; empty for one design."""
-    return Markup(review.results.compare()._repr_html_() if review.recommendations else "")
+    """Render the paired differences, as `sengu compare --all` prints them; empty for one design."""
+    if not review.recommendations:
+        return Markup()
+    comparison = review.results.compare()
+    tables = (part for part in comparison.details() if not isinstance(part, str))
+    return Markup("\n".join(map(render_html, tables)))
 
 
 def downtime_figures(review: Review) -> Iterator[Image]:

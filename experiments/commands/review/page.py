@@ -6,6 +6,7 @@ import os
 import shlex
 import time
 from datetime import UTC, datetime
+from functools import cache
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.evidence import systems_used
@@ -15,6 +16,7 @@ from sengu.experiments.commands.review.differences import describe_differences
 from sengu.experiments.commands.review.fault_table import fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import environment
+from sengu.experiments.figures.labels import join_units
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.fmea.table import command as inject_command
 from sengu.experiments.results.formatting import format_seconds, short_number
@@ -23,6 +25,8 @@ from sengu.experiments.spec.phrases import capital, pluralise
 from sengu.experiments.study.version import program_version, source_digest
 
 if TYPE_CHECKING:
+    from jinja2 import Environment
+
     from sengu.experiments.commands.review.review import Review
 
 _HELPERS: Final = {
@@ -46,7 +50,7 @@ _HELPERS: Final = {
 
 def render_page(review: Review) -> str:
     """Render the whole document. Equal reviews give identical bytes, except for the date."""
-    template = environment("sengu.experiments.commands.review").get_template("page.html")
+    template = _page_environment().get_template("page.html")
     return template.render(
         _HELPERS,
         review=review,
@@ -56,6 +60,16 @@ def render_page(review: Review) -> str:
         version=program_version(),
         digest=source_digest(),
     )
+
+
+@cache
+def _page_environment() -> Environment:
+    """Return a Jinja environment in which no line breaks between a number and its unit."""
+
+    def finalize(value: object) -> object:
+        return join_units(value) if type(value) is str else value
+
+    return environment("sengu.experiments.commands.review").overlay(finalize=finalize, cache_size=9)
 
 
 def _today() -> str:

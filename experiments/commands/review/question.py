@@ -16,6 +16,9 @@ if TYPE_CHECKING:
 
 P = ParamSpec("P")
 
+_OTHER_FORMATS = (".pdf", ".png", ".jpg", ".jpeg", ".svg", ".docx", ".pptx", ".md", ".json", ".csv")
+"""Suffixes that promise a format other than HTML."""
+
 
 def _returning_path(function: Callable[P, Page]) -> Callable[P, Path]:
     """Make the Python function return the path of the page; the command prints the answer."""
@@ -79,13 +82,14 @@ def review(
         profile: one or more profiles; by default the one that fits the sites of the designs.
         years: how many years of each design to simulate; by default 30 to 200.
         incidents: how many of the worst incidents of each design to show.
-        out: the file to write.
+        out: the HTML file to write.
         sensitivity: also simulate a low and a high value of a setting, as in
             ``profile.people.crew=1,2``. Takes three times as long.
         study: save the study in this directory.
         host_costs: the cost of a host a year, such as ``1200`` or ``1200 EUR``.
         minute_costs: the cost of a minute of downtime.
     """
+    from sengu.experiments.api.arguments import ArgumentError
     from sengu.experiments.api.design_input import choose_profile_name
     from sengu.experiments.api.prices import read_prices
     from sengu.experiments.api.studies import build_execution
@@ -94,6 +98,9 @@ def review(
     from sengu.experiments.commands.review.review import run_review
     from sengu.experiments.commands.run.promises import asked_of
 
+    if (suffix := Path(out).suffix.lower()) in _OTHER_FORMATS:
+        hint = ", and print it from a browser" * (suffix == ".pdf")
+        raise ArgumentError("out", f"{out}: the review is a web page; name an .html file{hint}")
     if profile is None:
         profile = choose_profile_name(designs, settings)
     slo, execution = asked_of(promise, at_most), build_execution(workers, dask, max_time)

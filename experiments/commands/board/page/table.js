@@ -1,4 +1,4 @@
-// The table of faults. Rows keep their places while results come in, and across edits.
+// The table of faults. Rows stay in place while results come in, and are then sorted by harm.
 import { $, fill, make } from "./dom.js";
 import { mark } from "./drawing.js";
 import { selectFinding } from "./finding.js";
@@ -99,4 +99,9 @@ export function drawTable({ rows, tried, complete }) {
     node.remove();
     nodes.delete(fault);
   }
+  rows.forEach(({ fault }, index) => {
+    // Moving a row takes its focus away, so only move those that are out of place.
+    const node = nodes.get(fault);
+    if (body.rows[index] !== node) body.insertBefore(node, body.rows[index]);
+  });
 }

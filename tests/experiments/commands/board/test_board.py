@@ -252,6 +252,7 @@ def test_the_table_names_both_sides_of_a_trade_off() -> None:
     assert {"split-brain", "lost-writes"} <= {*before}
     assert rows["down a"]["verdict"] == ""
     assert "lost-writes" in dict(rows["kill redis@a"]["cells"][0]["harms"])
+    assert [*rows].index("down west") < [*rows].index("down a"), "a lasting outage comes first"
     assert all(finding["cause"] for finding in table["findings"])
 
     # Of two sites, "partition east" is the same fault; its row must not replace that of the link.
@@ -331,12 +332,11 @@ def test_a_meeting_in_the_browser(server: Server, tmp_path: Path) -> None:
     with Tab(server.address, tmp_path / "profile", height=800) as tab:
         tab.find(HELPERS)
         tab.wait("['faults', 'year'].includes(document.body.dataset.phase)", 60)
-        order = tab.find("faults()")
         tab.drag("[data-host=w]", "[data-site=fra]")
         tab.wait("yaml().includes('w: fra') && document.body.dataset.phase == 'year'", 60)
         assert "trade-off" in tab.find("text('[data-fault=\"down fra\"]')")
         shown = tab.find("faults()")
-        assert [name for name in shown if name in order] == [n for n in order if n in shown]
+        assert shown.index("down app1") < shown.index("down db1"), "sorted by harm"
 
         box = "JSON.stringify(document.querySelector('[data-host=w]').getBoundingClientRect())"
         at_rest = tab.find(box)
