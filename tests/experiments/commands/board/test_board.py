@@ -252,7 +252,7 @@ def test_the_table_names_both_sides_of_a_trade_off() -> None:
     assert {"split-brain", "lost-writes"} <= {*before}
     assert rows["down a"]["verdict"] == ""
     assert "lost-writes" in dict(rows["kill redis@a"]["cells"][0]["harms"])
-    assert [*rows].index("down west") < [*rows].index("down a"), "a lasting outage comes first"
+    assert [*rows].index("cut east-west") < [*rows].index("down a"), "lasting harm comes first"
     assert all(finding["cause"] for finding in table["findings"])
 
     # Of two sites, "partition east" is the same fault; its row must not replace that of the link.
