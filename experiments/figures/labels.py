@@ -273,16 +273,16 @@ def ensure_height(ax: Axes, ems: float = MIN_HEIGHT_EMS, *, exactly: bool = Fals
         apply_layout(ax)
 
 
-def log_tick_values(low: float, high: float, unit_s: float | None, most: int = 9) -> list[float]:
+def log_tick_values(low: float, high: float, unit_s: float | None, limit: int = 9) -> list[float]:
     """Return round ticks for a logarithmic axis; round durations if ``unit_s`` is given."""
     if unit_s and (ticks := [s / unit_s for s in _DURATIONS_S if low <= s / unit_s <= high])[1:]:
-        return ticks[:: math.ceil(len(ticks) / most)]
+        return ticks[:: math.ceil(len(ticks) / limit)]
     decades = range(math.floor(math.log10(low)), math.ceil(math.log10(high)) + 1)
     for steps in ((1, 2, 5), (1,)):
         ticks = [tick for n in decades for step in steps if low <= (tick := step * 10.0**n) <= high]
-        if len(ticks) <= most:
+        if len(ticks) <= limit:
             break
-    return ticks[:: math.ceil(len(ticks) / most)] if ticks else [low, high]
+    return ticks[:: math.ceil(len(ticks) / limit)] if ticks else [low, high]
 
 
 def log_ticks(axis: Axis, unit_s: float | None = None) -> None:

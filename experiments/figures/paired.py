@@ -98,7 +98,7 @@ def _set_axes(ax: Axes, values: Floats, metric: Metric) -> None:
     high = 1.5 * float(positive.max())
     low = max(float(positive.min()) / 1.5, high / _MAX_RATIO)
     has_zero = bool((values < low).any())
-    ticks = [*[0.0] * has_zero, *log_tick_values(low, high, metric.unit_s, most=6)]
+    ticks = [*[0.0] * has_zero, *log_tick_values(low, high, metric.unit_s, limit=6)]
     limits = 0.0 if has_zero else low, high
     ax.set_xscale("symlog", linthresh=low, linscale=0.5)
     ax.set_yscale("symlog", linthresh=low, linscale=0.5)

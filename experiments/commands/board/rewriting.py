@@ -146,8 +146,8 @@ def _restore_lines(text: str, base: str, result: str) -> str:
     lines, own = own[:head], own[head:]
     if len(own) != len(old):
         return result
-    for how, first, last, start, end in SequenceMatcher(None, old, new, False).get_opcodes():
-        if how == "equal":
+    for opcode, first, last, start, end in SequenceMatcher(None, old, new, False).get_opcodes():
+        if opcode == "equal":
             lines += own[first:last]
         else:
             comments = (line for line in old[first:last] if line.strip()[:1] in ("", "#"))

@@ -82,9 +82,7 @@ def open_board(
 
 
 def _is_new_file(source: DesignLike) -> bool:
-    """Return whether the source is a YAML file that is empty, or missing from an existing
-    directory.
-    """
+    """Return whether the source is an empty YAML file, or a new one in an existing directory."""
     if not isinstance(source, str | Path) or not str(source).endswith((".yaml", ".yml")):
         return False
     path = Path(source)

@@ -139,9 +139,9 @@ def _two_masters(
         "cont": log.first("resumed", entity=old),
         "heal": log.first("fault-end", kind="isolate") or log.first("fault-end", kind="cut"),
     }
-    for how, event in returns.items():
+    for action, event in returns.items():
         if event:
-            row[f"demote_after_{how}"] = demoted_s - event.at_s
+            row[f"demote_after_{action}"] = demoted_s - event.at_s
     linked = [event.at_s for event in log.all("link-up", entity=old) if event.at_s >= demotion.at_s]
     if linked:
         row["old_link_up"] = linked_s = instruments.role_read(linked[0])

@@ -94,9 +94,7 @@ def topology_of(design: DesignSpec) -> Topology:
 def _boxes(
     design: DesignSpec, on_host: dict[str, list[PlacedProgram]]
 ) -> Iterator[tuple[str, list[str]]]:
-    """Yield each box with its hosts. Hosts of one site that run only the same applications share
-    one.
-    """
+    """Yield each box with its hosts. Identical application hosts of one site share a box."""
     identical: dict[object, list[str]] = {}
     for name, host in design.hosts.items():
         own = on_host[name]
