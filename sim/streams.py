@@ -198,6 +198,10 @@ class Stream:
         # The midpoint of one of 2**52 cells is never 0 and, unlike with 53 bits, never rounds to 1.
         return (bits + 0.5) * 2.0**-52
 
+    def put_or_uniform_at(self, index: int) -> float:
+        """Return the number that was `put`, or else `uniform_at`; for streams of indexed draws."""
+        return self._block.pop() if self._block else self.uniform_at(index)
+
     def shuffled_at(self, index: int, items: Sequence[T]) -> list[T]:
         """Return `items` in the random order for `index`.
 

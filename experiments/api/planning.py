@@ -21,6 +21,7 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.designs import Design, Profile, format_yaml_value
 from sengu.experiments.results.statistics.stopping import FIRST_LOOK
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.faults import killed_for_good, never_killed
 from sengu.experiments.spec.catalogue import split_overrides, with_profile_prefix
@@ -78,6 +79,7 @@ def build_study(
     years: int | None,
     seed: int = 0,
     horizon: str = "1y",
+    fresh_start: bool = False,
     settings: Sequence[str] = (),
     precision: float | None = None,
     metrics: Sequence[str] = ("downtime",),
@@ -124,7 +126,8 @@ def build_study(
         known = not any(design.spec.scripts for design in loaded)
         by_year = horizon_ns == YEAR_NS and ways.engine == "fast"
         asked = replace(asked, incidents=known and by_year and not ways.only_years)
-    return Study(points, most, first, horizon_ns, ways.engine, asked)
+    life_runs = 1 if fresh_start or horizon_ns != YEAR_NS else SERVICE_LIFE_YEARS
+    return Study(points, most, first, horizon_ns, ways.engine, asked, life_runs)
 
 
 def build_varied_study(
@@ -135,6 +138,7 @@ def build_varied_study(
     years: int,
     seed: int = 0,
     horizon: str = "1y",
+    fresh_start: bool = False,
     settings: Sequence[str] = (),
     note: Note = lambda text: None,
 ) -> Study:
@@ -151,6 +155,7 @@ def build_varied_study(
                 years=years,
                 seed=seed,
                 horizon=horizon,
+                fresh_start=fresh_start,
                 settings=[*settings, *changes],
                 note=note,
             ),

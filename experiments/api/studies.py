@@ -35,7 +35,7 @@ from sengu.experiments.study.result import Scratch, StudyResult, already_there
 from sengu.experiments.study.spec_json import study_from
 from sengu.experiments.study.stopping import Stopping
 from sengu.experiments.study.storage import failed_in, is_unfinished, read_document, reopen
-from sengu.experiments.study.stored_specs import match_stored_study
+from sengu.experiments.study.stored_specs import adopt_fresh_start, match_stored_study
 from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.sim.clock import to_seconds
 
@@ -85,7 +85,7 @@ def simulate_study(
     """Run a study as `finish_study` does, with progress; warn if runs have failed."""
     place = None if out is None else Path(out)
     if place is not None and not force:
-        study, difference = match_stored_study(study, place)
+        study, difference = match_stored_study(adopt_fresh_start(study, place), place)
         if difference:
             warn_once(
                 f"{place}: continues with the design and profile that it stores; the shipped ones "

@@ -41,7 +41,13 @@ SHARED: Final = {
     "horizon": _build_option(
         "--horizon TIME",
         str,
-        "The length of each run, such as 30d.",
+        "The length of each run, such as 30d. Runs of another length than 1y start afresh.",
+        rich_help_panel=MORE,
+    ),
+    "fresh_start": _build_option(
+        "--fresh-start",
+        bool,
+        "Start every year from the design file, instead of simulating service lives of ten years.",
         rich_help_panel=MORE,
     ),
     "dask": _build_option(

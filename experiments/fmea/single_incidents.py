@@ -20,10 +20,10 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.fmea.symmetry import HostSymmetry
 from sengu.experiments.simulation.recording.driven_world import (
-    Beginning,
     DrivenWorld,
+    Resettable,
     RunOrder,
-    recorded,
+    build_run,
 )
 from sengu.experiments.simulation.recording.failovers import SILENCES
 from sengu.experiments.simulation.recording.garbage import collect_after_run
@@ -250,11 +250,11 @@ class _IncidentRig:
     ) -> None:
         self.streams = Streams(seed, number)
         order = RunOrder("", design, "", profile, seed, number)
-        self._beginning = Beginning(partial(_lived, order, lived_ns, silences=silences), once=once)
+        self._beginning = Resettable(partial(_lived, order, lived_ns, silences=silences), once=once)
 
     def _begin(self, *name: str) -> Stream:
         """Begin again, and run to some moment of every timer's cycle."""
-        self.driven = self._beginning.again()
+        self.driven = self._beginning.reset()
         self.world, self.recorder = self.driven
         self.kernel = self.world.kernel
         random = self.streams.stream("tuning", *name)
@@ -285,7 +285,7 @@ class _IncidentRig:
         if _harm(self.world) is not None:
             return YearlyHarm()  # for good, and told of what began it
         before = self._so_far()
-        self.driven.strike(source.number, uniform)
+        self.driven.trigger(source.number, uniform)
         _rest(self.world)
         if _harm(self.world) is not None:
             # Nobody ends it.
@@ -312,7 +312,7 @@ def _lived(order: RunOrder, until_ns: int, *, silences: bool) -> DrivenWorld:
 
     Those that strike later are told to.
     """
-    made = recorded(order, driven=not until_ns)
+    made = build_run(order, driven=not until_ns)
     if until_ns:
         sources, causes = made.world.sources, order.profile.faults
         for source in sources:

@@ -22,9 +22,10 @@ from sengu.experiments.results.sample import (
     Sample,
 )
 from sengu.experiments.results.schema import CLASS_COLUMNS
+from sengu.experiments.results.statistics.clustering import allow_for_lives
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.quantiles import quantile
-from sengu.experiments.results.statistics.rates import count_rate, proportion
+from sengu.experiments.results.statistics.rates import count_rate
 from sengu.sim.clock import YEAR_S
 
 MINUTES_PER_YEAR: Final = YEAR_S / 60.0
@@ -63,6 +64,7 @@ def rest(missing: Interval, whole: float) -> Interval:
         events=missing.events,
         thin=missing.thin,
         period=missing.period,
+        life_runs=missing.life_runs,
     )
 
 
@@ -133,13 +135,13 @@ def _within(part: Interval, whole: Interval) -> Interval:
 
 def p_split_brain(sample: Sample) -> Interval:
     """The probability of any split brain in a run."""
-    return proportion(int((sample.columns["split_brain_s"] > 0).sum()), sample.runs)
+    return sample.probability(sample.columns["split_brain_s"] > 0)
 
 
 def p_long_split_brain(sample: Sample, longer_than_s: float) -> Interval:
     """Split-brain risk: the probability that a run has an incident with a long split brain."""
     is_long = sample.outages.longest_s("split_brain_s") > longer_than_s
-    return proportion(int(is_long.sum()), sample.runs)
+    return sample.probability(is_long)
 
 
 def writes_lost(sample: Sample) -> Interval:
@@ -164,7 +166,8 @@ def _percentile(column: str, p: float) -> Callable[[Sample], Interval]:
 
 def _count(column: str) -> Callable[[Sample], Interval]:
     def rate(sample: Sample) -> Interval:
-        return count_rate(sample.columns[column].astype(np.int64), sample.years)
+        interval = count_rate(sample.columns[column].astype(np.int64), sample.years)
+        return allow_for_lives(interval, sample.per_year(column), sample.life_runs)
 
     return rate
 
@@ -261,8 +264,8 @@ class StoreHarm:
     harm_by_cause: HarmByCause
 
     def told(self, name: str) -> Interval | None:
-        """A number as readers get it: with what is not known of the rates, where that is said."""
-        return self.numbers.get(f"{name}_with_unknown_rates", self.numbers.get(name))
+        """Return a number with its sampling error, as it is printed."""
+        return self.numbers.get(name)
 
 
 def harm_of_stores(sample: Sample) -> dict[str, StoreHarm]:

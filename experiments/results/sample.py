@@ -16,9 +16,11 @@ from numpy.typing import NDArray
 
 from sengu.experiments.results.outages import CLASSES_THAT_FAIL, Outages
 from sengu.experiments.results.schema import CLASS_COLUMNS
+from sengu.experiments.results.statistics.clustering import allow_for_lives
 from sengu.experiments.results.statistics.compound_poisson import rare_mean
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
+from sengu.experiments.results.statistics.rates import proportion
 from sengu.sim.clock import YEAR_S
 
 Floats = NDArray[np.float64]
@@ -35,6 +37,7 @@ SECONDS_IN_A_STATE: Final = (
 )
 _MEASURED: Final = (
     "horizon_s",
+    "service_year",
     "availability",
     *CLASS_COLUMNS.values(),
     "unserved_s",
@@ -115,6 +118,11 @@ class Sample:
         return self.columns["horizon_s"] / YEAR_S
 
     @cached_property
+    def life_runs(self) -> int:
+        """The number of consecutive runs that share a world."""
+        return int(self.columns.get("service_year", np.ones(1)).max(initial=1))
+
+    @cached_property
     def period(self) -> str:
         """The word for a run: "year" if it is one within 1 %, else "run"."""
         return "year" if bool(np.all(np.abs(self.years - 1.0) < 0.01)) else "run"
@@ -148,7 +156,7 @@ class Sample:
         possible value; ``per_s``: what a second of an outage adds to one. ``unseen_s``: the upper
         bound allows for one more outage of at least this length.
         """
-        return rare_mean(
+        interval = rare_mean(
             values,
             self.outages.parts(values, *columns),
             longest=self._longest(per_s),
@@ -156,6 +164,7 @@ class Sample:
             period=self.period,
             least_unseen=unseen_s * per_s,
         )
+        return allow_for_lives(interval, values, self.life_runs, (0.0, largest))
 
     def mean_of_runs(
         self, values: Floats, *, largest: float | None = None, per_s: float | None = None
@@ -165,9 +174,16 @@ class Sample:
         Where most runs have some, they are no longer rare events, and only their scatter counts.
         """
         if 2 * np.count_nonzero(values) > values.size:
-            return mean(values, largest=largest, period=self.period)
-        longest = None if per_s is None else self._longest(per_s)
-        return rare_mean(values, longest=longest, largest=largest, period=self.period)
+            interval = mean(values, largest=largest, period=self.period)
+        else:
+            longest = None if per_s is None else self._longest(per_s)
+            interval = rare_mean(values, longest=longest, largest=largest, period=self.period)
+        return allow_for_lives(interval, values, self.life_runs, (0.0, largest))
+
+    def probability(self, occurred: NDArray[np.bool_]) -> Interval:
+        """Return the probability of a run in which something has ``occurred``."""
+        interval = proportion(int(occurred.sum()), self.runs)
+        return allow_for_lives(interval, occurred.astype(np.float64), self.life_runs, (0.0, 1.0))
 
     def _longest(self, per_s: float) -> float | None:
         return None if self.longest_s is None else self.longest_s * per_s

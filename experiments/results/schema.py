@@ -119,6 +119,7 @@ RUNS = (
     _count("incidents", "incidents, from a first fault until all is well again"),
     _count("kernel_events", "events that were simulated"),
     _seconds("unserved_s", "the headline downtime: downtime_s plus split_brain_unserved_s"),
+    Column("service_year", "integer", "", "year of the service life, from 1; 1 is a fresh start"),
 )
 
 CAUSES = (
@@ -222,6 +223,7 @@ ADDED_TABLES: Final = ("stores",)
 ADDED: Final[Mapping[tuple[str, str], float | str | None]] = {
     ("runs", "failovers_needless"): None,
     ("runs", "unserved_s"): None,
+    ("runs", "service_year"): 1,
     ("incidents", "unserved_s"): None,
     ("causes", "unserved_s"): None,
     ("loads", "takeover_per_s"): None,

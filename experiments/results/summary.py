@@ -85,8 +85,12 @@ class DesignSummary:
         return self.harm_by_cause.get(name, {})
 
     def told(self, name: str) -> Interval | None:
-        """A number as readers get it: with what is not known of the rates, where that is said."""
-        return self.numbers.get(f"{name}_with_unknown_rates", self.numbers.get(name))
+        """Return a number with its sampling error, as it is printed."""
+        return self.numbers.get(name)
+
+    def rate_range(self, name: str) -> Interval | None:
+        """Return the range that also allows for uncertain failure rates, if there is one."""
+        return self.numbers.get(f"{name}_with_unknown_rates")
 
     def label_of(self, name: str) -> str:
         """The row label of a number, with the period and the threshold of this summary."""

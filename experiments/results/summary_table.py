@@ -138,19 +138,13 @@ def _side_by_side(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
 
 
 def by_store(
-    summaries: Sequence[DesignSummary], number: str, *, told: bool = False
+    summaries: Sequence[DesignSummary], number: str
 ) -> Iterator[tuple[str, list[Interval | None]]]:
-    """A number of each data store, one for each summary; nothing if no design has several.
-
-    ``told``: with what is not known of the rates, where that is said.
-    """
-    several = (one.stores for one in summaries if len(one.stores) > 1)
+    """Yield a number of each data store for each summary; nothing if no design has several."""
+    several = (summary.stores for summary in summaries if len(summary.stores) > 1)
     for store in dict.fromkeys(name for stores in several for name in stores):
-        found = (one.stores.get(store) for one in summaries)
-        values = [
-            None if one is None else one.told(number) if told else one.numbers.get(number)
-            for one in found
-        ]
+        harms = (summary.stores.get(store) for summary in summaries)
+        values = [None if harm is None else harm.numbers.get(number) for harm in harms]
         if any(values):
             yield store, values
 

@@ -16,6 +16,7 @@ from sengu.experiments.results.formatting import (
 from sengu.experiments.results.statistics.interval import (
     THIN_EVENTS,
     UNKNOWN_RATES,
+    UNMET_CAUSES,
     Interval,
 )
 
@@ -203,7 +204,7 @@ def enough(value: Interval) -> int | None:
         return value.needed
     if value.p_any_high is not None or not value.thin or is_informative(value.low, value.high):
         return None
-    if UNKNOWN_RATES in value.method:
+    if UNKNOWN_RATES in value.method or UNMET_CAUSES in value.method:
         return None  # years are not all that is missing
     needed = value.n * THIN_EVENTS / max(1, value.events or 0)
     size = int(10 ** math.floor(math.log10(needed)))

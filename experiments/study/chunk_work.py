@@ -8,9 +8,8 @@ from typing import NamedTuple
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.tables import Tables, table_from_rows
 from sengu.experiments.simulation.recording.driven_world import RunOrder
-from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.recording.rows import Row
-from sengu.experiments.simulation.recording.simulation import simulate_safely
+from sengu.experiments.simulation.recording.simulation import simulate_all
 from sengu.experiments.study.chunk_files import PackedChunk, packed
 from sengu.experiments.study.result import failed_run
 
@@ -26,10 +25,9 @@ def run_chunk(orders: tuple[RunOrder, ...]) -> ChunkRows:
     """Simulate ``orders`` one after the other; a run that fails is a row that says so."""
     started_s = time.process_time()
     rows: dict[str, list[Row]] = {name: [] for name in TABLES}
-    for order in orders:
-        for name, of_run in simulate_safely(order).rows.items():
-            rows[name] += of_run
-        collect_after_run()
+    for record in simulate_all(orders):
+        for name, run_rows in record.rows.items():
+            rows[name] += run_rows
     return ChunkRows(rows, time.process_time() - started_s)
 
 

@@ -143,5 +143,6 @@ class IncidentLooks:
             *(point.design_name, point.design, point.profile_name, point.profile),
             metric=metric_of(wanted.metric),
             seed=self.study.seed,
+            life_years=self.study.life_runs,
         )
         return IncidentWork(order, self.map_over, self._finished)

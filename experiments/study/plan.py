@@ -1,8 +1,8 @@
 """The plan of a study: its points, and their division into chunks.
 
 A chunk is the unit of work of a worker, and of what is kept after an interruption. The first of
-each point has one run; later ones have as many as take about a second of CPU, by the mean so far.
-How a study is cut does not change its results.
+each point has one service life; later ones have as many as take about a second of CPU, by the mean
+so far. How a study is cut does not change its results.
 """
 
 from __future__ import annotations
@@ -49,7 +49,8 @@ class StudyPoint:
 class Study:
     """Replications 0 to ``replications - 1`` of each point, each ``horizon_ns`` long.
 
-    With a ``precision``, or something to decide there, it ends as soon as that is known.
+    With a ``precision``, or something to decide there, it ends as soon as that is known. For
+    ``life_runs`` see `RunOrder`.
     """
 
     points: tuple[StudyPoint, ...]
@@ -58,6 +59,7 @@ class Study:
     horizon_ns: int = YEAR_NS
     engine: Engine = "fast"
     precision: Goal | None = None
+    life_runs: int = 1
 
     @property
     def runs(self) -> int:
@@ -79,6 +81,7 @@ class Study:
             replication=replication,
             horizon_ns=self.horizon_ns,
             engine=self.engine,
+            life_runs=self.life_runs,
         )
 
 
@@ -173,7 +176,11 @@ class ChunkQueue:
 
     def _cut(self, point: int) -> Chunk:
         gap = self._gaps[point].popleft()
-        last = min(gap.first + self._size(point) - 1, gap.last)
+        end = gap.first + self._size(point)
+        if self.fixed_runs is None:
+            # A chunk that starts within a service life has to simulate the earlier years again.
+            end += -end % self.study.life_runs
+        last = min(end - 1, gap.last)
         if last < gap.last:
             self._gaps[point].appendleft(Chunk(point, last + 1, gap.last))
         return Chunk(point, gap.first, last)

@@ -12,10 +12,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.results.estimates import MINUTES_PER_YEAR, HarmByCause
+from sengu.experiments.results.estimates import MINUTES_PER_YEAR, HarmByCause, uptime_numbers
 from sengu.experiments.results.formatting import format_minutes, format_seconds
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME
-from sengu.experiments.results.statistics.interval import INCIDENT, Interval
+from sengu.experiments.results.statistics.interval import INCIDENT, UNMET_CAUSES, Interval
 from sengu.experiments.results.statistics.unknown_rates import (
     Unknown,
     Unmet,
@@ -46,6 +46,8 @@ def with_ranges(summary: DesignSummary, unknown: Unknown) -> DesignSummary:
         f"{name}_with_unknown_rates": _downtime_range(summary, name, unknown)
         for name in (CLASS_DOWN.number, DOWNTIME.number)
     }
+    if unknown.unmet:
+        numbers |= _allow_for_unmet(summary, unknown)
     # What the years have hardly met is known to cost downtime, and seldom anything else.
     met = replace(unknown, unmet=())
     return replace(
@@ -59,6 +61,19 @@ def with_ranges(summary: DesignSummary, unknown: Unknown) -> DesignSummary:
             for name, one in summary.stores.items()
         },
     )
+
+
+def _allow_for_unmet(summary: DesignSummary, unknown: Unknown) -> Numbers:
+    """Return the downtimes with upper bounds that allow for causes that were hardly sampled."""
+    numbers = {}
+    for name in (CLASS_DOWN.number, DOWNTIME.number):
+        mean, high = (
+            summary.numbers[name],
+            _downtime_range(summary, name, replace(unknown, rates={})).high,
+        )
+        method = f"{mean.method}; {UNMET_CAUSES}"
+        numbers[name] = replace(mean, high=high, thin=True, method=method)
+    return numbers | uptime_numbers(numbers[DOWNTIME.number])
 
 
 def _downtime_range(summary: DesignSummary, name: str, unknown: Unknown) -> Interval:
@@ -79,18 +94,17 @@ def _width(found: Interval) -> float:
     return (found.high or 0.0) - (found.low or 0.0)
 
 
-def _in_words(design: str, found: Interval) -> str:
-    """``a is down 4 min a year (95 % CI 1 to 15).``"""
-    if found.needed is not None or found.p_any_high is not None:
-        return f"Downtime of {design}: {found.text(format_minutes, ' a year')}."
-    return f"{design} is down {found.text(format_minutes, ' a year')}."
+def _in_words(design: str, interval: Interval) -> str:
+    """Describe the downtime with the range that allows for uncertain rates."""
+    downtime = interval.text(format_minutes, " a year")
+    return f"With uncertain rates, the downtime of {design} is {downtime}."
 
 
 def _narrowed(cause: str) -> str:
-    """Advice on narrowing the interval; ``cause``: the one to count, if more years do not help."""
+    """Name the rate that widens the range most, unless sampling error dominates it."""
     if not cause:
-        return "More simulated years would narrow that."
-    return f"More simulated years would not narrow that; counting your own cases of {cause} would."
+        return "Most of that range is sampling error."
+    return f"Most of that range comes from the rate of {cause}."
 
 
 TIMES: Final = 4.0
@@ -205,7 +219,8 @@ def _marked(summary: DesignSummary, rare: list[RareCause]) -> DesignSummary:
 
     def lacking(value: Interval) -> Interval:
         # Single incidents meet what is rare as often as anything else.
-        return value if value.period == INCIDENT else replace(value, needed=needed)
+        is_bounded = value.period == INCIDENT or UNMET_CAUSES in value.method
+        return value if is_bounded else replace(value, needed=needed)
 
     few = f"{summary.runs:,} {summary.period}{' is' if summary.runs == 1 else 's are'} too few"
     told = {name: lacking(summary.numbers[name]) for name in OF_DOWNTIME}
@@ -221,8 +236,8 @@ def _marked(summary: DesignSummary, rare: list[RareCause]) -> DesignSummary:
         downtime_minutes_by_cause=by_cause(summary.downtime_minutes_by_cause),
         unserved_minutes_by_cause=by_cause(summary.unserved_minutes_by_cause),
         seconds_by_class={name: lacking(one) for name, one in summary.seconds_by_class.items()},
-        too_few=f"{few} to know the downtime: {rare[0].cause} strikes {rare[0].target} once in "
+        too_few=f"{few} to know the downtime: {rare[0].cause} affects {rare[0].target} once in "
         f"{format_seconds(rare[0].every_s)}, {needed:,} needed"
-        if told[DOWNTIME.number].needed
+        if told[DOWNTIME.number].period != INCIDENT
         else "",
     )

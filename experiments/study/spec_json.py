@@ -29,10 +29,15 @@ SPEC: Final = "spec.json"
 Document = dict[str, Any]
 """What the file holds."""
 
-FORMAT: Final = 4
+FORMAT: Final = 5
 """The format that this version writes. Files without a number, of sengu 0.1.0, are of format 1."""
 
-MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {1: dict, 2: dict, 3: dict}
+MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
+    1: dict,
+    2: dict,
+    3: dict,
+    4: lambda document: {**document, "life_runs": 1},
+}
 """Makes a file of format n one of format n + 1, by n.
 
 A release whose designs or profiles have new options needs the next `FORMAT` and an entry here, as
@@ -70,6 +75,7 @@ def document_of(study: Study) -> Document:
         "years": study.replications,
         "horizon_s": to_seconds(study.horizon_ns),
         "horizon_ns": study.horizon_ns,
+        "life_runs": study.life_runs,
         "engine": study.engine,
         # Absent and not null where nothing is asked for: such a study is what it always was.
         **({"precision": study.precision.to_json()} if study.precision else {}),
@@ -162,6 +168,7 @@ def study_from(document: Document, place: Path) -> Study:
             document["horizon_ns"],
             document["engine"],
             goal_from_json(document["precision"]) if "precision" in document else None,
+            document["life_runs"],
         )
         now = {**_as_read(study), **{name: document[name] for name in ("version", "source")}}
     except (KeyError, TypeError, ValueError, AttributeError) as error:

@@ -195,7 +195,9 @@ class Looks:
             if self.years <= chunk.first < years:
                 tables = self.files.tables(chunk, ("runs", "incidents"))
                 sample = read_sample(
-                    [tables["runs"]], [tables["incidents"]], measured=(*MEASURED, *COUNTED)
+                    [tables["runs"]],
+                    [tables["incidents"]],
+                    measured=(*MEASURED, *COUNTED, "service_year"),
                 )
                 self.samples[chunk.point].append(sample)
         # In one piece from here on: small arrays cost more than what they hold.

@@ -18,6 +18,15 @@ from sengu.models.base.spec.base import StrictModel
 M = TypeVar("M", bound=StrictModel)
 
 
+def adopt_fresh_start(study: Study, directory: Path) -> Study:
+    """Return the study with a fresh start for each run, if the one in ``directory`` has that."""
+    try:
+        is_fresh = read_document(directory).get("life_runs") == 1
+    except StudyRefused:
+        return study
+    return replace(study, life_runs=1) if is_fresh else study
+
+
 def match_stored_study(study: Study, directory: Path) -> tuple[Study, str]:
     """Return the study to run in ``directory``, and how it differs from the requested one.
 

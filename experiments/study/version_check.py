@@ -9,6 +9,8 @@ that one of each design and profile: a release may change one model only.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from itertools import groupby
+from operator import itemgetter
 from pathlib import Path
 from shlex import quote
 from typing import Any, Final
@@ -17,7 +19,7 @@ from sengu.experiments.results.parquet import arrow_schema, batches, to_arrow
 from sengu.experiments.results.schema import ADDED, ADDED_TABLES, TABLES
 from sengu.experiments.results.tables import table_from_rows
 from sengu.experiments.simulation.recording.rows import Row
-from sengu.experiments.simulation.recording.simulation import simulate_safely
+from sengu.experiments.simulation.recording.simulation import simulate_all
 from sengu.experiments.study.chunk_files import ChunkFiles
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.plan import Chunk, Study
@@ -112,9 +114,10 @@ def first_difference(study: Study, runs: Runs, stored: Callable[[str], Iterable[
     from pyarrow import compute
 
     rows: dict[str, list[Row]] = {name: [] for name in TABLES}
-    for point, replication in runs:
-        for name, found in simulate_safely(study.order(point, replication)).rows.items():
-            rows[name] += found
+    for point, point_runs in groupby(runs, key=itemgetter(0)):
+        for record in simulate_all(study.order(point, number) for _, number in point_runs):
+            for name, run_rows in record.rows.items():
+                rows[name] += run_rows
     for name in TABLES:
         here = to_arrow(name, table_from_rows(name, rows[name]))
         there = _rows_of(name, study, runs, stored(name))

@@ -50,9 +50,5 @@ class GroupStore(BranchingStore[GroupMember]):
     def close(self) -> None:
         """Count as lost the writes that exist only on servers outside the group."""
         primary = self.servers.get(self.group.agreed.primary, self.first_master)
-        survivors = [primary.head_now()]
-        for server in self.servers.values():
-            head = server.head_now()
-            if server.view is None and self.branches.missing(head, survivors) >= 0.5:
-                self.branches.discard(head, survivors)
-                survivors.append(head)
+        outside = (server for server in self.servers.values() if server.view is None)
+        self.branches.count_stranded((server.head_now() for server in outside), primary.head_now())

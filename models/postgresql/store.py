@@ -100,9 +100,5 @@ class PostgresqlStore(BranchingStore[PostgresqlServer]):
             self.servers.values(),
             key=lambda server: (server.timeline, server.is_master, server.process.running),
         )
-        survivors = [newest.head_now()]
-        for server in self.servers.values():
-            if server.diverged(newest):
-                head = server.head_now()
-                server.lose(head, survivors)
-                survivors.append(head)
+        diverged = (server for server in self.servers.values() if server.diverged(newest))
+        self.branches.count_stranded((server.head_now() for server in diverged), newest.head_now())

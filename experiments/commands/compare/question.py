@@ -39,6 +39,7 @@ def compare(
     out: Path | str | None = None,
     force: bool = False,
     long_split_brain: str = "60s",
+    fresh_start: bool = False,
 ) -> Comparison:
     """Compare designs by fault tolerance and annual downtime.
 
@@ -65,6 +66,7 @@ def compare(
     long_split_brain_s = read_long_split_brain(long_split_brain)
     execution = build_execution(workers, dask, max_time)
     options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
+    options["fresh_start"] = fresh_start
     options |= {"decide": decide, "worth": worth, "max_years": max_years}
     first = partial(print_fault_contrast, sentences)
     result, notes = simulate_designs(

@@ -48,7 +48,8 @@ def _drawn(study: StoredStudy, place: Place, kinds: tuple[str, ...] | None) -> A
         again = simulated_anew(order_of(study.directory, stored), stored, AROUND_SHARE)
     except (IncidentError, NotReproduced) as error:
         raise NotDrawable(str(error)) from None
-    timeline = tables_of(again.collector, again.start_ns, again.end_ns, again.start_ns)
+    origin_ns = again.run.recorder.incidents[again.number].start_ns
+    timeline = tables_of(again.collector, again.start_ns, again.end_ns, origin_ns)
     differs, rows = bool(again.difference), study.choice.rows
     return draw_incident(again.incident, timeline, place, kinds=kinds, differs=differs, rows=rows)
 
@@ -73,7 +74,7 @@ def draw_incident(
         if not intervals["kind"].isin(NAME_KINDS[:1]).any():
             raise NotDrawable(f"nothing happened to a name in {incident['id']}")
     marks = timeline.marks[timeline.marks["lane"].isin(set(intervals["lane"]))]
-    lanes = Timeline(intervals, marks, float(incident["start_s"]))
+    lanes = Timeline(intervals, marks, timeline.origin_s)
     subtitle = f"Incident {incident['id']}{', simulated anew: not as it is stored' * differs}"
     title = incident_title(incident)
     return draw_timeline(lanes, place, title=title, subtitle=subtitle, rows=rows or MAX_ROWS)

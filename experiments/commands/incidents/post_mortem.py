@@ -42,7 +42,7 @@ def post_mortem(
 
     Args:
         incident: its row of the table ``incidents``.
-        start_ns: when it began, ns since the start of the run.
+        start_ns: when it began, on the kernel's clock (ns).
         faults: those that stood at some moment of it.
         stages: the seconds down by stage of the outage.
         timeline: its lanes and marks.

@@ -47,7 +47,7 @@ class Replay(Answer):
         faults: those that stood at some moment of it, in the order of their beginning.
         records: the trace from a little before until a little after it.
         timeline: the lanes and marks of that time.
-        start_ns, end_ns: the incident, ns since the start of the run.
+        start_ns, end_ns: the incident, on the kernel's clock (ns).
         difference: in what it is another than the stored one, in a line; empty if it is the same.
         losses_end_ns: until when lost writes are charged to it: the next incident begins.
     """

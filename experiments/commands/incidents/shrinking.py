@@ -24,9 +24,9 @@ from sengu.experiments.commands.incidents.replaying import Replay, replayed
 from sengu.experiments.commands.incidents.stored_run import NotReproduced, faults_in
 from sengu.experiments.results.formatting import format_clock, format_elapsed, short_number
 from sengu.experiments.results.metrics import HARM_COLUMNS
-from sengu.experiments.simulation.recording.driven_world import recorded
+from sengu.experiments.simulation.recording.driven_world import build_run
 from sengu.experiments.simulation.world.patch_days import is_chosen
-from sengu.sim.clock import to_seconds
+from sengu.sim.clock import from_seconds, to_seconds
 from sengu.sim.recorded_faults import RecordedFault
 
 T = TypeVar("T")
@@ -48,7 +48,7 @@ class Shrunk(Answer):
             may be above 1: a fault that is gone may have cut the harm short.
         considered: how many faults the run had up to the end of the incident.
         runs: how many runs it took to find this out.
-        start_ns: when the incident began, ns since the start of the run.
+        start_ns: when the incident began, on the kernel's clock (ns).
         difference: in what the incident came out otherwise than it is stored; empty: in nothing.
     """
 
@@ -83,12 +83,13 @@ class Shrunk(Answer):
     def json(self) -> object:
         """The same as plain values."""
         names = ("keep", "least_share", "kept_share", "considered", "runs")
+        run_start_ns = self.start_ns - from_seconds(self.incident["start_s"])
         faults = [
             {
                 "cause": one.cause,
                 "kind": one.kind,
                 "target": one.target,
-                "start_s": to_seconds(one.start_ns),
+                "start_s": to_seconds(one.start_ns - run_start_ns),
                 "lasts_s": None if one.lasts_ns is None else to_seconds(one.lasts_ns),
             }
             for one in self.faults
@@ -152,7 +153,7 @@ def _harm_to_keep(original: Replay, keep: str | None) -> str:
 
 def _faults_until(original: Replay) -> list[RecordedFault]:
     """All faults of the run that began before the incident ended, and what was worked on."""
-    again = recorded(original.order, traced=True)
+    again = build_run(original.order, traced=True)
     again.kernel.run_until(original.end_ns)
     found = faults_in(again.world.trace.records)
     # One that ended later stands to the end of this record, which is all that is run again.
@@ -186,7 +187,7 @@ class _Trials:
         start_ns, end_ns = self.original.start_ns, self.original.end_ns
         if self.keep == "writes-lost":
             end_ns = max(end_ns, self.original.losses_end_ns)
-        again = recorded(self.original.order, traced=False, faults=faults)
+        again = build_run(self.original.order, traced=False, faults=faults)
         again.kernel.run_until(start_ns)
         lost_before = again.recorder.writes_lost
         held_ns = [0]

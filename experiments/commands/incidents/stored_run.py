@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from sengu.experiments.commands.incidents.listing import IncidentError
-from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunOrder, recorded
+from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunOrder, build_run
 from sengu.experiments.simulation.recording.rows import Point, incident_rows
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.study.errors import StudyRefused
@@ -65,7 +65,7 @@ class IncidentRun:
         difference: in what it is another than the stored one, in a line; empty if it is the same.
         run: the world and its recorder, which is closed.
         collector: the lanes, closed.
-        start_ns, end_ns: from when until when to tell, ns since the start of the run.
+        start_ns, end_ns: from when until when to tell, on the kernel's clock (ns).
     """
 
     incident: dict[str, Any]
@@ -78,7 +78,7 @@ class IncidentRun:
 
     @property
     def losses_end_ns(self) -> int:
-        """Until when lost writes are charged to the incident, ns since the start of the run."""
+        """Until when lost writes are charged to the incident, on the kernel's clock (ns)."""
         later = self.run.recorder.incidents[self.number + 1 :]
         return later[0].start_ns if later else self.run.kernel.now
 
@@ -93,18 +93,18 @@ def simulated_anew(order: RunOrder, stored: Mapping[str, Any], around_share: flo
 
     Raises NotReproduced if no incident comes out at its time.
     """
-    run = recorded(order, traced=True)
+    run = build_run(order, traced=True)
     collector = Collector(run.world)
-    _, end_ns = _around(stored, around_share, order.horizon_ns)
+    _, end_ns = _around(stored, around_share, order)
     run.kernel.run_until(end_ns)
-    stored_end_ns = from_seconds(stored["end_s"])
+    stored_end_ns = order.start_ns + from_seconds(stored["end_s"])
     # An incident that lasts longer than it did is told to its end, too.
     while run.recorder.open is not None and run.recorder.open.start_ns < stored_end_ns:
-        if end_ns == order.horizon_ns:
+        if end_ns == order.end_ns:
             break
-        end_ns = min(2 * end_ns - run.recorder.open.start_ns, order.horizon_ns)
+        end_ns = min(2 * end_ns - run.recorder.open.start_ns, order.end_ns)
         run.kernel.run_until(end_ns)
-    _run_until_the_next(run, order.horizon_ns)
+    _run_until_the_next(run, order.end_ns)
     run.recorder.close()
     collector.close()
     rows = incident_rows(
@@ -117,27 +117,29 @@ def simulated_anew(order: RunOrder, stored: Mapping[str, Any], around_share: flo
             f"{stored['cause']} {stored['target']}".rstrip()
         )
     incident = {**found, **{name: stored[name] for name in _NAMES}}
-    start_ns, last_ns = _around(found, around_share, order.horizon_ns)
+    start_ns, last_ns = _around(found, around_share, order)
     difference = _difference(stored, incident)
     return IncidentRun(
         incident, int(found["incident"]), difference, run, collector, start_ns, min(last_ns, end_ns)
     )
 
 
-def _run_until_the_next(run: DrivenWorld, horizon_ns: int) -> None:
+def _run_until_the_next(run: DrivenWorld, end_ns: int) -> None:
     """Go on until another incident has begun: an incident is charged with losses until then."""
     over = len(run.recorder.incidents)
     while run.recorder.open is None and len(run.recorder.incidents) == over:
-        if run.kernel.now >= horizon_ns:
+        if run.kernel.now >= end_ns:
             break
-        run.kernel.run_until(min(run.kernel.now + _STEP_NS, horizon_ns))
+        run.kernel.run_until(min(run.kernel.now + _STEP_NS, end_ns))
 
 
-def _around(incident: Mapping[str, Any], share: float, horizon_ns: int) -> tuple[int, int]:
+def _around(incident: Mapping[str, Any], share: float, order: RunOrder) -> tuple[int, int]:
     """The time window in which an incident is reported, ns."""
-    start_ns, end_ns = from_seconds(incident["start_s"]), from_seconds(incident["end_s"])
+    start_ns, end_ns = (
+        order.start_ns + from_seconds(incident[key]) for key in ("start_s", "end_s")
+    )
     around_ns = max(LEAST_AROUND_NS, round(share * (end_ns - start_ns)))
-    return max(0, start_ns - around_ns), min(end_ns + around_ns, horizon_ns)
+    return max(order.start_ns, start_ns - around_ns), min(end_ns + around_ns, order.end_ns)
 
 
 def _same_time(stored: Mapping[str, Any], rows: Sequence[dict[str, Any]]) -> dict[str, Any] | None:

@@ -26,10 +26,9 @@ _CELL_COLUMNS: Final = 56
 MISTAKES: Final = "mistakes"
 """The profile that has mistakes by hand, which no other shipped one has."""
 
-_WITH_RATES: Final = (
-    "\nThe intervals of the yearly totals include the uncertainty of the failure rates.\n"
-    f"Operator mistakes are not included: --profile {MISTAKES}."
-)
+_WITHOUT_MISTAKES: Final = f"\nOperator mistakes are not included: --profile {MISTAKES}."
+
+_RARE_FAULTS: Final = "`sengu faults --profile` estimates the mean without waiting for rare faults."
 
 
 def headline(
@@ -41,18 +40,16 @@ def headline(
     harm is added up, if there are several; it is reported for each, but for years of earlier
     versions.
     """
-    known = (
-        one.range_told or f"{one.too_few}." for one in summaries if one.range_told or one.too_few
-    )
-    yield from dict.fromkeys(f"{said}\n" for said in known)
+    if warnings := dict.fromkeys(f"{summary.too_few}." for summary in summaries if summary.too_few):
+        yield from format_paragraph([*warnings, _RARE_FAULTS])
     yield from format_paragraph(rates)
     for profile in dict.fromkeys(one.profile for one in summaries):
         yield _table(profile, [one for one in summaries if one.profile == profile], stores)
     unsure = any(one.unknown and one.profile != MISTAKES for one in summaries)
-    notes = f"{_WITH_RATES * unsure}{small_sample(summaries)}{by_incidents(summaries)}"
+    notes = f"{_WITHOUT_MISTAKES * unsure}{small_sample(summaries)}{by_incidents(summaries)}"
     means = (one.told(metric.number) for one in summaries for metric in (DOWNTIME, *ROWS))
     rough = f" {ROUGH_NOTE}" * any(mean is not None and mean.is_rough for mean in means)
-    yield f"In brackets: 95 % confidence interval (CI).{rough}{notes}"
+    yield f"In brackets: 95 % confidence interval (CI) of the sampling error.{rough}{notes}"
 
 
 def _table(profile: str, summaries: Sequence[DesignSummary], stores: Sequence[str]) -> Table:
@@ -73,11 +70,13 @@ def _table(profile: str, summaries: Sequence[DesignSummary], stores: Sequence[st
     )
     downtimes = (one.told(DOWNTIME.number) for one in summaries)
     table.add_row("downtime", *(in_cell(one, number=DOWNTIME.format) for one in downtimes))
+    if any(ranges := [_rate_range(summary) for summary in summaries]):
+        table.add_row("  with uncertain rates", *(text or "-" for text in ranges))
     table.add_row("  most of it from", *(_worst_cause(one, in_cell) for one in summaries))
     for metric, words in ROWS.items():
         name, cell = metric.number, partial(in_cell, number=metric.format)
         # Who reads "two masters" or "writes lost" thinks of the weightiest store.
-        alone = [*by_store(summaries, name, told=True)]
+        alone = [*by_store(summaries, name)]
         of = f"\n  {join_words(stores)} together" if len(stores) > 1 and not alone else ""
         table.add_row(words + of, *(cell(one.told(name)) for one in summaries))
         for store, values in alone:
@@ -85,6 +84,14 @@ def _table(profile: str, summaries: Sequence[DesignSummary], stores: Sequence[st
         if name == SPLIT_BRAIN.number:
             table.add_row(*risk_row(summaries))
     return table
+
+
+def _rate_range(summary: DesignSummary) -> str:
+    """Format the range of the downtime under uncertain rates; empty if it says nothing."""
+    interval = summary.rate_range(DOWNTIME.number)
+    if interval is None or not interval.estimate or interval.says_nothing:
+        return ""
+    return interval.ci(DOWNTIME.format, brief=True)
 
 
 def risk_row(summaries: Sequence[DesignSummary]) -> list[str]:

@@ -46,6 +46,7 @@ def run(
     at_most: Share = 0.01,
     settings: Sequence[str] = (),
     long_split_brain: str = "60s",
+    fresh_start: bool = False,
 ) -> Results:
     """Simulate many years: downtime, split brain, lost writes.
 
@@ -64,6 +65,8 @@ def run(
         dask: the address of a Dask scheduler to work on; ``"local"``: a new one on this machine.
         promise, at_most: an availability such as 0.9995, and the share of months that may break it.
         long_split_brain: split-brain risk is the probability of a year with a longer one.
+        fresh_start: start every year from the design file. By default, ten consecutive years form
+            a service life, in which moved masters and latent faults carry over.
 
     Raises SpecError for a design or profile that is not sound, StudyError for a study that could
     not be finished, and ValueError for any other argument.
@@ -78,6 +81,7 @@ def run(
     goal: Any = {"precision": precision, "metrics": metrics, "max_years": max_years}
     goal |= {"decide": decide, "worth": worth}
     of: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
+    of["fresh_start"] = fresh_start
     lost: list[str] = []
     if asked is not None:
         of["first"] = partial(add_site_losses, lost, asked)

@@ -152,7 +152,14 @@ def incident_mode(
     asked, processes = _metric(metric), read_workers(workers)
     orders = [
         IncidentOrder(
-            one.design_name, one.design, one.profile_name, one.profile, size, asked, study.seed
+            one.design_name,
+            one.design,
+            one.profile_name,
+            one.profile,
+            size,
+            asked,
+            study.seed,
+            study.life_runs,
         )
         for one in study.points
     ]

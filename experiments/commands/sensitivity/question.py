@@ -42,6 +42,7 @@ def sensitivity(
     force: bool = False,
     dask: str | None = None,
     settings: Sequence[str] = (),
+    fresh_start: bool = False,
 ) -> Sensitivity:
     """Find out which value matters most.
 
@@ -64,5 +65,6 @@ def sensitivity(
     from sengu.experiments.commands.sensitivity.answer import measured
 
     of: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
+    of["fresh_start"] = fresh_start
     of |= {"metric": metric, "method": method, "samples": samples}
     return measured(base, profile, vary, build_execution(workers, dask), out, force=force, **of)

@@ -36,6 +36,7 @@ def sweep(
     horizon: str = "1y",
     settings: Sequence[str] = (),
     long_split_brain: str = "60s",
+    fresh_start: bool = False,
 ) -> Results:
     """Simulate several values of a setting, with the same faults for each.
 
@@ -54,6 +55,7 @@ def sweep(
     from sengu.experiments.commands.sweep.answer import run_sweep
 
     options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
+    options["fresh_start"] = fresh_start
     options["long_split_brain_s"] = read_long_split_brain(long_split_brain)
     return run_sweep(
         base, profile, vary, build_execution(workers, dask), out, force=force, **options

@@ -9,6 +9,8 @@
     means.py             other means
     quantiles.py         percentiles
     control_variates.py  means with the luck of the draw taken out
+    clustering.py        allows for the correlation between the years of a service life
+    markov_chain.py      the time that a Markov chain spends in each state
     stopping.py          when a study is precise enough to end
     decision.py          when it is decided which of two designs has less
 

@@ -41,6 +41,7 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
+from sengu.experiments.results.statistics.clustering import allow_for_lives
 from sengu.experiments.results.statistics.compound_poisson import unseen_factor
 from sengu.experiments.results.statistics.interval import (
     INCIDENT,
@@ -118,7 +119,9 @@ def difference_of_designs(
     needed = max((mean.needed or 0 for mean in means), default=0)
     if INCIDENT in {mean.period for mean in means}:
         return difference_of_means(*means, confidence=confidence)
-    years = replace(difference(gaps(more, less), confidence), needed=needed or None)
+    paired, life_runs = gaps(more, less), means[0].life_runs
+    years = allow_for_lives(difference(paired, confidence), paired, life_runs, (-math.inf, None))
+    years = replace(years, needed=needed or None)
     if years.low is None or years.high is None:
         return years
     alike = float(np.corrcoef(more, less)[0, 1]) if more.std() > 0 and less.std() > 0 else 0.0

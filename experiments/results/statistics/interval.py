@@ -20,8 +20,14 @@ KNOWN_LONGEST = "the longest known of beside them"
 UNKNOWN_RATES = "with what is not known of the rates"
 """In a method's text: the bounds hold also how often things may fail (`unknown_rates.py`)."""
 
+UNMET_CAUSES = "with room for causes that were hardly sampled"
+"""In a method's text: the upper bound allows for rare faults (`study/rare_causes.py`)."""
+
 INCIDENT = "incident"
 """The period of a mean that single incidents have told."""
+
+_USELESS_FACTOR = 100.0
+"""Chosen: nobody can act on an upper bound that is this many times the estimate."""
 
 _NEGLIGIBLE = 1e-4
 """A lower bound below this share of the upper bound is written as 0."""
@@ -45,6 +51,7 @@ class Interval:
         confidence: the nominal coverage.
         needed: how many observations would do, where it is known from elsewhere that these are too
             few: the bounds hold less often than they promise, and no reader is told any number.
+        life_runs: how many consecutive observations share a world, and may be correlated.
     """
 
     estimate: float
@@ -58,6 +65,7 @@ class Interval:
     period: str = "year"
     confidence: float = 0.95
     needed: int | None = None
+    life_runs: int = 1
 
     @property
     def has_mean(self) -> bool:
@@ -68,6 +76,12 @@ class Interval:
     def is_rough(self) -> bool:
         """Whether `text` marks the estimate as rough: events were seen, but few."""
         return self.thin and self.needed is None and self.p_any_high is None
+
+    @property
+    def says_nothing(self) -> bool:
+        """Whether the upper bound of a positive mean is too far above it to be worth printing."""
+        is_positive = self.estimate > 0 and self.low is not None and self.low >= 0
+        return is_positive and self.high is not None and self.high > _USELESS_FACTOR * self.estimate
 
     @property
     def more_than_chance(self) -> bool:
@@ -106,6 +120,8 @@ class Interval:
             return f"too few {self.period}s", f"about {self.needed:,} needed"
         if self.p_any_high is not None:
             return "none seen", self.never_seen(lambda bound: number(bound) + unit)
+        if self.thin and self.says_nothing:
+            return number(self.estimate) + unit, "rough"
         return number(self.estimate) + unit, "rough, " * self.thin + self.ci(number, brief=brief)
 
     def ci(self, number: Formatter = short_number, *, brief: bool = False) -> str:
@@ -127,7 +143,8 @@ class Interval:
         if self.p_any_high is None:
             return ""
         # Without these methods, `high` only says that a year has at most a year of downtime.
-        if self.high is not None and (KNOWN_LONGEST in self.method or UNKNOWN_RATES in self.method):
+        bounding = (KNOWN_LONGEST, UNKNOWN_RATES, UNMET_CAUSES)
+        if self.high is not None and any(words in self.method for words in bounding):
             return f"at most {number(self.high)}"
         return f"at most 1 {self.period} in {max(1, int(1 / self.p_any_high))}"
 

@@ -1,1 +1,1 @@
-"""One run, and what is kept of it: seconds by class, incidents, failovers, writes."""
+"""Simulate one run and record its results: time by class, incidents, failovers and lost writes."""

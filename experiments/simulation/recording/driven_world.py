@@ -1,7 +1,7 @@
-"""A world with its recorder, which somebody drives: to a time, or from fault to fault.
+"""A world with its recorder, ready to run to a point in time or from fault to fault.
 
-Whatever is simulated here is one: a year of a study, an incident that is replayed, a fault that is
-tried. Those who try many things in one design put its world back in between (:class:`Beginning`).
+Every simulation uses one: a year of a study, a replayed incident, or a trial. `Resettable` restores
+a world between trials, which is faster than building it again.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import Generic, NamedTuple, TypeVar
+from typing import Final, Generic, NamedTuple, TypeVar
 
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.experiments.simulation.world.building import build_world
@@ -23,10 +23,21 @@ from sengu.sim.recorded_faults import RecordedFault
 
 T = TypeVar("T")
 
+SERVICE_LIFE_YEARS: Final = 10
+"""Chosen: annual figures are means over this many years, from the state in the design file.
+
+A steady state would not do. Some damage only accumulates, and some designs take a century to reach
+theirs.
+"""
+
 
 @dataclass(frozen=True)
 class RunOrder:
-    """The parameters of a run; ``horizon_ns`` is one year by default."""
+    """The parameters of a run.
+
+    Each ``life_runs`` replications form one *service life*: a run continues in the world that the
+    one before it has left, with its moved masters and latent faults. With 1, each starts afresh.
+    """
 
     design_name: str
     design: DesignSpec
@@ -36,10 +47,26 @@ class RunOrder:
     replication: int = 0
     horizon_ns: int = YEAR_NS
     engine: Engine = "fast"
+    life_runs: int = 1
+
+    @property
+    def earlier_runs(self) -> int:
+        """The number of runs before this one in its service life."""
+        return self.replication % self.life_runs
+
+    @property
+    def start_ns(self) -> int:
+        """The kernel's time at the start of the run."""
+        return self.earlier_runs * self.horizon_ns
+
+    @property
+    def end_ns(self) -> int:
+        """The kernel's time at the end of the run."""
+        return self.start_ns + self.horizon_ns
 
 
 class DrivenWorld(NamedTuple):
-    """A world that is built and has not begun, with its recorder."""
+    """A world and its recorder."""
 
     world: World
     recorder: Recorder
@@ -49,54 +76,62 @@ class DrivenWorld(NamedTuple):
         """The kernel of the world."""
         return self.world.kernel
 
-    def strike(self, number: int, length: float | None = None) -> None:
-        """Strike a source of faults now; nothing happens while its last fault stands, as by nature.
+    def trigger(self, number: int, quantile: float | None = None) -> None:
+        """Start a fault of a source now, unless its last one is still active.
 
-        ``length``: which share of its faults is shorter than this one; None: as it is drawn.
+        ``quantile`` selects the duration; with None it is drawn at random.
         """
         source = self.world.sources[number]
-        if length is not None and (drawn := source.drawn_length):
-            drawn[1].put(length)
+        if quantile is not None and (drawn := source.drawn_length):
+            drawn[1].put(quantile)
         source.trigger()
         self.kernel.settle()
 
 
-def recorded(
+def build_run(
     order: RunOrder,
     *,
     traced: bool = False,
     driven: bool = False,
     faults: Sequence[RecordedFault] | None = None,
 ) -> DrivenWorld:
-    """Build the world of a run; ``driven``, and ``faults`` that strike in place of others, are
-    those of `build_world`.
+    """Return the world at the start of a run, after the earlier runs of its service life.
+
+    ``driven`` and ``faults`` are passed to `build_world`.
     """
-    kernel = Kernel(engine=order.engine, seed=order.seed, replication=order.replication)
-    of = {"traced": traced, "driven": driven}
-    world = build_world(order.design, order.profile, kernel, faults=faults, **of)
-    return DrivenWorld(world, Recorder(world))
+    replication = order.replication - order.earlier_runs
+    kernel = Kernel(engine=order.engine, seed=order.seed, replication=replication)
+    world = build_world(
+        order.design, order.profile, kernel, faults=faults, traced=traced, driven=driven
+    )
+    recorder = Recorder(world)
+    for _ in range(order.earlier_runs):
+        kernel.run_until(kernel.now + order.horizon_ns)
+        recorder.close()
+        recorder.start_next_run()
+    return DrivenWorld(world, recorder)
 
 
-class Beginning(Generic[T]):
-    """A world as ``make`` leaves it, which can be so again and again.
+class Resettable(Generic[T]):
+    """An object that can be reset to the state in which ``build`` returned it.
 
-    ``once``: that will hardly be asked for, so how the world stands is not noted.
+    ``once``: it will probably be used only once, so no checkpoint is taken.
     """
 
-    def __init__(self, make: Callable[[], T], *, once: bool = False) -> None:
-        self._make = make
-        self._made: T | None = make()
-        self._start: Checkpoint | None = None
+    def __init__(self, build: Callable[[], T], *, once: bool = False) -> None:
+        self._build = build
+        self._value: T | None = build()
+        self._checkpoint: Checkpoint | None = None
         if not once:
-            # What somebody's own script has begun cannot be put back.
+            # The generators of a user's scripts cannot be restored.
             with suppress(SnapshotError):
-                self._start = Checkpoint(self._made)
+                self._checkpoint = Checkpoint(self._value)
 
-    def again(self) -> T:
-        """Put it back, or make it anew; what was had before is no longer valid."""
-        made = self._made
-        if self._start is not None:
-            self._start.restore()
+    def reset(self) -> T:
+        """Restore the object, or build it again. This invalidates what earlier calls returned."""
+        value = self._value
+        if self._checkpoint is not None:
+            self._checkpoint.restore()
         else:
-            self._made = None
-        return self._make() if made is None else made
+            self._value = None
+        return self._build() if value is None else value

@@ -45,6 +45,11 @@ class Incident:
     split_ns: dict[str, int] = field(default_factory=dict)
     split_unserved_ns: int = 0
 
+    @property
+    def unserved_s(self) -> float:
+        """The headline downtime: seconds in which users were not served, in any class."""
+        return to_seconds(self.seconds_ns.get("down", 0) + self.split_unserved_ns)
+
 
 class FaultCount(Entity):
     """Observable count of the faults that have begun."""
@@ -153,6 +158,81 @@ class Recorder:
         self.counts = FaultCount(kernel, "meter/faults")
         Watch(kernel, "meter/nominal", self._standing, self._changed, initial=(True, 0))
         world.board.listen(self._fault)
+        self.start_ns = kernel.now
+        self.earlier_runs = 0
+        self._baseline: dict[str, float] = {}
+        self._earlier_controls: dict[str, float] = {}
+
+    def start_next_run(self) -> None:
+        """Measure another run from now on, in the same world; the recorder must be closed.
+
+        An incident that is in progress continues as the first one of the new run.
+        """
+        kernel = self.world.kernel
+        self.start_ns, self._baseline = kernel.now, self._counters()
+        self._earlier_controls = kernel.controls.values(kernel.now)
+        self.earlier_runs += 1
+        for meter in (
+            self.classes,
+            self.stages,
+            self.unserved,
+            self.names,
+            self.written,
+            self.debt,
+        ):
+            meter.totals_ns.clear()
+        for load in self.loads:
+            load.takeover.close()
+            load.takeover.totals_ns.clear()
+        previous, self.incidents = self.incidents, []
+        if previous and not self._nominal():
+            self._begin_incident(previous[-1].cause, previous[-1].target)
+
+    def totals(self) -> dict[str, float]:
+        """Return how much each counter has grown in this run."""
+        # Lost writes can turn up again, when an old MySQL master returns.
+        return {
+            name: max(0, count - self._baseline.get(name, 0))
+            for name, count in self._counters().items()
+        }
+
+    def controls(self) -> dict[str, float]:
+        """Return the control variates of this run, by name."""
+        values = self.world.kernel.controls.values(self.world.kernel.now)
+        return {name: value - self._earlier_controls.get(name, 0) for name, value in values.items()}
+
+    def _counters(self) -> dict[str, float]:
+        """Return the counters since the world was built; most are named after their column."""
+        world, names = self.world, self.world.names
+        pools = (pool for instance in world.instances for pool in instance.pools)
+        buffers = [pool.buffer for pool in pools if pool.buffer is not None]
+        counters: dict[str, float] = {
+            "served_s": self.success.total(),
+            "failovers_true": self.failovers.true,
+            "failovers_false": self.failovers.false,
+            "failovers_missed": self.failovers.missed,
+            "failovers_needless": self.failovers.needless,
+            "swaps": sum(swaps.done for swaps in world.swaps.values()),
+            "swaps_skipped": sum(swaps.skipped for swaps in world.swaps.values()),
+            "swaps_wrong": sum(swaps.wrong for swaps in world.swaps.values()),
+            "split_brains": self.split_brains,
+            "writes_acked": self.acked.total(),
+            "writes_lost": self.writes_lost,
+            "pages": sum(crew.pages for crew in world.crews),
+            "interventions": sum(crew.fixes for crew in world.crews)
+            + sum(operator.acts for operator in world.operators),
+            "hosts_rewrites": names.rewrites if names is not None else 0,
+            "dnsmasq_restarts": names.dnsmasq_restarts if names is not None else 0,
+            "requests_saved": sum(buffer.saved for buffer in buffers),
+            "requests_failed_late": sum(buffer.failed_late for buffer in buffers),
+            "requests_waited_s": sum(buffer.waited_s for buffer in buffers),
+            "faults": self.counts.begun,
+            "kernel_events": world.kernel.events,
+        }
+        for load in self.loads:
+            counters[f"requests {load.backend.process.path}"] = load.requests.total()
+            counters[f"overloaded_s {load.backend.process.path}"] = load.overloaded_s.total()
+        return counters
 
     def close(self) -> None:
         """Finish what is open at the end of the run."""
@@ -289,6 +369,11 @@ class Recorder:
     def split_unserved_s(self) -> float:
         """Seconds of split brain in which users were not served."""
         return to_seconds(self.unserved.totals_ns.get(True, 0))
+
+    @property
+    def split_written_s(self) -> float:
+        """Seconds of split brain in which clients wrote to both masters."""
+        return to_seconds(self.written.totals_ns.get(True, 0))
 
     @property
     def unserved_s(self) -> float:

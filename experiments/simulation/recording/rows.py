@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
-from sengu.experiments.results.schema import incident_id
+from sengu.experiments.results.schema import CLASS_COLUMNS, RUNS, incident_id
 from sengu.experiments.simulation.recording.recorder import Incident, Recorder
-from sengu.experiments.simulation.world.world import World
+from sengu.experiments.simulation.world.service_state import SecondClass
 from sengu.models.base.stores.stages import STAGES
 from sengu.sim.clock import to_seconds
 
 Row = dict[str, Any]
+
+_CLASS_COLUMNS = cast("dict[SecondClass, str]", CLASS_COLUMNS)
 
 
 class Point(NamedTuple):
@@ -28,60 +30,33 @@ class Point(NamedTuple):
 
 def run_row(point: Point, recorder: Recorder) -> Row:
     """Return the row of ``runs``; the recorder must be closed."""
-    world = recorder.world
-    kernel = world.kernel
-    horizon_s = to_seconds(kernel.now)
-    pools = [pool for instance in world.instances for pool in instance.pools]
-    buffers = [pool.buffer for pool in pools if pool.buffer is not None]
+    totals = recorder.totals()
+    horizon_s = to_seconds(recorder.world.kernel.now - recorder.start_ns)
     return {
         **point.columns(),
         "status": "ok",
         "error": "",
         "horizon_s": horizon_s,
-        "availability": min(1.0, recorder.success.total() / horizon_s),
-        "good_s": recorder.seconds("good"),
-        "unprotected_s": recorder.seconds("unprotected"),
-        "degraded_s": recorder.seconds("degraded"),
-        "downtime_s": recorder.seconds("down"),
-        "split_brain_s": recorder.seconds("split-brain"),
+        "availability": min(1.0, totals["served_s"] / horizon_s),
+        **{column: recorder.seconds(name) for name, column in _CLASS_COLUMNS.items()},
         "split_brain_unserved_s": recorder.split_unserved_s,
-        "split_brain_written_s": to_seconds(recorder.written.totals_ns.get(True, 0)),
-        "failovers_true": recorder.failovers.true,
-        "failovers_false": recorder.failovers.false,
-        "failovers_missed": recorder.failovers.missed,
-        "failovers_needless": recorder.failovers.needless,
-        "swaps": sum(swaps.done for swaps in world.swaps.values()),
-        "swaps_skipped": sum(swaps.skipped for swaps in world.swaps.values()),
-        "swaps_wrong": sum(swaps.wrong for swaps in world.swaps.values()),
-        "split_brains": recorder.split_brains,
-        "writes_acked": recorder.acked.total(),
-        "writes_lost": recorder.writes_lost,
+        "split_brain_written_s": recorder.split_written_s,
+        **{column.name: totals[column.name] for column in RUNS if column.name in totals},
         "name_empty_s": recorder.name_seconds("empty"),
         "name_wrong_s": recorder.name_seconds("wrong"),
         "name_double_s": recorder.name_seconds("double"),
         "recovery_debt_s": to_seconds(recorder.debt.totals_ns.get(True, 0)),
-        "pages": sum(crew.pages for crew in world.crews),
-        "interventions": _interventions(world),
-        "hosts_rewrites": world.names.rewrites if world.names is not None else 0,
-        "dnsmasq_restarts": world.names.dnsmasq_restarts if world.names is not None else 0,
-        "requests_saved": sum(buffer.saved for buffer in buffers),
-        "requests_failed_late": sum(buffer.failed_late for buffer in buffers),
-        "requests_waited_s": sum(buffer.waited_s for buffer in buffers),
-        "faults": recorder.counts.begun,
         "incidents": len(recorder.incidents),
-        "kernel_events": kernel.events,
         "unserved_s": recorder.unserved_s,
+        "service_year": recorder.earlier_runs + 1,
     }
-
-
-def _interventions(world: World) -> int:
-    by_crews: int = sum(crew.fixes for crew in world.crews)
-    return by_crews + sum(operator.acts for operator in world.operators)
 
 
 def load_rows(point: Point, recorder: Recorder) -> list[Row]:
     """Return the rows of ``loads``: the backends of every application that is called, by name."""
-    arrived = {load.backend: load.requests.total() for load in recorder.loads}
+    counters = recorder.totals()
+    backends = (load.backend for load in recorder.loads)
+    arrived = {backend: counters[f"requests {backend.process.path}"] for backend in backends}
     totals: dict[str, float] = {}
     for backend, requests in arrived.items():
         totals[backend.name] = totals.get(backend.name, 0.0) + requests
@@ -92,7 +67,7 @@ def load_rows(point: Point, recorder: Recorder) -> list[Row]:
             "backend": load.backend.process.path,
             "requests": arrived[load.backend],
             "share": arrived[load.backend] / max(totals[load.backend.name], 1e-9),
-            "overloaded_s": load.overloaded_s.total(),
+            "overloaded_s": counters[f"overloaded_s {load.backend.process.path}"],
             "takeover_per_s": max([load.takeover.value, *load.takeover.totals_ns]),
         }
         for load in recorder.loads
@@ -101,17 +76,20 @@ def load_rows(point: Point, recorder: Recorder) -> list[Row]:
 
 def incident_rows(point: Point, recorder: Recorder) -> list[Row]:
     """Return the rows of ``incidents``, in order of time."""
-    return [_incident(point, n, incident) for n, incident in enumerate(recorder.incidents)]
+    return [
+        _incident(point, number, incident, recorder.start_ns)
+        for number, incident in enumerate(recorder.incidents)
+    ]
 
 
-def _incident(point: Point, number: int, incident: Incident) -> Row:
+def _incident(point: Point, number: int, incident: Incident, origin_ns: int) -> Row:
     held = incident.seconds_ns
     return {
         **point.columns(),
         "incident": number,
         "id": incident_id(*point, number),
-        "start_s": to_seconds(incident.start_ns),
-        "end_s": to_seconds(incident.end_ns),
+        "start_s": to_seconds(incident.start_ns - origin_ns),
+        "end_s": to_seconds(incident.end_ns - origin_ns),
         "duration_s": to_seconds(incident.end_ns - incident.start_ns),
         "cause": incident.cause,
         "target": incident.target,
@@ -123,12 +101,8 @@ def _incident(point: Point, number: int, incident: Incident) -> Row:
         "writes_lost": incident.writes_lost,
         "failovers_true": incident.failovers_true,
         "failovers_false": incident.failovers_false,
-        "unserved_s": _unserved_s(incident),
+        "unserved_s": incident.unserved_s,
     }
-
-
-def _unserved_s(incident: Incident) -> float:
-    return to_seconds(incident.seconds_ns.get("down", 0) + incident.split_unserved_ns)
 
 
 def cause_rows(point: Point, recorder: Recorder) -> list[Row]:
@@ -137,7 +111,7 @@ def cause_rows(point: Point, recorder: Recorder) -> list[Row]:
     for incident in recorder.incidents:
         fresh = {"cause": incident.cause, "downtime_s": 0.0, "split_brain_s": 0.0, "incidents": 0}
         row = sums.setdefault(incident.cause, {**point.columns(), **fresh, "unserved_s": 0.0})
-        row["unserved_s"] += _unserved_s(incident)
+        row["unserved_s"] += incident.unserved_s
         row["downtime_s"] += to_seconds(incident.seconds_ns.get("down", 0))
         row["split_brain_s"] += to_seconds(incident.seconds_ns.get("split-brain", 0))
         row["incidents"] += 1
@@ -167,8 +141,7 @@ def _unharmed(point: Point, store: str, cause: str) -> Row:
 
 def control_rows(point: Point, recorder: Recorder) -> list[Row]:
     """Return the rows of ``controls``, by name."""
-    kernel = recorder.world.kernel
-    values = kernel.controls.values(kernel.now)
+    values = recorder.controls()
     return [{**point.columns(), "control": name, "value": one} for name, one in values.items()]
 
 

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import traceback
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from sengu.experiments.simulation.recording.driven_world import RunOrder, recorded
+from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunOrder, build_run
+from sengu.experiments.simulation.recording.garbage import collect_after_run
 from sengu.experiments.simulation.recording.rows import (
     Point,
     Row,
@@ -33,10 +35,10 @@ class RunRecord(NamedTuple):
         return self.rows["runs"][0]
 
 
-def simulate(order: RunOrder, *, traced: bool = False) -> RunRecord:
-    """Run one world; raises what the model raises."""
-    world, recorder = recorded(order, traced=traced)
-    world.kernel.run_until(order.horizon_ns)
+def simulate(order: RunOrder, run: DrivenWorld | None = None, *, traced: bool = False) -> RunRecord:
+    """Simulate one run; ``run`` is its world, if that exists already. Model errors propagate."""
+    world, recorder = run or build_run(order, traced=traced)
+    world.kernel.run_until(order.end_ns)
     recorder.close()
     point = Point(order.design_name, order.profile_name, order.replication)
     rows = {
@@ -51,16 +53,27 @@ def simulate(order: RunOrder, *, traced: bool = False) -> RunRecord:
     return RunRecord(rows, world.trace.records)
 
 
-def simulate_safely(order: RunOrder) -> RunRecord:
-    """Run one world; a failure becomes a row of status "failed" with its traceback.
+def simulate_all(orders: Iterable[RunOrder]) -> Iterator[RunRecord]:
+    """Simulate runs of one point; consecutive runs of a service life share their world.
 
-    Raises CodeError for a mistake in a user's script, which every run would meet.
+    A failure becomes a row of status "failed" with its traceback. Raises CodeError for a mistake in
+    a user's script, which every run would meet.
     """
-    try:
-        return simulate(order)
-    except CodeError:
-        raise
-    except Exception:
-        point = Point(order.design_name, order.profile_name, order.replication)
-        row = {**point.columns(), "status": "failed", "error": f"run: {traceback.format_exc()}"}
-        return RunRecord({"runs": [row]}, [])
+    run, next_replication = None, 0
+    for order in orders:
+        try:
+            if run is not None and order.earlier_runs and order.replication == next_replication:
+                run.recorder.start_next_run()
+            else:
+                run = None
+                collect_after_run()
+                run = build_run(order)
+            record = simulate(order, run)
+        except CodeError:
+            raise
+        except Exception:
+            point = Point(order.design_name, order.profile_name, order.replication)
+            row = {**point.columns(), "status": "failed", "error": f"run: {traceback.format_exc()}"}
+            run, record = None, RunRecord({"runs": [row]}, [])
+        next_replication = order.replication + 1
+        yield record

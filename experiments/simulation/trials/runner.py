@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from sengu.experiments.simulation.recording.driven_world import Beginning
+from sengu.experiments.simulation.recording.driven_world import Resettable
 from sengu.experiments.simulation.recording.garbage import collect_after_trial
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
 from sengu.experiments.simulation.trials.trial import (
@@ -26,12 +26,12 @@ class TrialRunner:
 
     def __init__(self, config: TrialConfig, *attach: Attach) -> None:
         self._config = config
-        self._beginning = Beginning(partial(_settled, config, *attach))
-        self.names = self._beginning.again().world.targets.names
+        self._beginning = Resettable(partial(_settled, config, *attach))
+        self.names = self._beginning.reset().world.targets.names
 
     def at_rest(self) -> Trial:
         """Reset the world to its checkpoint, for callers that drive the trial themselves."""
-        return self._beginning.again()
+        return self._beginning.reset()
 
     def run(self, faults: tuple[FaultCommand, ...], until_ns: int) -> Trial:
         """Run the next trial; raises ValueError for a fault whose target does not exist."""

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from functools import cache
 from typing import Final
 
-from sengu.experiments.simulation.recording.driven_world import RunOrder, recorded
+from sengu.experiments.simulation.recording.driven_world import RunOrder, build_run
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.experiments.simulation.trials.fault_script import FaultCommand, parse_fault
 from sengu.experiments.simulation.world.building import build_world
@@ -205,7 +205,7 @@ def trial_at_rest(config: TrialConfig, *attach: Attach) -> Trial:
     profile = no_faults().model_copy(update={"people": config.people})
     numbers = config.seed, config.replication
     run = RunOrder("", config.design, "", profile, *numbers, engine=config.engine)
-    world, recorder = recorded(run, traced=True)
+    world, recorder = build_run(run, traced=True)
     kernel = world.kernel
     rest_ns = kernel.stream("inject", "rest").between(0, REST_NS)
     servers = {

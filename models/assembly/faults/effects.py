@@ -13,8 +13,10 @@ from typing import Final
 from sengu.models.assembly.faults.registry import FaultContext, all_of, register_effect
 from sengu.models.assembly.faults.targets import Target
 from sengu.sim.clock import from_seconds
+from sengu.sim.engine import Kernel
 from sengu.sim.faults import Effect
 from sengu.sim.network import Path
+from sengu.sim.streams import Stream
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
@@ -136,6 +138,11 @@ def site_isolation(fault: FaultContext) -> Effect:
     return _site_effect(fault, isolation)
 
 
+def share_stream(kernel: Kernel, cause: str, site: str, host: str) -> Stream:
+    """Return the stream that decides whether a fault of a share of a site affects a host."""
+    return kernel.stream(f"fault/{cause}/{site}", "share", host)
+
+
 def _site_effect(fault: FaultContext, host_effect: Callable[[FaultContext], Effect]) -> Effect:
     """Apply a host effect to all hosts of a site, or to each with probability ``share``.
 
@@ -151,8 +158,8 @@ def _site_effect(fault: FaultContext, host_effect: Callable[[FaultContext], Effe
 
     def is_affected(name: str) -> bool:
         kernel = fault.targets.hosts[name].kernel
-        draws = kernel.stream(f"fault/{fault.cause}/{site}", "share", name)
-        return share is None or draws.uniform_at(kernel.now) < share
+        draws = share_stream(kernel, fault.cause, site, name)
+        return share is None or draws.put_or_uniform_at(kernel.now) < share
 
     def begin() -> None:
         nonlocal active

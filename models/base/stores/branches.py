@@ -8,6 +8,8 @@ difference of two positions and no individual write is simulated.
 
 from __future__ import annotations
 
+from collections import defaultdict
+from collections.abc import Iterable
 from typing import NamedTuple
 
 
@@ -34,6 +36,7 @@ class Branches:
     def __init__(self) -> None:
         self._fork_of: list[Head] = [EMPTY]
         self.lost = 0.0
+        self._stranded: dict[int, float] = {}
 
     def fork(self, head: Head) -> Head:
         """Return the head of a new branch that begins at ``head``."""
@@ -61,8 +64,23 @@ class Branches:
     def discard(self, head: Head, surviving: list[Head]) -> float:
         """Count the writes in ``head`` that no ``surviving`` head has as lost, and return them."""
         lost = self.missing(head, surviving)
-        self.lost += lost
+        self.lost += max(0.0, lost - self._stranded.pop(head.branch, 0.0))
         return lost
+
+    def count_stranded(self, heads: Iterable[Head], current: Head) -> None:
+        """Count as lost the writes of ``heads`` that ``current`` lacks, at the end of a run.
+
+        They are not counted again in a later run, nor when they are discarded.
+        """
+        surviving, stranded = [current], defaultdict[int, float](float)
+        for head in heads:
+            if (writes := self.missing(head, surviving)) >= 0.5:
+                stranded[head.branch] += writes
+                surviving.append(head)
+        for branch, writes in stranded.items():
+            counted = self._stranded.get(branch, 0.0)
+            self._stranded[branch] = max(counted, writes)
+            self.lost += self._stranded[branch] - counted
 
     def missing(self, head: Head, surviving: list[Head]) -> float:
         """Return the number of writes in ``head`` that no ``surviving`` head has."""

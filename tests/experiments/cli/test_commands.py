@@ -217,10 +217,10 @@ def test_a_failed_run_is_a_row(
 
     original = simulation.simulate
 
-    def broken(order: simulation.RunOrder) -> simulation.RunRecord:
+    def broken(order: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
         if order.replication == 1:
             raise RuntimeError("the second run is broken")
-        return original(order)
+        return original(order, run)
 
     monkeypatch.setattr(simulation, "simulate", broken)
     assert main(["run", "deck-redis", *SHORT, "--out", str(tmp_path)]) == 1

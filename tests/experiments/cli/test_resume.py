@@ -184,10 +184,10 @@ def test_the_first_failure_can_end_the_command(
     """A defect would be told at the end of the night, behind nine thousand good years."""
     sound = simulation.simulate
 
-    def broken(order: simulation.RunOrder) -> simulation.RunRecord:
+    def broken(order: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
         if order.replication == 1:
             raise RuntimeError("the second run is broken")
-        return sound(order)
+        return sound(order, run)
 
     out = str(tmp_path)
     command = ["run", *SHORT, "--workers", "1", "--out", out, "--on-error", "raise"]

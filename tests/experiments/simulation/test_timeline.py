@@ -10,7 +10,7 @@ import pytest
 from sengu.experiments.figures.picture import Place, picture_on
 from sengu.experiments.figures.style import LOOKS
 from sengu.experiments.figures.timeline import draw_timeline
-from sengu.experiments.simulation.recording.driven_world import RunOrder, recorded
+from sengu.experiments.simulation.recording.driven_world import RunOrder, build_run
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.marks import Places, marks_of
@@ -135,7 +135,7 @@ def test_a_hang_freezes_the_process_but_not_its_host() -> None:
 
 def timeline_of(order: RunOrder, start_s: float, end_s: float) -> Timeline:
     start_ns, end_ns = round(start_s * NS_PER_S), round(end_s * NS_PER_S)
-    run = recorded(order, traced=True)
+    run = build_run(order, traced=True)
     collector = Collector(run.world)
     run.kernel.run_until(end_ns)
     collector.close()

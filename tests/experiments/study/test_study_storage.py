@@ -190,10 +190,10 @@ def test_the_first_failed_run_can_end_a_study(
     """Whoever looks for a defect would wait for the other nine thousand runs."""
     sound = simulation.simulate
 
-    def broken(order: simulation.RunOrder) -> simulation.RunRecord:
+    def broken(order: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
         if order.replication == 2:
             raise RuntimeError("the third run is broken")
-        return sound(order)
+        return sound(order, run)
 
     with monkeypatch.context() as patch:
         patch.setattr(simulation, "simulate", broken)

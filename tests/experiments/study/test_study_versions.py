@@ -102,8 +102,8 @@ def begun_by_another(
     sound = simulation.simulate
     done = 0
 
-    def other(order: simulation.RunOrder) -> simulation.RunRecord:
-        record = sound(order)
+    def other(order: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
+        record = sound(order, run)
         for column, number in more.items():
             record.run[column] += number
         return record

@@ -6,8 +6,8 @@ from functools import cache
 
 import pytest
 
+from sengu.experiments.simulation.recording.rest_state import read_rest_state
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
-from sengu.experiments.study.estimators.importance_sampling.cycles import state_at_rest
 from sengu.models.keepalived.vrrp import VrrpInstance
 from sengu.sim.clock import from_seconds, to_seconds
 from tests.support.shipped_specs import design_of
@@ -179,7 +179,7 @@ def test_advertisements_come_at_whole_seconds() -> None:
 def test_an_incident_that_leaves_the_address_elsewhere_leaves_another_state() -> None:
     """If this fails, single incidents are weighted as if the address had always come back."""
     states = {
-        state_at_rest(tried("down lb1 at 10s for 1min", until_s=400.0, sets=sets).world)
+        read_rest_state(tried("down lb1 at 10s for 1min", until_s=400.0, sets=sets).world)
         for sets in ((), ("keepalived.shop-address.nopreempt=yes",))
     }
     assert len(states) == 2

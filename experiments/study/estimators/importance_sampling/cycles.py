@@ -9,7 +9,6 @@ proposal says.
 
 from __future__ import annotations
 
-import json
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -17,8 +16,9 @@ from functools import cache, lru_cache, reduce
 from operator import xor
 from typing import Final, NamedTuple
 
-from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunOrder, recorded
+from sengu.experiments.simulation.recording.driven_world import DrivenWorld, RunOrder, build_run
 from sengu.experiments.simulation.recording.garbage import collect_after_run
+from sengu.experiments.simulation.recording.rest_state import read_rest_state
 from sengu.experiments.simulation.recording.rows import Point, run_row
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.profile import ProfileSpec
@@ -106,7 +106,7 @@ def driven_world(design: DesignSpec, profile: ProfileSpec, seed: int, number: in
     """Build a world whose faults strike only on demand; raises NotExact if that is not exact."""
     if profile.planned:
         raise NotExact(f"planned work ({', '.join(sorted(profile.planned))}) comes by the calendar")
-    made = recorded(RunOrder("", design, "", profile, seed, number), driven=True)
+    made = build_run(RunOrder("", design, "", profile, seed, number), driven=True)
     _check_regenerative(made.world)
     return made
 
@@ -127,36 +127,6 @@ def _check_regenerative(world: World) -> None:
             )
     if world.swaps:
         raise NotExact(f"planned swaps of {', '.join(sorted(world.swaps))} come by the calendar")
-
-
-def state_at_rest(world: World) -> str:
-    """The state on which the next incident depends, as JSON.
-
-    It is what earlier incidents have left behind: who is master, who has a moving address, what
-    those who watch a master have kept, what nobody restarts, what was struck and has not been
-    noticed. Left out, because they were seen to change little and each would multiply the states:
-    which Consul server leads, errant GTIDs.
-    """
-    monitors = {name: manager.remembered for name, manager in world.managers.items()}
-    told = {path for kept in monitors.values() for path in kept}
-    state = {
-        "second": world.service.second,
-        "fronts": {name: front.remembered for name, front in world.fronts.items()},
-        "scripts": {name: [one.process.running, one.over] for name, one in world.scripts.items()},
-        "masters": {name: sorted(store.masters) for name, store in world.stores.items()},
-        "monitors": {
-            # Which of them it is makes no difference.
-            name: sorted(json.dumps(one) for one in kept.values() if one is not None)
-            for name, kept in monitors.items()
-        },
-        "dead": sorted(
-            name
-            for name, process in world.processes.items()
-            if not process.alive and process.path not in told
-        ),
-        "standing": sorted(f"{fault.cause}/{fault.target}" for fault in world.board.faults),
-    }
-    return json.dumps(state, sort_keys=True)
 
 
 def simulate_stream(order: StreamOrder) -> list[Cycle]:
@@ -224,7 +194,7 @@ class _Stream:
     def incidents(self) -> Iterator[Cycle]:
         """Yield all of them, in order."""
         self._run_to_rest(self._gap_ns(), self._any_source())
-        state = state_at_rest(self.world)
+        state = repr(read_rest_state(self.world))
         total, awaited = self._totals()
         for point in even_points(self.order.seed, self.order.number):
             planned = self.order.proposal.in_state(state).sample(point)
@@ -232,7 +202,7 @@ class _Stream:
             start_ns, events = self.kernel.now, self.kernel.events
             split_s = self.recorder.split_unserved_s
             start = self._strike_as(planned)
-            state_now = state_at_rest(self.world)
+            state_now = repr(read_rest_state(self.world))
             total_now, awaited_now = self._totals()
             yield Cycle(
                 state,
@@ -249,7 +219,7 @@ class _Stream:
     def _strike_as(self, planned: Start) -> Start:
         """Strike as planned, and run until the world is at rest; return what came of the plan."""
         start_ns, uniform = self.kernel.now, 1.0 - planned.p_longer
-        self.driven.strike(planned.first_fault, uniform)
+        self.driven.trigger(planned.first_fault, uniform)
         second_ns = start_ns + round(planned.second_after_s * 1e9)
         met = self._run_to_rest(second_ns, planned.second_fault, planned.duration_s)
         if length := self.world.sources[planned.first_fault].drawn_length:
@@ -275,7 +245,7 @@ class _Stream:
                 )
             if due_ns >= next_ns:
                 self.kernel.run_until(next_ns)
-                self.driven.strike(source)
+                self.driven.trigger(source)
                 met = True
                 source, next_ns = self._any_source(), self.kernel.now + self._gap_ns()
             else:

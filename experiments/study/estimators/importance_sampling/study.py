@@ -59,6 +59,7 @@ class IncidentOrder:
     incidents: int = 20_000
     metric: Metric = DOWNTIME
     seed: int = 0
+    life_years: int = 1
 
     @property
     def streams(self) -> int:
@@ -130,7 +131,7 @@ class IncidentWork:
     ) -> None:
         self.order, self.map_over, self.progress = order, map_over, progress
         first = driven_world(order.design, order.profile, order.seed, 0)
-        self.parts = Parts(base_proposals(first.world))
+        self.parts = Parts(base_proposals(first.world), order.life_years)
         self.events = 0
 
     def begin(self, streams: int) -> None:
@@ -190,8 +191,8 @@ Simulated = Callable[[range, Mixture], Iterable[Sequence[Cycle]]]
 class Parts:
     """Streams that are simulated part by part; each part learns from those before it."""
 
-    def __init__(self, base: BaseProposals) -> None:
-        self.base = base
+    def __init__(self, base: BaseProposals, life_years: int = 1) -> None:
+        self.base, self.life_years = base, life_years
         self.streams: list[IncidentStream] = []
         self.mixtures: list[Mixture] = []
         self.ends: list[int] = []
@@ -217,7 +218,7 @@ class Parts:
 
     def sample(self) -> WeightedSample:
         """All incidents so far."""
-        return WeightedSample(self.streams, self.base, self.mixtures)
+        return WeightedSample(self.streams, self.base, self.mixtures, self.life_years)
 
 
 def _observations(simulated: WeightedSample) -> Observations:

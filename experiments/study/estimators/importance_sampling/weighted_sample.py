@@ -12,9 +12,8 @@ weighs less, and one that happened to bring little keeps its weight. Measured on
 probabilities are known. So how often each was simulated adds no error of its own.
 
 **A year.** The states at rest form a Markov chain. A year's mean is how many incidents begin in
-each state, times what they bring. How many begin is the integral of a matrix exponential (C. Van
-Loan, "Computing integrals involving the matrix exponential", IEEE Trans. Autom. Control 23 (1978)
-395-404).
+each state, times what they bring. How many begin follows from the time in each state, as a mean
+over the service life (``results/statistics/markov_chain.py``).
 """
 
 from __future__ import annotations
@@ -25,6 +24,7 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
+from sengu.experiments.results.statistics.markov_chain import time_in_states
 from sengu.experiments.study.estimators.importance_sampling.cycles import Cycle
 from sengu.experiments.study.estimators.importance_sampling.failure_biasing import BaseProposals
 from sengu.experiments.study.estimators.importance_sampling.proposal import (
@@ -61,12 +61,17 @@ class WeightedSample:
     """All incidents of a study; gives means for any counts of its streams.
 
     ``mixtures``: from which each part of the study has drawn. The first state is that in which the
-    first stream began, and in which every year begins.
+    first stream began, and in which every service life of ``life_years`` begins.
     """
 
     def __init__(
-        self, streams: Sequence[IncidentStream], base: BaseProposals, mixtures: Sequence[Mixture]
+        self,
+        streams: Sequence[IncidentStream],
+        base: BaseProposals,
+        mixtures: Sequence[Mixture],
+        life_years: int = 1,
     ) -> None:
+        self.life_years = life_years
         incidents = [one for stream in streams for one in stream.incidents]
         names: dict[str, int] = {}
         for one in incidents:
@@ -167,7 +172,10 @@ class WeightedSample:
         np.add.at(moves, (self.before, self.after), factors)
         moves[self.little_seen | ~moves.any(axis=1)] = np.eye(1, self.states)
         moves /= moves.sum(axis=1, keepdims=True)
-        return _visits(1.0 / (self.rest_s + lasted_s), moves)
+        rates_per_s = 1.0 / (self.rest_s + lasted_s)
+        times_s = time_in_states(rates_per_s[:, None] * moves, self.life_years * YEAR_S)
+        visits: Floats = times_s * rates_per_s / self.life_years
+        return visits
 
     def _shares(self, counts: Floats) -> Floats:
         """The share of its state's incidents that each would stand for if its weight were 1.
@@ -204,16 +212,4 @@ def _scaled_to(whole: Floats, parts: Floats) -> Floats:
     """Parts of the last axis, scaled so that they add up to the whole; 0 if all of them are 0."""
     sums = parts.sum(axis=-1, keepdims=True)
     found: Floats = parts * np.divide(whole, sums, out=np.zeros_like(sums), where=sums > 0)
-    return found
-
-
-def _visits(rates_per_s: Floats, moves: Floats) -> Floats:
-    """How many incidents begin in each state (columns) in a year from each state (rows)."""
-    from scipy.linalg import expm
-
-    states = rates_per_s.size
-    block = np.zeros((2 * states, 2 * states))
-    block[:states, :states] = rates_per_s[:, None] * (moves - np.eye(states))
-    block[:states, states:] = np.diag(rates_per_s)
-    found: Floats = expm(block * YEAR_S)[:states, states:]
     return found

@@ -18,7 +18,7 @@ from dataclasses import dataclass, field
 from itertools import accumulate
 from typing import Literal, NamedTuple, Protocol
 
-from sengu.experiments.simulation.recording.driven_world import RunOrder, recorded
+from sengu.experiments.simulation.recording.driven_world import RunOrder, build_run
 from sengu.sim.engine import Kernel
 
 
@@ -161,7 +161,7 @@ class WorldTrajectory:
     """A design under a profile; the harm is its downtime or its split brain."""
 
     def __init__(self, order: RunOrder, harm: Harm) -> None:
-        self._world, self._recorder = recorded(order)
+        self._world, self._recorder = build_run(order)
         self.kernel = self._world.kernel
         self._harm = harm
 

@@ -1,0 +1,50 @@
+"""Widen an interval for the correlation between the years of one service life.
+
+A master that has moved stays where it is for years, so these years are more alike than independent
+ones. The *design effect* is the factor by which that raises the variance of their mean (L. Kish,
+"Survey Sampling", 1965, section 5.4). It is estimated from the sums of the service lives.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from math import inf, sqrt
+
+import numpy as np
+from numpy.typing import NDArray
+
+from sengu.experiments.results.statistics.interval import Interval
+
+Floats = NDArray[np.float64]
+
+
+def design_effect(values: Floats, life_runs: int) -> float:
+    """Return the design effect of values in replication order; at least 1."""
+    residuals = values - values.mean()
+    if life_runs == 1 or values.size < 2 * life_runs or not residuals.any():
+        return 1.0
+    residuals /= np.abs(residuals).max()
+    sums = np.add.reduceat(residuals, np.arange(0, values.size, life_runs))
+    between = (sums**2).sum() * sums.size / (sums.size - 1)
+    independent = (residuals**2).sum() * values.size / (values.size - 1)
+    return float(np.clip(between / independent, 1.0, life_runs))
+
+
+def allow_for_lives(
+    interval: Interval,
+    values: Floats,
+    life_runs: int,
+    limits: tuple[float, float | None] = (0.0, None),
+) -> Interval:
+    """Return the interval of the mean of ``values``, widened by their design effect.
+
+    Its bounds stay within ``limits``.
+    """
+    factor, mean = sqrt(design_effect(values, life_runs)), interval.estimate
+    low, high = interval.low, interval.high
+    if factor > 1 and low is not None and high is not None:
+        least, most = limits
+        # A positive mean keeps a positive lower bound.
+        low = mean * (low / mean) ** factor if least == 0 < mean else mean - factor * (mean - low)
+        high = min(mean + factor * (high - mean), inf if most is None else most)
+    return replace(interval, low=low, high=high, life_runs=life_runs)

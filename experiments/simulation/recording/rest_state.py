@@ -1,0 +1,49 @@
+"""The state of a world between incidents: what earlier faults have left behind."""
+
+from __future__ import annotations
+
+import json
+from typing import NamedTuple
+
+from sengu.experiments.simulation.world.world import World
+
+
+class RestState(NamedTuple):
+    """The state on which the next incident depends.
+
+    It omits what was seen to matter little and would multiply the states: the leaders of Consul and
+    etcd, and errant GTIDs.
+
+    Attributes:
+        masters: the addresses of the masters of all data stores, such as ``redis@b``; sorted.
+        details: the views of monitors and proxies, dead processes and dormant faults; sorted.
+    """
+
+    masters: tuple[str, ...]
+    details: tuple[str, ...]
+
+    def distance_to(self, other: RestState) -> tuple[int, int]:
+        """Return the number of masters, and of details, in which two states differ."""
+        return len({*self.masters} ^ {*other.masters}), len({*self.details} ^ {*other.details})
+
+
+def read_rest_state(world: World) -> RestState:
+    """Return the state of a world in which no event is scheduled."""
+    details = [f"service {world.service.second}"]
+    monitored: set[str] = set()
+    for store, manager in world.managers.items():
+        views = manager.remembered
+        monitored.update(views)
+        # Monitors with the same view are interchangeable.
+        texts = sorted(json.dumps(view) for view in views.values() if view is not None)
+        details.append(f"monitors {store} {texts}")
+    for name, front in world.fronts.items():
+        details.append(f"front {name} {json.dumps(front.remembered, sort_keys=True)}")
+    for name, script in world.scripts.items():
+        details.append(f"script {name} {script.process.running} {script.over}")
+    for name, process in world.processes.items():
+        if not process.alive and process.path not in monitored:
+            details.append(f"dead {name}")
+    details += (f"dormant {fault.cause}/{fault.target}" for fault in world.board.faults)
+    masters = (address for store in world.stores.values() for address in store.masters)
+    return RestState(tuple(sorted(masters)), tuple(sorted(details)))
