@@ -11,5 +11,5 @@ remedies.py          the simulated changes that remove a finding
 changes.py           the differences between the tables of two designs
 counterparts.py      matches faults across designs
 contrast.py          describes the faults that distinguish designs
-single_incidents.py  samples the incidents of a profile; yearly.py: their annual cost
+annual/              the annual downtime, split brain and lost writes under a profile
 """

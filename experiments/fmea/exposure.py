@@ -1,7 +1,7 @@
 """Exposure: how often a fault of the FMEA table happens under a profile, and what it costs a year.
 
 This is arithmetic on the table's trials, for ranking. The yearly totals that sengu prints are
-simulated instead (``yearly.py``, `sengu.run`).
+simulated instead (``annual/``, `sengu.run`).
 """
 
 from __future__ import annotations

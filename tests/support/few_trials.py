@@ -12,20 +12,19 @@ import pytest
 def one_trial_each() -> Iterator[None]:
     """Have `sengu faults`, and what else tries the faults of a design, do it once, or for a year.
 
-    What strikes a year is tried at two of its moments.
+    The annual estimate gets its smallest sample.
     """
     from sengu.experiments.commands.compare import answer as comparison
     from sengu.experiments.commands.faults import answer as faults
     from sengu.experiments.commands.faults.search import preview
-    from sengu.experiments.commands.look import simulation as look
     from sengu.experiments.commands.review import review
-    from sengu.experiments.fmea import single_incidents
+    from sengu.experiments.fmea.annual import estimator
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(faults, "TRIALS", 1)
         patch.setattr(comparison, "TRIALS", 1)
         patch.setattr(review, "TRIALS", 1)
-        patch.setattr(look, "YEARS", 1)
-        patch.setattr(single_incidents, "PARTS", 2)
+        for name in ("FULL", "ROUGH"):
+            patch.setattr(estimator, name, estimator.Effort(1.0, 1, min_occupancy=0.5))
         patch.setattr(preview, "BUDGET", 2)
         yield

@@ -21,9 +21,9 @@ from sengu.experiments.commands.review.differences import differences
 from sengu.experiments.commands.review.question import review
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
+from sengu.experiments.fmea.annual.sources import list_sources
 from sengu.experiments.fmea.findings import finding_of
 from sengu.experiments.fmea.remedies import with_remedies
-from sengu.experiments.fmea.single_incidents import sources_of
 from sengu.experiments.fmea.survey import survey_with
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.study.analysis.assumed_rates import KINDS
@@ -130,14 +130,18 @@ def _year(board: BoardState, body: Body, send: Send) -> None:
     design, *baseline = _designs(board, body)
     profile = board.profile_of(design)
     changed = Profile.of(profile, _rate_settings(body)).spec
-    sources = sources_of(design.spec, changed)
+    rates, now = [], None
     for estimate in board.simulator.year(design.spec, profile.spec):
-        now = estimate.as_often_as(sources)
-        rows = yearly_rows(design.spec, now, prices)
-        send({"columns": [rows], "rates": [*main_rates(estimate, profile.spec, body["rates"])]})
+        rates = [*main_rates(estimate, profile.spec, body["rates"])]
+        now = estimate.at_rates_of(list_sources(design.spec, changed))
+        send({"columns": [yearly_rows(design.spec, now, prices)], "rates": rates})
+    if changed != profile.spec:
+        *_, now = board.simulator.year(design.spec, changed)
+        send({"columns": [yearly_rows(design.spec, now, prices)], "rates": rates})
+    assert now is not None
+    rows = yearly_rows(design.spec, now, prices)
     for earlier in baseline:
-        *_, estimate = board.simulator.year(earlier.spec, profile.spec)
-        before = estimate.as_often_as(sources_of(earlier.spec, changed))
+        *_, before = board.simulator.year(earlier.spec, changed)
         columns = [rows, yearly_rows(earlier.spec, before, prices)]
         send({"columns": columns, "verdict": yearly_verdict(now, before)})
 

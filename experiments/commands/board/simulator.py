@@ -14,14 +14,9 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from sengu.experiments.commands.faults.answer import TRIALS
-from sengu.experiments.fmea.single_incidents import (
-    REPLICATIONS,
-    YearSample,
-    sample_year,
-    sources_of,
-)
+from sengu.experiments.fmea.annual.estimate import YearlyTotal
+from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.fmea.survey import TrialBatch
-from sengu.experiments.fmea.yearly import YearlyTotal, rank_by_harm
 from sengu.experiments.study.workers import (
     InThisProcess,
     MapInOrder,
@@ -61,7 +56,7 @@ class Simulator:
         self._pools = {"faults": pool(processors())}
         self._stopping: list[threading.Thread] = []
         self._batches: OrderedDict[object, Future[Any]] = OrderedDict()
-        self._years: dict[tuple[str, str], list[Future[YearSample]]] = {}
+        self._years: dict[tuple[str, str], list[Future[YearlyTotal]]] = {}
         self._turn, self._is_closed = 0.0, False
 
     def close(self) -> None:
@@ -85,17 +80,15 @@ class Simulator:
         return partial(self._map, turn)
 
     def year(self, design: DesignSpec, profile: ProfileSpec) -> Iterator[YearlyTotal]:
-        """Yield the yearly estimate after half of the replications, and after all."""
-        key, sources = (fingerprint(design), profile.model_dump_json()), sources_of(design, profile)
+        """Yield a rough annual estimate, unless the precise one is ready, and then that."""
+        key = fingerprint(design), profile.model_dump_json()
         if key not in self._years:
             self.cancel_years()
-            work = partial(sample_year, design, profile, sources, 0)
-            self._years[key] = [self._pool("year").submit(work, n) for n in range(REPLICATIONS)]
-        samples = []
-        for future in self._years[key]:
-            samples.append(self._wait("year", future))
-            if len(samples) in (REPLICATIONS // 2, REPLICATIONS):
-                yield YearlyTotal(tuple(rank_by_harm(sources, samples)))
+            submit, estimate = self._pool("year").submit, partial(estimate_year, design, profile)
+            self._years[key] = [submit(partial(estimate, rough=True)), submit(estimate)]
+        futures = self._years[key]
+        for future in futures[1:] if futures[1].done() else futures:
+            yield self._wait("year", future)
 
     def cancel_years(self, *spared: DesignSpec) -> None:
         """Stop the unfinished yearly estimate, unless it is of one of these designs."""

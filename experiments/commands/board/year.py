@@ -1,6 +1,6 @@
 """The board's yearly figures: downtime, split brain, lost writes, costs, and the main rates.
 
-When the user changes an MTBF, the figures follow at once: the simulated incidents are reweighted.
+When the user changes an MTBF, the incidents are reweighted at once, and then simulated again.
 """
 
 from __future__ import annotations
@@ -10,10 +10,10 @@ from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.prices import list_paid_hosts
-from sengu.experiments.fmea.yearly import HARM_OF, recommend_by_incidents
+from sengu.experiments.fmea.annual.estimate import HARM_OF
+from sengu.experiments.fmea.annual.table import formatter_for, recommend_by_year
 from sengu.experiments.results.formatting import (
     Formatter,
-    format_minutes,
     format_seconds,
     short_number,
 )
@@ -22,7 +22,7 @@ from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:
     from sengu.experiments.api.prices import Prices
-    from sengu.experiments.fmea.yearly import YearlyTotal
+    from sengu.experiments.fmea.annual.estimate import YearlyTotal
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
 
@@ -33,6 +33,7 @@ _MTBFS: Final = ("1d", "7d", "30d", "90d", "1y", "3y", "10y", "30y", "100y")
 _DIFFERENCES: Final[dict[str, tuple[Formatter, str, str]]] = {
     "down_s": (format_seconds, "less downtime", "more downtime"),
     "split_brain_s": (format_seconds, "less split brain", "more split brain"),
+    "long_split_brains": (short_number, "fewer long split brains", "more long split brains"),
     "writes_lost": (short_number, "fewer lost writes", "more lost writes"),
 }
 
@@ -42,15 +43,12 @@ def yearly_rows(
 ) -> dict[str, tuple[str, str]]:
     """The estimate and its 95 % confidence interval, by the name of the row."""
     rows = {}
-    for name, harm, number in (
-        ("downtime", "down_s", format_minutes),
-        ("two masters", "split_brain_s", format_seconds),
-        ("lost writes", "writes_lost", short_number),
-    ):
-        value = year.range_of(harm)
+    names = {"down_s": "downtime", "split_brain_s": "two masters", "writes_lost": "lost writes"}
+    for harm, name in names.items():
+        value, number = year.interval_of(harm), formatter_for(harm)
         rows[name] = value.text_parts(number, brief=True) if value.estimate else ("none seen", "")
     if len(design.stores) > 1:
-        lost = ((name, year.of_store(name).mean_of("writes_lost")) for name in design.stores)
+        lost = ((name, year.mean_of(f"writes_lost:{name}")) for name in design.stores)
         rows["… by store"] = "", ", ".join(f"{name} {short_number(count)}" for name, count in lost)
     if assumed := design.assumed_hosts:
         own = (fault for fault in year.faults if fault.source.target.rpartition("@")[2] in assumed)
@@ -58,14 +56,14 @@ def yearly_rows(
         rows["downtime of assumed hosts"] = format_seconds(down_s), "included above"
     if prices.host or prices.minute:
         hosts = prices.host * len(list_paid_hosts(design))
-        total = hosts + prices.minute * year.range_of("down_s").estimate
+        total = hosts + prices.minute * year.mean_of("down_s") / 60
         rows["cost"] = prices.format_cell(total), f"hosts {short_number(hosts)}" if hosts else ""
     return rows
 
 
 def yearly_verdict(now: YearlyTotal, before: YearlyTotal) -> str:
     """The recommendation of `sengu compare`, with each significant difference a year."""
-    advice = recommend_by_incidents({"Better": now, "Worse": before})
+    advice = recommend_by_year({"Better": now, "Worse": before})
     differences = []
     for metric in (metric for metrics in advice.decisive.values() for metric in metrics):
         number, less, more = _DIFFERENCES[harm := HARM_OF[metric]]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Sequence
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.answer import ExitStatus, Rows
@@ -12,7 +12,11 @@ from sengu.experiments.api.arguments import read_duration, read_integer, read_wo
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.display import Verbatim, format_paragraph
+from sengu.experiments.api.planning import build_study
 from sengu.experiments.api.progress import emit, show_progress
+from sengu.experiments.fmea.annual.estimate import YearlyFault, YearlyTotal
+from sengu.experiments.fmea.annual.estimator import estimate_year
+from sengu.experiments.fmea.annual.table import describe_year, yearly_row, yearly_table
 from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, changes
 from sengu.experiments.fmea.clauses import hosts_of_masters, struck_hosts
 from sengu.experiments.fmea.contrast import contrast_designs
@@ -28,7 +32,6 @@ from sengu.experiments.fmea.findings import (
     describe_failover,
     rank_findings,
 )
-from sengu.experiments.fmea.single_incidents import REPLICATIONS
 from sengu.experiments.fmea.survey import FaultOutcome, survey_faults, worse_together
 from sengu.experiments.fmea.table import (
     alike,
@@ -41,13 +44,6 @@ from sengu.experiments.fmea.table import (
     table_so_far,
 )
 from sengu.experiments.fmea.wording import describe_stale_connections, headline
-from sengu.experiments.fmea.yearly import (
-    YearlyFault,
-    YearlyTotal,
-    yearly_faults,
-    yearly_row,
-    yearly_table,
-)
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import first_of, join_words
 from sengu.experiments.study.analysis.sweep import label
@@ -195,10 +191,10 @@ def estimate_yearly_faults(
     chosen, under = Design.of(of, for_design), Profile.of(profile, for_profile)
     chosen.require_service()
     first, processes = read_integer("seed", seed), read_workers(workers)
-    with show_progress(0) as progress, worker_map(processes, dask) as map_over:
-        finished = progress.make_counter(REPLICATIONS)
-        found = yearly_faults(chosen.spec, under.spec, first, map_over, finished)
-    return YearlyFaults(chosen, under, found)
+    build_study(chosen, under, years=1)  # reports faults that do not fit the design
+    with worker_map(processes if dask else 1, dask) as map_over:
+        (year,) = map_over(partial(estimate_year, profile=under.spec, seed=first), [chosen.spec])
+    return YearlyFaults(chosen, under, year)
 
 
 class YearlyFaults(Rows):
@@ -207,31 +203,30 @@ class YearlyFaults(Rows):
     Attributes:
         design, profile: what was tried, and how often things fail.
         found: the faults, that with most downtime first.
-        rows: the same as plain values, each mean with its interval of 95 %.
+        year: their total.
+        rows: the same as plain values, each mean with its 95 % confidence interval.
     """
 
-    def __init__(self, chosen: Design, profile: Profile, found: Sequence[YearlyFault]) -> None:
-        self.design, self.profile, self.found = chosen, profile, tuple(found)
+    def __init__(
+        self, chosen: Design, profile: Profile, found: YearlyTotal | Sequence[YearlyFault]
+    ) -> None:
+        self.design, self.profile = chosen, profile
+        self.year = found if isinstance(found, YearlyTotal) else YearlyTotal(tuple(found))
+        self.found = self.year.faults
 
     @property
     def rows(self) -> list[dict[str, Any]]:
-        return [yearly_row(one) for one in self.found]
-
-    @property
-    def year(self) -> YearlyTotal:
-        """All faults together."""
-        return YearlyTotal(self.found)
+        return [yearly_row(self.year, fault) for fault in self.found]
 
     @property
     def downtime(self) -> Interval:
-        """The yearly downtime in minutes, summed over all faults."""
-        return self.year.range_of("down_s")
+        """The annual downtime of all faults in minutes, with its sampling error."""
+        return self.year.interval_of("down_s").scaled(1 / 60)
 
     def parts(self) -> Iterable[Table | str]:
-        """The faults that cost most."""
-        yield yearly_table(
-            self.found, f"What each fault costs {self.design.name} a year ({self.profile.name})"
-        )
+        """Yield the most harmful faults, and the totals."""
+        yield yearly_table(self.year, f"Annual cost of each fault of {self.design.name}")
+        yield from describe_year(self.year, self.profile.name)
 
     def remarks(self) -> Iterable[str]:
         return self.design.remarks()

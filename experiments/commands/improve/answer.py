@@ -68,7 +68,7 @@ def find_improvements(
         so_far.append(variant)
 
     def worth(variant: Variant, baseline: Variant) -> float:
-        less_s = variant.less("down_s", baseline).estimate
+        less_s = variant.reduction("down_s", baseline).estimate
         return annual_saving(prices, variant, baseline) if any(prices[:2]) else less_s
 
     def build(settings: Sequence[str]) -> DesignSpec | None:
@@ -145,7 +145,7 @@ class Improvements(Rows):
         return [self._row(variant) for variant in self.found.helpful]
 
     def _minutes(self, variant: Variant, key: str, harm: str) -> dict[str, float]:
-        less = variant.less(harm, self.found.baseline)
+        less = variant.reduction(harm, self.found.baseline)
         low, high = (less.estimate if end is None else end for end in (less.low, less.high))
         seconds = {
             "per_year": variant.mean_of(harm),

@@ -12,15 +12,9 @@ from itertools import combinations
 from typing import Final, NamedTuple
 
 from sengu.experiments.commands.improve.variant import NOTABLE, Variant, could_gain
+from sengu.experiments.fmea.annual.estimator import estimate_year
+from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
 from sengu.experiments.fmea.remedies import proposed_changes
-from sengu.experiments.fmea.single_incidents import (
-    REPLICATIONS,
-    IncidentSource,
-    YearSample,
-    sample_year,
-    sources_of,
-)
-from sengu.experiments.fmea.yearly import LEAST, YearlyFault, by_weight
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
@@ -58,7 +52,7 @@ class Search:
 
     ``build`` returns the design with some settings, or None if it is invalid. ``on_result`` is
     called with each evaluated design, and ``on_first_gain`` with the first significant improvement
-    and the baseline. ``make_counter`` receives the total number of replications, and returns a
+    and the baseline. ``make_counter`` receives the total number of estimates, and returns a
     progress callback.
     """
 
@@ -72,24 +66,23 @@ class Search:
         on_result: Callable[[Variant], object] = lambda tried: None,
         on_first_gain: Callable[[Variant, Variant], object] = lambda tried, baseline: None,
         make_counter: Callable[[int], Callable[[int], object]] = lambda total: (
-            lambda replications: None
+            lambda estimates: None
         ),
     ) -> None:
         self._design, self._profile, self._build = design, profile, build
         self._map_over, self._make_counter = map_over, make_counter
         self._on_result, self._on_first_gain = on_result, on_first_gain
-        self._seed, self._samples = seed, dict[tuple[Changes, int], YearSample]()
-        self._sources: dict[Changes, list[IncidentSource]] = {}
+        self._seed, self._variants = seed, dict[tuple[Changes, bool], Variant]()
         self._designs: dict[Changes, DesignSpec] = {(): design}
 
     def run(self, worth: Callable[[Variant, Variant], float]) -> SearchResult:
         """Evaluate the promising changes; ``worth`` rates a change against the baseline."""
-        (first,) = self._simulate([()], range(1))
+        (first,) = self._simulate([()], rough=True)
         self._on_result(first)
         proposed = [(change,) for change in self._candidates(first)]
         self._report_first(proposed[:EARLY_CANDIDATES], lambda variant: worth(variant, first))
         variants = self._evaluate(proposed, first)
-        (baseline,) = self._simulate([()], range(REPLICATIONS))
+        (baseline,) = self._simulate([()])
         least_s = min((variant.mean_of("down_s") for variant in variants), default=0.0)
         if least_s > baseline.mean_of("down_s") / 2:
             variants += self._evaluate(
@@ -128,12 +121,12 @@ class Search:
     ) -> None:
         """Report the best of some changes early, if its gain is significant."""
         variants = self._simulate(
-            [changes for changes in candidates if self._is_valid(changes)], range(1)
+            [changes for changes in candidates if self._is_valid(changes)], rough=True
         )
         if variants:
             leader = max(variants, key=worth)
-            (baseline,) = self._simulate([()], range(REPLICATIONS))
-            (best,) = self._refine([leader], baseline)
+            (baseline,) = self._simulate([()])
+            (best,) = self._simulate([leader.changes])
             if best.helps("down_s", baseline) and not best.worse(baseline):
                 self._on_first_gain(best, baseline)
 
@@ -158,37 +151,22 @@ class Search:
             if change.against == "hosts":
                 return False
             return gains[change] < max(
-                LEAST[change.against], NOTABLE * variant.mean_of(change.against)
+                NEGLIGIBLE[change.against], NOTABLE * variant.mean_of(change.against)
             )
 
         promising = [change for change in proposed if not is_negligible(change)]
         return sorted(promising, key=lambda change: (change.against != "down_s", -gains[change]))
 
     def _evaluate(self, candidates: Iterable[Changes], before: Variant) -> list[Variant]:
-        """Simulate each change once, then refine those that help and are not dominated."""
+        """Estimate each change roughly, then refine those that help and are not dominated."""
         variants = self._simulate(
-            [changes for changes in candidates if self._is_valid(changes)], range(1)
+            [changes for changes in candidates if self._is_valid(changes)], rough=True
         )
         good = [variant for variant in variants if variant.is_worth(before)]
         best = [variant for variant in good if not any(other.beats(variant) for other in good)]
-        (before,) = self._simulate([before.changes], range(REPLICATIONS))
-        refined = {variant.changes: variant for variant in self._refine(best, before)}
-        return [refined.get(variant.changes, variant) for variant in variants]
-
-    def _refine(self, candidates: Sequence[Variant], before: Variant) -> list[Variant]:
-        """Add replications to each change for as long as it is likely to help."""
-        latest = {variant.changes: variant for variant in candidates}
-        for replications in range(2, REPLICATIONS + 1):
-            promising = [
-                variant.changes
-                for variant in latest.values()
-                if variant.may_be_worth(before, REPLICATIONS)
-            ]
-            latest |= {
-                variant.changes: variant
-                for variant in self._simulate(promising, range(replications))
-            }
-        return [*latest.values()]
+        refined = self._simulate([before.changes, *(variant.changes for variant in best)])
+        by_changes = {variant.changes: variant for variant in refined}
+        return [by_changes.get(variant.changes, variant) for variant in variants]
 
     def _is_valid(self, changes: Changes) -> bool:
         if changes not in self._designs:
@@ -199,38 +177,18 @@ class Search:
             self._designs[changes] = design
         return True
 
-    def _simulate(self, candidates: Sequence[Changes], replications: range) -> list[Variant]:
-        work = [
-            (changes, look)
-            for changes in candidates
-            for look in replications
-            if (changes, look) not in self._samples
-        ]
-        finished = self._make_counter(len(self._samples) + len(work))
-        orders = [(self._designs[changes], look) for changes, look in work]
-        done = self._map_over(partial(_sample, self._profile, self._seed), orders)
-        for place, (sources, look) in zip(work, done, strict=True):
-            self._sources[place[0]], self._samples[place] = sources, look
-            finished(1)
-            if place[0] and place[1] == 0:
-                self._on_result(self._variant(place[0], replications=range(1)))
-        return [self._variant(changes, replications) for changes in candidates]
-
-    def _variant(self, changes: Changes, replications: range) -> Variant:
-        samples = [self._samples[changes, look] for look in replications]
-        faults = [
-            YearlyFault(source, tuple(look.a_year[source.number] for look in samples))
-            for source in self._sources[changes]
-        ]
-        return Variant(tuple(by_weight(faults)), changes, self._designs[changes])
-
-
-def _sample(
-    profile: ProfileSpec, seed: int, order: tuple[DesignSpec, int]
-) -> tuple[list[IncidentSource], YearSample]:
-    design, number = order
-    sources = sources_of(design, profile)
-    return sources, sample_year(design, profile, sources, seed, number)
+    def _simulate(self, candidates: Sequence[Changes], *, rough: bool = False) -> list[Variant]:
+        new = [changes for changes in candidates if (changes, rough) not in self._variants]
+        on_finished = self._make_counter(len(self._variants) + len(new))
+        estimate = partial(estimate_year, profile=self._profile, seed=self._seed, rough=rough)
+        years = self._map_over(estimate, [self._designs[changes] for changes in new])
+        for changes, year in zip(new, years, strict=True):
+            variant = Variant(changes=changes, design=self._designs[changes], **vars(year))
+            self._variants[changes, rough] = variant
+            on_finished(1)
+            if changes and rough:
+                self._on_result(variant)
+        return [self._variants[changes, rough] for changes in candidates]
 
 
 def _pairs(ineffective: Iterable[Variant], baseline: Variant) -> Iterator[Changes]:

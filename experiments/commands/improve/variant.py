@@ -11,14 +11,10 @@ from dataclasses import dataclass
 from typing import Final
 
 from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.fmea.annual.estimate import HARM_OF, YearlyFault, YearlyTotal
+from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
+from sengu.experiments.fmea.annual.table import recommend_by_year
 from sengu.experiments.fmea.remedies import strikes
-from sengu.experiments.fmea.yearly import (
-    HARM_OF,
-    LEAST,
-    YearlyFault,
-    YearlyTotal,
-    recommend_by_incidents,
-)
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 
@@ -26,7 +22,7 @@ NOTABLE: Final = 0.05
 """Chosen: the smallest relative reduction of a harm that justifies a change."""
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class Variant(YearlyTotal):
     """A design with zero or more changes, and its annual harm.
 
@@ -61,17 +57,16 @@ class Variant(YearlyTotal):
 
     def may_help(self, harm: str, before: Variant) -> bool:
         """Return whether the estimated reduction of a harm is large enough to matter."""
-        less = self.less(harm, before).estimate
-        return less >= max(LEAST[harm], NOTABLE * before.mean_of(harm))
+        less = self.reduction(harm, before).estimate
+        return less >= max(NEGLIGIBLE[harm], NOTABLE * before.mean_of(harm))
 
-    def helps(self, harm: str, before: Variant, looks: int = 0) -> bool:
+    def helps(self, harm: str, before: Variant) -> bool:
         """Return whether the reduction of a harm is large enough, and significant."""
-        less = self.less(harm, before, looks)
-        return self.may_help(harm, before) and (less.low is None or less.low > 0)
+        return self.may_help(harm, before) and self.reduction(harm, before).surely_more
 
     def worse(self, before: Variant) -> list[str]:
         """Return the harms that increase significantly. Any of them makes a change a trade-off."""
-        recommendation = recommend_by_incidents({"changed": self, "before": before})
+        recommendation = recommend_by_year({"changed": self, "before": before})
         return [HARM_OF[metric] for metric in recommendation.decisive["before", "changed"]]
 
     def helped(self, before: Variant) -> list[str]:
@@ -79,14 +74,10 @@ class Variant(YearlyTotal):
 
         Less split brain does not count if downtime grows by as much.
         """
-        reduced = [harm for harm in LEAST if self.helps(harm, before)]
-        if self.in_trouble_s >= before.in_trouble_s:
+        reduced = [harm for harm in NEGLIGIBLE if self.helps(harm, before)]
+        if self.mean_of("trouble_s") >= before.mean_of("trouble_s"):
             return [harm for harm in reduced if harm != "split_brain_s"]
         return reduced
-
-    def may_be_worth(self, before: Variant, looks: int) -> bool:
-        """Return whether the change is likely to prove worthwhile after ``looks`` replications."""
-        return self.hosts < before.hosts or any(self.helps(harm, before, looks) for harm in LEAST)
 
     def is_worth(self, before: Variant) -> bool:
         """Return whether the change reduces a harm, or saves hosts without adding harm."""

@@ -7,8 +7,14 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.prices import Prices
 from sengu.experiments.commands.improve.variant import NOTABLE, Variant
-from sengu.experiments.fmea.yearly import HARMS, LEAST
-from sengu.experiments.results.formatting import format_minutes, short_number
+from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
+from sengu.experiments.fmea.annual.table import (
+    describe_method,
+    format_estimate,
+    format_mean,
+    formatter_for,
+)
+from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.spec.phrases import capital, join_words, pluralise
 from sengu.sim.clock import NS_PER_S
@@ -26,6 +32,7 @@ _NOTE: Final = (
 
 _NAMES: Final = {
     "down_s": "{} of downtime",
+    "long_split_brains": "{} split brains of over a minute",
     "split_brain_s": "two masters for {}",
     "writes_lost": "{} acknowledged writes lost",
 }
@@ -33,7 +40,7 @@ _NAMES: Final = {
 
 def annual_saving(prices: Prices, variant: Variant, before: Variant) -> float:
     """Return the money that a change saves a year; negative if it costs more than it saves."""
-    minutes = variant.less("down_s", before).estimate / 60
+    minutes = variant.reduction("down_s", before).estimate / 60
     return prices.minute * minutes - prices.host * (variant.hosts - before.hosts)
 
 
@@ -50,8 +57,9 @@ def describe_baseline(baseline: Variant) -> str:
 
 def describe_year(baseline: Variant) -> str:
     """Describe the annual downtime of the unchanged design."""
-    downtime = baseline.range_of("down_s").text(format_minutes)
-    return f"Today a year has {downtime} of downtime."
+    downtime = baseline.interval_of("down_s").text(formatter_for("down_s"))
+    reason = f" {describe_method(baseline)}" if baseline.fallback else ""
+    return f"Today a year has {downtime} of downtime.{reason}"
 
 
 def describe_result(variant: Variant, before: Variant) -> str:
@@ -66,7 +74,7 @@ def describe_result(variant: Variant, before: Variant) -> str:
     ]
     benefits += [
         f"perhaps also {_format_harm(harm, variant)} instead of {_amount(harm, before)}"
-        for harm in LEAST
+        for harm in NEGLIGIBLE
         if harm not in helped and variant.may_help(harm, before)
     ]
     costs = [*costs_of(variant, before)]
@@ -84,9 +92,8 @@ def costs_of(variant: Variant, before: Variant) -> Iterator[str]:
         yield f"each write takes {short_number(slower_ns / NS_PER_S * 1000)} ms longer"
     needless = "needless_failovers"
     if variant.mean_of(needless) > before.mean_of(needless) + 0.05:
-        yield (
-            f"{variant.told(needless)} needless failovers a year instead of {before.told(needless)}"
-        )
+        new, old = format_mean(variant, needless), format_mean(before, needless)
+        yield f"{new} needless failovers a year instead of {old}"
     for harm in variant.worse(before):
         now, baseline = _amount(harm, variant), _amount(harm, before)
         against = "slightly more than today" if now == baseline else f"today {baseline}"
@@ -131,7 +138,9 @@ def improvement_table(baseline: Variant, variants: Sequence[Variant], prices: Pr
     priced = any(prices[:2])
     table = number_table("", [*heads, *(["saves a year"] * priced)], _NOTE)
     for number, variant in enumerate([baseline, *variants]):
-        cells = [variant.ranged(harm, "\n") for harm in HARMS]
+        cells = [
+            format_estimate(variant, harm, "\n") for harm in (*NEGLIGIBLE, "needless_failovers")
+        ]
         cells.append(str(variant.hosts))
         cells.append(
             f"{short_number(variant.slower_ns / NS_PER_S * 1000)} ms" if variant.slower_ns else "-"
@@ -147,7 +156,7 @@ def _format_harm(harm: str, variant: Variant) -> str:
 
 
 def _amount(harm: str, variant: Variant) -> str:
-    text = variant.told(harm)
+    text = format_mean(variant, harm)
     return "no" if harm == "writes_lost" and text == "0" else text
 
 

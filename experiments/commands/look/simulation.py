@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from functools import cached_property
 from shlex import join
 from typing import TYPE_CHECKING, Final
 
@@ -16,20 +17,17 @@ from sengu.experiments.fmea.findings import SHOWN, rank_findings
 from sengu.experiments.fmea.remedies import RemedySearch
 from sengu.experiments.fmea.table import finding_lines, fix_line, other_findings
 from sengu.experiments.results.formatting import (
-    format_minutes,
     format_percent,
-    format_seconds,
-    short_number,
 )
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.script.code import given_files, option_for
 
 if TYPE_CHECKING:
+    from rich.table import Table
+
     from sengu.experiments.api.argument_types import ProfileLike
     from sengu.experiments.api.designs import Design
-    from sengu.experiments.commands.run.answer import Results
-
-YEARS: Final = 100
+    from sengu.experiments.fmea.annual.estimate import YearlyTotal
 
 CAPACITY: Final = "Not simulated: whether the remaining hosts can carry the load."
 
@@ -60,9 +58,7 @@ class FirstLook:
         if everything:
             emit(*faults.table_parts(), CAPACITY)
         search = self._print_chain(everything)
-        results = self._simulate_years()
-        emit("", *(results.parts() if everything else self._yearly_numbers(results)))
-        emit(*self._assumed_downtime(results), describe_evidence(self._design.spec), "")
+        emit("", *self._describe_year(everything), describe_evidence(self._design.spec), "")
         review = f"sengu review {join([*self._called, '--profile', self._profile.word])}"
         emit(Verbatim(f"Next: {review}"))
         if everything:
@@ -94,34 +90,24 @@ class FirstLook:
             emit(Verbatim(f"  {chains.replay}"))
         return chains.search
 
-    def _simulate_years(self) -> Results:
-        from sengu.experiments.api.studies import build_execution, simulate_designs
-        from sengu.experiments.commands.run.answer import Results
+    @cached_property
+    def _year(self) -> YearlyTotal:
+        from sengu.experiments.fmea.annual.estimator import estimate_year
 
-        execution = build_execution(self._workers)
-        return Results(*simulate_designs(self._design, self._profile, execution, years=YEARS))
+        return estimate_year(self._design.spec, self._profile.spec)
 
-    def _yearly_numbers(self, results: Results) -> Iterator[str]:
-        from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
+    def _describe_year(self, everything: bool) -> Iterator[Table | str]:
+        from sengu.experiments.api.planning import build_study
+        from sengu.experiments.fmea.annual.table import describe_year, yearly_table
 
-        (summary,) = results.summary().designs
-        yield f"A year under the failure rates of {summary.profile} ({summary.runs} simulated):"
-        for label, metric, formatter in (
-            ("downtime", DOWNTIME, format_minutes),
-            ("split brain", SPLIT_BRAIN, format_seconds),
-            ("lost writes", WRITES_LOST, short_number),
-        ):
-            if (interval := summary.told(metric.number)) is not None:
-                yield Verbatim(f"  {label:<12} {interval.text(formatter)}")
-        yield from format_notes(results.notes)
-
-    def _assumed_downtime(self, results: Results) -> Iterator[str]:
-        from sengu.experiments.results.assumed_parts import assumed_downtime_share
-
-        if self._design.spec.provenance is not None:
-            share = assumed_downtime_share(results.tables.incidents, self._design.spec)
-            if share >= NOTABLE_SHARE:
-                yield f"{format_percent(share)} of the downtime comes from assumed parts."
+        notes: list[str] = []
+        build_study(self._design, self._profile, years=1, note=notes.append)
+        if everything:
+            yield yearly_table(self._year, "Annual cost of each fault")
+        yield from describe_year(self._year, self._profile.name)
+        yield from format_notes(notes)
+        if (share := self._year.assumed_share(self._design.spec)) >= NOTABLE_SHARE:
+            yield f"{format_percent(share)} of the downtime comes from assumed parts."
 
     def _other_steps(self, faults: Faults, search: str) -> Iterator[str]:
         from sengu.experiments.commands.tune.time_outs import time_outs_of

@@ -54,7 +54,6 @@ from sengu.experiments.commands.tune.wording import (
     describe_result,
     leader_of,
 )
-from sengu.experiments.fmea.yearly import UNITS
 from sengu.experiments.study.analysis.assumed_rates import describe_rates
 from sengu.experiments.study.analysis.sweep import read_variation
 from sengu.experiments.study.worker_map import worker_map
@@ -104,7 +103,7 @@ def tuned(
         bench = Bench(
             chosen.spec, built, profile.spec, today, first, map_over, progress.make_counter
         )
-        bench.find_touched(ends_of(bench, time_outs))
+        bench.find_sensitive(ends_of(bench, time_outs))
         (usual,) = bench.measured([today])
         emit(describe_baseline(usual, leader_of(chosen.spec)))
         goal = Goal(usual, bounds)
@@ -286,11 +285,9 @@ class Tuning(Rows):
             "writes_lost_per_year": round(found.mean_of("writes_lost"), 1),
         }
         for number, what in _RANGED.items():
-            mean, size = found.range_of(what), UNITS[what].size
+            mean = found.interval_of(what)
             for end, bound in (("low", mean.low), ("high", mean.high)):
-                row[f"{number}_{end}"] = round(
-                    size * (mean.estimate if bound is None else bound), 4
-                )
+                row[f"{number}_{end}"] = round(bound or 0.0, 4)
         return row
 
     def json(self) -> object:

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from sengu.experiments.commands.tune.measuring import Bench, Measured
 from sengu.experiments.commands.tune.search import LEAST_S, Goal
 from sengu.experiments.commands.tune.time_outs import STEPS
-from sengu.experiments.fmea.single_incidents import masters_of
+from sengu.experiments.commands.tune.waits import masters_of
 from sengu.experiments.simulation.recording.failovers import SHORT_NS
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import to_seconds
@@ -58,7 +58,7 @@ def worth_a_look(bench: Bench, best: Measured, tried: Sequence[Measured]) -> dic
 
     def order(one: Measured) -> tuple[float, ...]:
         changes = sum(a != b for a, b in zip(one.values, bench.today, strict=True))
-        return round(one.wait_s), changes, one.in_trouble_s
+        return round(one.wait_s), changes, one.mean_of("trouble_s")
 
     fastest = min(tried, key=order)
     calm = [
@@ -87,12 +87,13 @@ def silences_of(
     longer_s = max((step for step in STEPS if step <= short_s), default=STEPS[0])
     masters = masters_of(design)
     by_cause: dict[str, float] = {}
-    for one in bench.sources:
-        # A site or a path may have a master behind it; another host has none.
-        strikes = one.target not in design.hosts or one.target in masters
-        if strikes and one.is_silence and one.length is not None and one.number in bench.touched:
-            longer = one.a_year * (1 - one.length.cdf(longer_s))
-            by_cause[one.cause] = by_cause.get(one.cause, 0.0) + longer
+    for source in bench.sensitive:
+        # A site or a link may have a master behind it; another host has none.
+        affects_master = source.target not in design.hosts or source.target in masters
+        duration = source.duration
+        if affects_master and source.is_transient and duration is not None:
+            longer = source.per_year * (1 - duration.cdf(longer_s))
+            by_cause[source.cause] = by_cause.get(source.cause, 0.0) + longer
     a_year = sum(by_cause.values()) / len(masters)
     if a_year < _RARE:
         return None

@@ -1,49 +1,45 @@
 """Evaluate each candidate setting on the same incidents.
 
-Most faults do much the same whatever the values are. Which ones do not is found out once, by the
-values at both ends; the others are simulated with today's values only.
+Most faults do the same harm whatever the timeouts are. The shortest and longest candidates show
+which ones do not; the others are simulated only with the current values.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
+from itertools import compress
 from statistics import median, quantiles
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
+
+import numpy as np
 
 from sengu.experiments.commands.tune.time_outs import Values
-from sengu.experiments.fmea.single_incidents import (
-    REPLICATIONS,
-    IncidentSource,
-    YearlyHarm,
-    YearSample,
-    sample_year,
-    sources_of,
-)
-from sengu.experiments.fmea.yearly import HARMS, YearlyFault, YearlyTotal
+from sengu.experiments.commands.tune.waits import measure_wait_s
+from sengu.experiments.fmea.annual.estimate import YearlyTotal, rank_by_harm
+from sengu.experiments.fmea.annual.estimator import estimate_year
+from sengu.experiments.fmea.annual.sources import IncidentSource, list_sources
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
+from sengu.sim.distributions import Exponential
 
 _NOTABLE: Final = 0.02
-"""Chosen: a source matters if it has this share of what the values change."""
+"""Chosen: a fault matters if it has this share of what the timeouts change."""
+
+_HARMS: Final = ("down_s", "split_brain_s", "writes_lost", "needless_failovers")
+
+_ROUGH_TRIALS: Final = 8
+_TRIALS: Final = 32
+"""Chosen: the number of trials in which a master's host dies."""
 
 
-class Work(NamedTuple):
-    """A look at a choice of values, and the design with them."""
-
-    values: Values
-    look: int
-    design: DesignSpec
-    sources: tuple[IncidentSource, ...]
-
-
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class Measured(YearlyTotal):
     """The simulated outcome of one candidate setting.
 
     Attributes:
-        values: of the time-outs.
+        values: the timeouts.
         waits_s: how long users wait when the host of a master dies, trial by trial.
     """
 
@@ -57,138 +53,111 @@ class Measured(YearlyTotal):
 
     @property
     def long_wait_s(self) -> float:
-        """The wait that 9 of 10 do not exceed."""
+        """The 90th percentile of the waits."""
         return quantiles(self.waits_s, n=10, method="inclusive")[-1]
 
-    @property
-    def silent_years(self) -> tuple[YearlyHarm, ...]:
-        """The part of the years that comes from silences, after which all goes on as before."""
-        return YearlyTotal(tuple(one for one in self.faults if one.source.is_silence)).years
-
-    def trouble_s(self, silences: float = 1.0) -> float:
-        """The mean trouble of a year with so many times as many silences."""
-        of_silences = sum(one.trouble_s for one in self.faults if one.source.is_silence)
-        return self.in_trouble_s + (silences - 1) * of_silences
-
-    def yearly(self, of: str) -> float:
-        """The mean of an attribute of `YearlyHarm`, as `mean_of` has it."""
-        return self.mean_of(of)
-
-    def bounds(self, of: str) -> tuple[float, float]:
-        """The range of that mean, in seconds or as a count; where it is not known, the mean."""
-        found, size = self.range_of(of), HARMS[of].size
-        low, high = (found.estimate if end is None else end for end in (found.low, found.high))
-        return low * size, high * size
+    def trouble_s(self, factor: float = 1.0) -> float:
+        """Return the seconds a year down or split, at ``factor`` times the transient faults."""
+        transient_s = sum(fault.trouble_s for fault in self.faults if fault.source.is_transient)
+        return self.mean_of("trouble_s") + (factor - 1) * transient_s
 
 
 MapOver = Callable[[Callable[[Any], Any], Iterable[Any]], Iterable[Any]]
 
 
 class Bench:
-    """Measures choices, each incident once; the result depends on the seed alone.
+    """Measures candidates, each at most once; the result depends only on the seed.
 
-    ``chosen`` is the design with today's values. ``built`` makes one of others, or None if the
-    programs would refuse or change them.
-    ``make_counter`` hears how many pieces of work there will be, more or less; what it returns
-    hears of each that is done.
+    ``design`` has the ``today`` values. ``build`` returns it with other values, or None if the
+    programs would reject or change them. ``make_counter`` receives the expected number of
+    measurements, and returns a progress callback.
     """
 
     def __init__(
         self,
-        chosen: DesignSpec,
-        built: Callable[[Values], DesignSpec | None],
+        design: DesignSpec,
+        build: Callable[[Values], DesignSpec | None],
         profile: ProfileSpec,
         today: Values,
         seed: int,
         map_over: MapOver,
-        make_counter: Callable[[int], Callable[[int], object]] = lambda total: lambda pieces: None,
+        make_counter: Callable[[int], Callable[[int], object]] = lambda total: lambda count: None,
     ) -> None:
-        self.today, self.seed, self.map_over = today, seed, map_over
-        self.profile = profile
-        self._chosen, self._built = chosen, built
-        self._taken: dict[Values, DesignSpec | None] = {}
-        self.sources = sources_of(chosen, profile)
-        self.touched = frozenset(one.number for one in self.sources)
-        self._found: dict[tuple[Values, int], YearSample] = {}
-        self._finished_of = make_counter
-        self._finished = make_counter(0)
+        self.today, self._seed, self._map_over = today, seed, map_over
+        self._design, self._build = design, build
+        self._profile = _with_random_arrivals(profile)
+        self._designs: dict[Values, DesignSpec | None] = {}
+        self.sources = list_sources(design, self._profile)
+        self.sensitive = self.sources
+        self._results: dict[tuple[Values, bool], Measured] = {}
+        self._make_counter, self._on_finished = make_counter, make_counter(0)
 
     def takes(self, values: Values) -> bool:
-        """Whether the programs take these values as they are, which today's may not be."""
-        if values not in self._taken:
-            self._taken[values] = self._built(values)
-        return self._taken[values] is not None
+        """Return whether the programs accept these values unchanged; the current ones may fail."""
+        if values not in self._designs:
+            self._designs[values] = self._build(values)
+        return self._designs[values] is not None
 
-    def _design(self, values: Values) -> DesignSpec:
-        design = self._chosen if values == self.today else self._taken[values]
-        assert design is not None
-        return design
+    def expect(self, measurements: int) -> None:
+        """Announce roughly how many more measurements there will be."""
+        self._on_finished = self._make_counter(len(self._results) + measurements)
 
-    def expect(self, looks: int) -> None:
-        """Take note of how many further looks there will be, more or less."""
-        self._finished = self._finished_of(len(self._found) + looks)
-
-    def find_touched(self, ends: Sequence[Values]) -> None:
-        """Find out which sources matter: what they bring is another with other values.
-
-        Today's values meet all of them in every look, so that the others have a range, too.
-        """
-        every = (self.today, *ends)
-        self.expect(len(every) + REPLICATIONS)
-        self._look(every, 1)
-        self._look([self.today], REPLICATIONS)
-        a_year = [self._found[values, 0].a_year for values in every]
-        spreads = {
-            one.number: _spread([year[one.number] for year in a_year]) for one in self.sources
-        }
-        totals = [sum(of) for of in zip(*spreads.values(), strict=True)]
-        self.touched = frozenset(
-            number
-            for number, spread in spreads.items()
-            if any(one > _NOTABLE * total for one, total in zip(spread, totals, strict=True))
-        )
+    def find_sensitive(self, ends: Sequence[Values]) -> None:
+        """Restrict later measurements to the faults whose harm depends on the values."""
+        self.expect(len(ends) + 2)
+        self._simulate([(self.today, False), *((values, True) for values in (self.today, *ends))])
+        years = self.measured([self.today, *ends], roughly=True)
+        by_name = [{fault.name: fault for fault in year.faults} for year in years]
+        spreads = np.zeros((len(self.sources), len(_HARMS)))
+        for row, source in enumerate(self.sources):
+            means = [[*map(faults[source.name].mean_of, _HARMS)] for faults in by_name]
+            spreads[row] = np.ptp(means, axis=0)
+        matters = (spreads > _NOTABLE * spreads.sum(axis=0)).any(axis=1)
+        self.sensitive = [*compress(self.sources, matters)]
 
     def measured(self, choices: Sequence[Values], *, roughly: bool = False) -> list[Measured]:
-        """Measure these choices; ``roughly``: with one replication, to screen out the bad ones."""
-        looks = 1 if roughly else REPLICATIONS
-        self._look(choices, looks)
-        return [self._measured(one, looks) for one in choices]
+        """Measure candidates; ``roughly``: with a small sample, to screen out the bad ones."""
+        self._simulate([(values, roughly) for values in choices])
+        return [self._results[values, roughly] for values in choices]
 
-    def _measured(self, values: Values, looks: int) -> Measured:
-        seen = [self._found[values, look] for look in range(looks)]
-        usual = [self._found[self.today, look] for look in range(looks)]
-        faults = (
-            YearlyFault(
-                one,
-                tuple(
-                    (look if one.number in self.touched else today).a_year[one.number]
-                    for look, today in zip(seen, usual, strict=True)
-                ),
-            )
-            for one in self.sources
-        )
-        waits_s = tuple(wait for look in seen for wait in look.waits_s)
-        return Measured(tuple(faults), values, waits_s)
-
-    def _look(self, choices: Iterable[Values], looks: int) -> None:
-        places = dict.fromkeys((values, look) for look in range(looks) for values in choices)
-        sources = tuple(one for one in self.sources if one.number in self.touched)
+    def _simulate(self, tasks: Iterable[tuple[Values, bool]]) -> None:
+        new = [task for task in dict.fromkeys(tasks) if task not in self._results]
         work = [
-            Work(values, look, self._design(values), sources)
-            for values, look in places
-            if (values, look) not in self._found
+            (self._design if values == self.today else self._designs[values], values, rough)
+            for values, rough in new
         ]
-        for place, found in self.map_over(partial(_done, self.profile, self.seed), work):
-            self._found[place] = found
-            self._finished(1)
+        measure = partial(_measure, self._profile, self.sensitive, self._seed)
+        constant = {source.name for source in self.sources if source not in self.sensitive}
+        for task, result in zip(new, self._map_over(measure, work), strict=True):
+            baseline = self._results.get((self.today, task[1]), result)
+            copied = (fault for fault in baseline.faults if fault.name in constant)
+            own = (fault for fault in result.faults if fault.name not in constant)
+            self._results[task] = replace(result, faults=rank_by_harm((*own, *copied)))
+            self._on_finished(1)
 
 
-def _done(profile: ProfileSpec, seed: int, work: Work) -> tuple[tuple[Values, int], YearSample]:
-    order = work.design, profile, work.sources, seed, work.look
-    return (work.values, work.look), sample_year(*order, by_time_outs=True)
+def _with_random_arrivals(profile: ProfileSpec) -> ProfileSpec:
+    """Return the profile with exponential times between faults, and without planned work.
+
+    Whole years would be too imprecise to rank timeouts, so the fallback to them is avoided.
+    """
+    faults = {
+        cause: fault
+        if fault.every is None or isinstance(fault.every, Exponential)
+        else fault.model_copy(update={"every": Exponential(fault.every.mean_s)})
+        for cause, fault in profile.faults.items()
+    }
+    return profile.model_copy(update={"faults": faults, "planned": {}})
 
 
-def _spread(several: Sequence[YearlyHarm]) -> list[float]:
-    """How much each harm differs between these."""
-    harms = ([getattr(one, harm) for one in several] for harm in HARMS)
-    return [max(of) - min(of) for of in harms]
+def _measure(
+    profile: ProfileSpec,
+    sources: list[IncidentSource],
+    seed: int,
+    task: tuple[DesignSpec, Values, bool],
+) -> Measured:
+    design, values, rough = task
+    year = estimate_year(design, profile, seed, rough=rough, sources=sources)
+    trials = range(_ROUGH_TRIALS if rough else _TRIALS)
+    waits_s = tuple(measure_wait_s(design, profile, seed, trial) for trial in trials)
+    return Measured(values=values, waits_s=waits_s, **vars(year))

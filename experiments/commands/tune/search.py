@@ -17,7 +17,6 @@ from typing import Final
 
 from sengu.experiments.commands.tune.measuring import Bench, Measured
 from sengu.experiments.commands.tune.time_outs import TimeOut, Values, distance
-from sengu.experiments.fmea.single_incidents import REPLICATIONS
 
 LEAST_S: Final = 2.0
 """Chosen: who waits two seconds less, or has two less of trouble a year, has gained nothing."""
@@ -35,7 +34,7 @@ _LITTLE: Final = 0.2
 
 
 _CHANCE: Final = 2.5
-"""So many standard errors are no chance; with four looks, 95 of 100 times."""
+"""Chosen: a difference of this many standard errors is significant."""
 
 
 @dataclass(frozen=True)
@@ -44,7 +43,7 @@ class Goal:
 
     Whatever it gains, a choice that loses more acknowledged writes than today's is none.
 
-    ``at_most``: by attribute of `YearlyHarm`, the greatest mean a year.
+    ``at_most``: by the name of a harm, the greatest mean a year.
     """
 
     today: Measured
@@ -52,26 +51,25 @@ class Goal:
 
     def excess(self, one: Measured) -> float:
         """By how much the bounds are exceeded; 0 if they are kept."""
-        same_looks = self.today.years[: len(one.years)]
-        usual = fmean(year.writes_lost for year in same_looks)
-        bounds = {"writes_lost": _AS_MANY * usual + 1, **self.at_most}
-        return sum(max(0.0, one.mean_of(what) - most) for what, most in bounds.items())
-
-    def losses(self, one: Measured) -> tuple[float, ...]:
-        """The objective to minimise, s, in each of the paired replications or trials."""
-        if self.at_most:
-            return one.waits_s
-        return tuple(year.trouble_s for year in one.years)
+        excess = sum(max(0.0, one.mean_of(what) - most) for what, most in self.at_most.items())
+        if "writes_lost" in self.at_most:
+            return excess
+        surely_more = -(one.reduction("writes_lost", self.today).high or 0.0)
+        tolerated = (_AS_MANY - 1) * self.today.mean_of("writes_lost") + 1
+        return excess + max(0.0, surely_more - tolerated)
 
     def order(self, one: Measured) -> tuple[float, float]:
-        """Smaller for what is better."""
-        return self.excess(one), fmean(self.losses(one))
+        """Return a sort key that is smaller for the better candidate."""
+        return self.excess(one), fmean(one.waits_s) if self.at_most else one.trouble_s()
 
     def is_better(self, one: Measured, other: Measured) -> bool:
-        """Whether one is better than another by more than chance, and enough to care."""
+        """Return whether a candidate is significantly better than another, by enough to matter."""
         if self.excess(one) != self.excess(other):
             return self.excess(one) < self.excess(other)
-        less = [b - a for a, b in zip(self.losses(one), self.losses(other), strict=True)]
+        if not self.at_most:
+            gain = one.reduction("trouble_s", other)
+            return gain.surely_more and gain.estimate > LEAST_S
+        less = [b - a for a, b in zip(one.waits_s, other.waits_s, strict=True)]
         return fmean(less) > max(LEAST_S, _CHANCE * stdev(less) / sqrt(len(less)))
 
 
@@ -79,7 +77,7 @@ def searched(
     bench: Bench, time_outs: Sequence[TimeOut], goal: Goal
 ) -> tuple[Measured, list[Measured]]:
     """The best values, and a rough measure of all that were tried, today's first."""
-    bench.expect(sum(len(one.tried) + REPLICATIONS for one in time_outs))
+    bench.expect(sum(len(one.tried) + 1 for one in time_outs))
     ends = bench.measured([bench.today, *ends_of(bench, time_outs)], roughly=True)
     found = {one.values: one for one in ends}
     best = goal.today

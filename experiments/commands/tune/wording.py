@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.commands.tune.choices import BEST, TODAY, Silences
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.time_outs import TimeOut
+from sengu.experiments.commands.tune.waits import DEAD_S
+from sengu.experiments.fmea.annual.table import format_estimate, format_mean
 from sengu.experiments.fmea.clauses import hosts_of_masters
-from sengu.experiments.fmea.single_incidents import DEAD_S
 from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.spec.phrases import join_words
@@ -63,10 +64,10 @@ def describe_result(
     today, best = choices[TODAY], choices.get(BEST, choices[TODAY])
     wait = f"When the {leader}'s host dies, users wait {_waits(best)}"
     two = best.mean_of("split_brain_s") >= 1 or today.mean_of("split_brain_s") >= 1
-    of_two = f", {best.told('split_brain_s')} with two masters" if two else ""
+    of_two = f", {format_mean(best, 'split_brain_s')} with two masters" if two else ""
     year = (
-        f"A year has {best.told('down_s')} of downtime{of_two} and "
-        f"{best.told('needless_failovers')} needless failovers"
+        f"A year has {format_mean(best, 'down_s')} of downtime{of_two} and "
+        f"{format_mean(best, 'needless_failovers')} needless failovers"
     )
     if best is today:
         told = f"Today's values are as good as any tried: {_named(time_outs, today)}."
@@ -82,7 +83,7 @@ def describe_result(
 
 def _year_of(one: Measured, *, two: bool) -> list[str]:
     harms = ("down_s", *(["split_brain_s"] * two), "needless_failovers")
-    return [one.told(harm) for harm in harms]
+    return [format_mean(one, harm) for harm in harms]
 
 
 def _named(time_outs: Sequence[TimeOut], one: Measured, unlike: Measured | None = None) -> str:
@@ -121,10 +122,10 @@ def choice_table(time_outs: Sequence[TimeOut], choices: Mapping[str, Measured]) 
     rows = {
         "outage after the death of the master's host": lambda one: waited(one.wait_s),
         "  9 of 10 are shorter than": lambda one: waited(one.long_wait_s),
-        "downtime a year": lambda one: one.ranged("down_s"),
-        "two masters accept writes, a year": lambda one: one.ranged("split_brain_s"),
-        "needless failovers a year": lambda one: one.ranged("needless_failovers"),
-        "acknowledged writes lost a year": lambda one: one.ranged("writes_lost"),
+        "downtime a year": lambda one: format_estimate(one, "down_s"),
+        "two masters accept writes, a year": lambda one: format_estimate(one, "split_brain_s"),
+        "needless failovers a year": lambda one: format_estimate(one, "needless_failovers"),
+        "acknowledged writes lost a year": lambda one: format_estimate(one, "writes_lost"),
     }
     for name, cell in rows.items():
         table.add_row(name, *map(cell, choices.values()))

@@ -10,7 +10,7 @@ import pytest
 import sengu
 from sengu.experiments.api.configs import check_configs, check_design
 from sengu.experiments.commands.inject.answer import ordered_trials
-from sengu.experiments.fmea.single_incidents import masters_of
+from sengu.experiments.commands.tune.waits import masters_of
 from sengu.experiments.simulation.trials.trial import run_trial
 from sengu.experiments.spec.configs.drafts.every import drafted
 from sengu.models.assembly.configs.deployment import Deployment

@@ -8,23 +8,20 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from functools import partial
-from statistics import fmean
 from typing import Any, Final, NamedTuple
 
 import sengu
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.commands.improve.answer import changed
 from sengu.experiments.commands.improve.variant import NOTABLE
+from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.fmea.remedies import proposed_changes
-from sengu.experiments.fmea.single_incidents import sample_year, sources_of
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.design.design import DesignSpec
 from tests.validation.report import Fact, Report
 
 PROFILE: Final = "cloud-2026"
-LOOKS: Final = 12
-"""At each change; `sengu improve` has four at what seems good."""
 
 FIRST: Final = 3
 """So many proposals people read."""
@@ -84,23 +81,17 @@ class Gain(NamedTuple):
 def gains_of(chosen: Design, profile: ProfileSpec, workers: int) -> list[Gain]:
     """Every single change that can be built, the best first."""
     several = {one.text: changed(chosen, one.settings) for one in proposed_changes(chosen.spec)}
+    designs = {text: design.spec for text, design in several.items() if design is not None}
     with worker_map(workers) as map_over:
-
-        def downtime_s(design: DesignSpec) -> float:
-            return fmean(map_over(partial(_downtime_s, design, profile), range(LOOKS)))
-
-        today = downtime_s(chosen.spec)
-        found = [
-            Gain(text, today - downtime_s(one.spec))
-            for text, one in several.items()
-            if one is not None
-        ]
-    return sorted(found, key=lambda one: -one.less_s)
+        today_s, *others_s = map_over(
+            partial(_downtime_s, profile), [chosen.spec, *designs.values()]
+        )
+    gains = [Gain(text, today_s - down_s) for text, down_s in zip(designs, others_s, strict=True)]
+    return sorted(gains, key=lambda gain: -gain.less_s)
 
 
-def _downtime_s(design: DesignSpec, profile: ProfileSpec, number: int) -> float:
-    look = sample_year(design, profile, sources_of(design, profile), 1, number)
-    return sum(one.down_s for one in look.a_year.values())
+def _downtime_s(profile: ProfileSpec, design: DesignSpec) -> float:
+    return estimate_year(design, profile, seed=1).mean_of("down_s")
 
 
 def validate_improvements(*, workers: int = 1) -> list[Report]:

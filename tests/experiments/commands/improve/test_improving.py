@@ -11,9 +11,10 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.improve.answer import changed
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.commands.improve.wording import describe_result
+from sengu.experiments.fmea.annual.estimate import YearlyFault, multipliers
+from sengu.experiments.fmea.annual.harm import coefficients_of
+from sengu.experiments.fmea.annual.sources import IncidentSource
 from sengu.experiments.fmea.remedies import proposed_changes
-from sengu.experiments.fmea.single_incidents import IncidentSource, YearlyHarm
-from sengu.experiments.fmea.yearly import YearlyFault
 from tests.support.shipped_specs import design_of
 from tests.support.site_designs import TWO_ROOMS
 
@@ -67,33 +68,26 @@ def test_a_supervisor_is_proposed_where_nothing_else_starts_postgresql() -> None
     assert not is_proposed("etcd=null", "patroni={}", "endpoint={pg: {provider: aurora}}")
 
 
+def variant_with(down_s: float, error_s: float, writes_lost: float = 0.0) -> Variant:
+    """Return a variant with this annual harm, and this standard error of its downtime."""
+    design = design_of("patroni-2-sites")
+    down, lost = (coefficients_of(harm, ()) for harm in ("down_s", "writes_lost"))
+    errors = error_s * multipliers(1, str(down_s)) * down
+    source = IncidentSource("host-crash", "db1", 1.0)
+    fault = YearlyFault(source, (), down_s * down + writes_lost * lost, errors, 0 * down)
+    return Variant((fault,), (proposed_changes(design)[0],), design)
+
+
 def test_a_second_change_reports_the_joint_benefit() -> None:
     """A second change is significant against the first, but need not be against the baseline."""
-    design = sengu.design("patroni-2-sites").spec
-    change = proposed_changes(design)[0]
-
-    def with_downtime(*years_s: float) -> Variant:
-        years = tuple(YearlyHarm(down_s=year_s) for year_s in years_s)
-        source = IncidentSource(0, "host-crash", "db1", 1.0, is_silence=False, length=None)
-        return Variant((YearlyFault(source, years),), (change,), design)
-
-    baseline, both = with_downtime(100, 400, 100, 400), with_downtime(180, 60, 180, 60)
+    baseline, both = variant_with(250, 90), variant_with(120, 35)
     assert not both.helped(baseline)
     assert describe_result(both, baseline).endswith("2 min of downtime a year instead of 4.2 min.")
 
 
 def test_an_uncertain_benefit_is_reported_as_uncertain() -> None:
     """The table would show half the downtime, and the sentence above it would not."""
-    design = sengu.design("patroni-2-sites").spec
-    source = IncidentSource(0, "host-crash", "db1", 1.0, is_silence=False, length=None)
-
-    def year(writes_lost: float, *downtimes_s: float) -> Variant:
-        samples = tuple(
-            YearlyHarm(down_s=down_s, writes_lost=writes_lost) for down_s in downtimes_s
-        )
-        return Variant((YearlyFault(source, samples),), (proposed_changes(design)[0],), design)
-
-    baseline, improved = year(50, 100, 400, 100, 400), year(2, 240, 60, 140, 40)
+    baseline, improved = variant_with(250, 90, 50), variant_with(120, 45, 2)
     assert improved.helped(baseline) == ["writes_lost"]
     ending = "lost a year instead of 50, perhaps also 2 min of downtime instead of 4.2 min."
     assert describe_result(improved, baseline).endswith(ending)

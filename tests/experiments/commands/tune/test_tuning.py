@@ -10,33 +10,34 @@ from sengu.experiments.commands.tune.answer import _Builder, _varied
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.time_outs import settings_of, steps_between, time_outs_of
 from sengu.experiments.commands.tune.wording import describe_baseline
-from sengu.experiments.fmea import single_incidents
-from sengu.experiments.fmea.single_incidents import sample_year, sources_of
-from sengu.experiments.simulation.recording import driven_world
 from sengu.models.base.files.errors import SpecError
-from sengu.sim.checkpoint import SnapshotError
-from tests.support.shipped_specs import design_of, profile_of
 
 TOY = {
     "hosts": {"a": "lan", "b": "lan", "c": "lan"},
     "redis": {"shop": {"master": "a", "replicas": ["b"]}},
     "sentinel": {"shop": {"processes": ["a", "b", "c"], "down-after-milliseconds": "5s"}},
-    "applications": {"web": {"instances": ["b", "c"], "stores": ["shop"]}},
+    "applications": {"web": {"instances": ["c"], "stores": ["shop"]}},
 }
 SILENT = {
     "title": "The master's host is silent for 12 s, again and again",
     "faults": {
-        "blip": {"fault": "hang", "on": ["a"], "every": "1d", "lasts": "12s", "source": "a toy"}
+        "blip": {
+            "fault": "hang",
+            "on": ["a", "b"],
+            "every": "1d",
+            "lasts": "12s",
+            "source": "a toy",
+        }
     },
 }
 
 
-def test_the_known_best_value_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.usefixtures("few_trials")
+def test_the_known_best_value_is_found() -> None:
     """People would be told to set a value that replaces masters for nothing, or waits too long.
 
     Each silence takes 12 s. So 15 s is the shortest of these values that replaces nobody.
     """
-    monkeypatch.setattr(single_incidents, "PARTS", 2)
     found = sengu.tune(
         TOY,
         profile=SILENT,
@@ -73,9 +74,9 @@ def test_values_that_the_program_would_change_are_never_proposed() -> None:
     assert built(("20s", "10s", "10s")) is None
 
 
-def test_values_that_are_changed_today_are_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.usefixtures("few_trials")
+def test_values_that_are_changed_today_are_replaced() -> None:
     """People would be told that values are fine which Patroni does not take."""
-    monkeypatch.setattr(single_incidents, "PARTS", 2)
     with pytest.warns(UserWarning, match="Patroni needs"):
         wrong = sengu.design("patroni-3-hosts").set("patroni.pg.ttl", "20s")
     deaths = {"death": {"fault": "down", "on": ["a"], "every": "1y", "lasts": "1h", "source": "-"}}
@@ -128,20 +129,6 @@ def test_several_designs_are_refused() -> None:
         DesignInput.of(["deck-redis", "deck-mysql"], {}, {})
     with pytest.raises(SpecError, match="did you mean 'deck-redis'"):
         DesignInput.of(["deck-redys"], {}, {})
-
-
-def test_incidents_in_one_world_are_like_those_in_new_ones(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What an incident leaves behind would be charged to the next one."""
-    design, profile = design_of("patroni-haproxy"), profile_of("cloud-2026")
-    sources = [one for one in sources_of(design, profile) if one.target == "a"]
-    monkeypatch.setattr(single_incidents, "PARTS", 2)
-    together = sample_year(design, profile, sources, 0, 0)
-
-    def refuse(root: object) -> None:
-        raise SnapshotError
-
-    monkeypatch.setattr(driven_world, "Checkpoint", refuse)
-    assert sample_year(design, profile, sources, 0, 0) == together
 
 
 @pytest.mark.slow

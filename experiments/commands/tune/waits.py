@@ -1,0 +1,53 @@
+"""How long users wait when the host of a master dies."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from statistics import fmean
+from typing import Final
+
+from sengu.experiments.simulation.recording.driven_world import (
+    DrivenWorld,
+    Resettable,
+    RunOrder,
+    build_run,
+)
+from sengu.experiments.simulation.trials.fault_script import parse_fault
+from sengu.experiments.simulation.trials.trial import REST_NS
+from sengu.experiments.spec.profile import ProfileSpec
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.sim.clock import from_seconds
+from sengu.sim.streams import Streams
+
+DEAD_S: Final = 1800.0
+"""How long a host stays dead; mysqlfailover notices a silent one after 15 to 22 min."""
+
+
+def masters_of(design: DesignSpec) -> list[str]:
+    """Return the hosts whose failure makes a replica take over; all hosts if there is none."""
+    return sorted(
+        {program.copies for program in design.programs() if program.copies} or design.hosts
+    )
+
+
+def measure_wait_s(design: DesignSpec, profile: ProfileSpec, seed: int, trial: int) -> float:
+    """Return the outage after the death of a master's host, as the mean over all masters."""
+    hosts = masters_of(design)
+    order = RunOrder("", design, "", profile, seed, trial)
+    start = Resettable(partial(build_run, order, driven=True), once=len(hosts) == 1)
+    streams = Streams(seed, trial)
+    return fmean(
+        _outage_s(start.reset(), host, streams.stream("tuning", "death", host).between(0, REST_NS))
+        for host in hosts
+    )
+
+
+def _outage_s(run: DrivenWorld, host: str, at_ns: int) -> float:
+    world, recorder = run
+    world.kernel.run_until(at_ns)
+    death = parse_fault(f"down {host} at 0s", world.targets.names)
+    replace(death, at_ns=at_ns).schedule(world.board, world.targets)
+    world.kernel.run_until(at_ns + from_seconds(DEAD_S))
+    recorder.close()
+    return recorder.seconds("down")

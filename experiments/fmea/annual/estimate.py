@@ -1,0 +1,227 @@
+"""The result of the annual estimate: means, their sampling errors, and confidence intervals.
+
+The sampling error of each mean is carried as `REPLICATES` random deviations (a multiplier
+bootstrap). Deviations add and subtract as the means do, so the error of any sum of faults, or of
+the difference between two designs, follows from them. Designs that met the same incidents share
+their multipliers, and the common part of their errors cancels.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from hashlib import shake_128
+from typing import Final, NamedTuple
+
+import numpy as np
+
+from sengu.experiments.fmea.annual.harm import NEGLIGIBLE, Floats, coefficients_of
+from sengu.experiments.fmea.annual.sources import IncidentSource
+from sengu.experiments.results.assumed_parts import assumed_targets
+from sengu.experiments.results.metrics import (
+    DOWNTIME,
+    SPLIT_BRAIN,
+    SPLIT_BRAIN_RISK,
+    WRITES_LOST,
+    Metric,
+)
+from sengu.experiments.results.statistics.compound_poisson import compound_bounds
+from sengu.experiments.results.statistics.interval import INCIDENT, Interval
+from sengu.experiments.results.statistics.unknown_rates import (
+    Unknown,
+    says_how_sure,
+    with_unknown_rates,
+)
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.sim.clock import YEAR_S
+
+REPLICATES: Final = 128
+"""Chosen: they determine a standard error to within 6 %."""
+
+HARM_OF: Final = {
+    DOWNTIME: "down_s",
+    SPLIT_BRAIN: "split_brain_s",
+    WRITES_LOST: "writes_lost",
+    SPLIT_BRAIN_RISK: "long_split_brains",
+}
+"""The harm that measures each metric."""
+
+_NORMAL_975: Final = 1.96
+
+_ROUGH_SHARE: Final = 0.25
+"""Chosen: a mean with a larger relative standard error is marked as rough."""
+
+
+def multipliers(count: int, *name: str) -> Floats:
+    """Return random signs for ``count`` error terms, shape (`REPLICATES`, count), keyed by name."""
+    digest = shake_128(repr((count, name)).encode()).digest(REPLICATES * count // 8)
+    bits = np.unpackbits(np.frombuffer(digest, np.uint8)).reshape(REPLICATES, count)
+    return 2 * bits.astype(np.float64) - 1
+
+
+class YearlyFault(NamedTuple):
+    """The annual harm from one source of faults.
+
+    Attributes:
+        source: the fault and its target.
+        stores: the names of the design's data stores, in the order of harm vectors.
+        mean: the mean harm vector a year.
+        errors: the deviations of the mean, shape (`REPLICATES`, harms).
+        unseen: how much one more rare incident could add to the mean; widens the upper bound.
+    """
+
+    source: IncidentSource
+    stores: tuple[str, ...]
+    mean: Floats
+    errors: Floats
+    unseen: Floats
+
+    @property
+    def name(self) -> str:
+        """The cause and the target, such as ``zone-outage room-b``."""
+        return self.source.name
+
+    def mean_of(self, harm: str) -> float:
+        """Return the annual mean of a harm; ``harm.py`` has their names."""
+        return max(0.0, float(self.mean @ coefficients_of(harm, self.stores)))
+
+    @property
+    def trouble_s(self) -> float:
+        """The seconds a year in which the service is down or split."""
+        return self.mean_of("trouble_s")
+
+    def scaled(self, factor: float) -> YearlyFault:
+        """Return the same incidents at ``factor`` times the rate."""
+        return self._replace(
+            mean=factor * self.mean, errors=factor * self.errors, unseen=factor * self.unseen
+        )
+
+
+def rank_by_harm(faults: Iterable[YearlyFault]) -> tuple[YearlyFault, ...]:
+    """Sort faults, the most harmful first."""
+    return tuple(
+        sorted(
+            faults, key=lambda fault: (-fault.trouble_s, -fault.mean_of("writes_lost"), fault.name)
+        )
+    )
+
+
+@dataclass(frozen=True, eq=False)
+class YearlyTotal:
+    """The annual harm of a design under a profile: the mean over its service life.
+
+    Times are in seconds a year, and other harms are counts a year.
+
+    Attributes:
+        faults: the harm from each source, the most harmful first.
+        sample_size: the number of simulated incidents, or of years after a fallback.
+        fallback: why whole years were simulated; empty if single incidents were.
+        placements: the share of the service life for each set of masters, by their sorted
+            addresses. The first is that of the design file.
+        first_year_down_s: the downtime in the first year; None after a fallback.
+    """
+
+    faults: tuple[YearlyFault, ...]
+    sample_size: int = field(default=0, kw_only=True)
+    fallback: str = field(default="", kw_only=True)
+    placements: Mapping[tuple[str, ...], float] = field(default_factory=dict, kw_only=True)
+    first_year_down_s: float | None = field(default=None, kw_only=True)
+
+    def mean_of(self, harm: str) -> float:
+        """Return the annual mean of a harm; ``harm.py`` has their names."""
+        return sum(fault.mean_of(harm) for fault in self.faults)
+
+    @property
+    def availability(self) -> float:
+        """The share of the time in which users are served."""
+        return 1.0 - self.mean_of("down_s") / YEAR_S
+
+    def assumed_share(self, design: DesignSpec) -> float:
+        """Return the share of the downtime that comes from the assumed parts of a draft."""
+        targets = assumed_targets(design)
+        assumed = self.only(fault for fault in self.faults if fault.source.target in targets)
+        return assumed.mean_of("down_s") / (self.mean_of("down_s") or 1.0)
+
+    def only(self, faults: Iterable[YearlyFault]) -> YearlyTotal:
+        """Return the total of some of the faults."""
+        return YearlyTotal(tuple(faults), sample_size=self.sample_size, fallback=self.fallback)
+
+    def interval_of(self, harm: str) -> Interval:
+        """Return the mean of a harm with its 95 % confidence interval: sampling error only."""
+        mean, variance = self.mean_of(harm), float(np.mean(self._errors(harm) ** 2))
+        period = "year" if self.fallback else INCIDENT
+        if mean <= 0.0:
+            return Interval(0.0, 0.0, None, "never seen", self.sample_size, 0, period=period)
+        unseen = max(fault.unseen @ coefficients_of(harm, fault.stores) for fault in self.faults)
+        # A harm that was the same in every incident has no sampling error.
+        squares = np.array(max(variance, (1e-6 * mean) ** 2))
+        low, high = compound_bounds(np.array(mean), squares, np.array(max(unseen, 0.0)), 0.95)
+        is_rough = variance > (_ROUGH_SHARE * mean) ** 2
+        method = "gamma bounds, multiplier bootstrap"
+        return Interval(
+            mean,
+            float(low),
+            float(high),
+            method,
+            self.sample_size,
+            self.sample_size,
+            is_rough,
+            period=period,
+        )
+
+    def rate_range_of(self, harm: str) -> Interval | None:
+        """Return the 95 % range of a mean that also allows for uncertain failure rates.
+
+        Returns None if the profile states no uncertainty, or the harm was never seen.
+        """
+        by_cause = defaultdict[str, list[YearlyFault]](list)
+        for fault in self.faults:
+            if fault.mean_of(harm):
+                by_cause[fault.source.cause].append(fault)
+        rates = {
+            cause: every
+            for cause, faults in by_cause.items()
+            if (every := faults[0].source.every) is not None and says_how_sure(every)
+        }
+        if not rates:
+            return None
+        parts = {cause: self.only(faults).interval_of(harm) for cause, faults in by_cause.items()}
+        return with_unknown_rates(self.interval_of(harm), parts, Unknown(rates))
+
+    def reduction(self, harm: str, baseline: YearlyTotal) -> Interval:
+        """Return how much less of a harm there is than in ``baseline``, with its 95 % interval."""
+        difference = baseline.mean_of(harm) - self.mean_of(harm)
+        errors = baseline._errors(harm) - self._errors(harm)
+        reach = _NORMAL_975 * float(np.sqrt(np.mean(errors**2)))
+        return Interval(
+            difference,
+            difference - reach,
+            difference + reach,
+            "normal, paired multiplier bootstrap",
+            min(self.sample_size, baseline.sample_size),
+            None,
+            period="year" if self.fallback else INCIDENT,
+        )
+
+    def excess(self, metric: Metric, other: YearlyTotal) -> Interval | None:
+        """Return how much more of a metric there is than in ``other``; None if it is negligible."""
+        harm = HARM_OF.get(metric)
+        if harm is None:
+            return None
+        excess = other.reduction(harm, self)
+        return excess if abs(excess.estimate) >= NEGLIGIBLE.get(harm, 0.01) else None
+
+    def at_rates_of(self, sources: Sequence[IncidentSource]) -> YearlyTotal:
+        """Return an approximation for other fault rates, in which the states keep their shares."""
+        rates = {source.name: source for source in sources}
+        faults = (
+            fault.scaled(source.per_year / fault.source.per_year)._replace(source=source)
+            for fault in self.faults
+            for source in [rates.get(fault.name, fault.source)]
+        )
+        return replace(self, faults=rank_by_harm(faults), first_year_down_s=None)
+
+    def _errors(self, harm: str) -> Floats:
+        errors = (fault.errors @ coefficients_of(harm, fault.stores) for fault in self.faults)
+        return sum(errors, np.zeros(REPLICATES))

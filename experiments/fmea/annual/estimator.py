@@ -1,0 +1,79 @@
+"""`estimate_year`: the one source of the annual figures outside studies of whole years."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+from sengu.experiments.fmea.annual.estimate import YearlyTotal, rank_by_harm
+from sengu.experiments.fmea.annual.incidents import NotIntegrable
+from sengu.experiments.fmea.annual.integration import Effort, Integration
+from sengu.experiments.fmea.annual.sources import IncidentSource, list_sources
+from sengu.experiments.fmea.annual.whole_years import simulate_lives
+from sengu.experiments.simulation.recording.garbage import collect_after_run
+from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.spec.profile import ProfileSpec
+from sengu.models.assembly.design.design import DesignSpec
+
+FULL: Final = Effort(error_share=0.04, max_events=100_000, min_occupancy=0.005)
+"""Chosen: the effort of every figure that is printed. 10,000 events take about a CPU second."""
+
+ROUGH: Final = Effort(error_share=0.15, max_events=12_000, min_occupancy=0.05)
+"""Chosen: the effort with which candidate designs are screened."""
+
+_RARE_PER_YEAR: Final = 0.2
+"""Chosen: a rarer fault is treated as exponential, whatever the distribution of its arrivals.
+
+Its rate is exact either way, and whole years would contain too few such faults to do better.
+"""
+
+
+def estimate_year(
+    design: DesignSpec,
+    profile: ProfileSpec,
+    seed: int = 0,
+    *,
+    rough: bool = False,
+    sources: list[IncidentSource] | None = None,
+    on_progress: Callable[[float], object] = lambda share: None,
+) -> YearlyTotal:
+    """Estimate the mean annual harm of a design over its service life.
+
+    The result depends only on the arguments. With ``sources``, other faults may be left out.
+    ``on_progress`` is called with a lower bound on the share of the work that is done.
+    """
+    sources = list_sources(design, profile) if sources is None else sources
+    effort = ROUGH if rough else FULL
+    try:
+        _require_memoryless(design, profile, sources)
+        return _integrate(Integration(design, profile, sources, seed), effort, on_progress)
+    except NotIntegrable as error:
+        reason = str(error)
+    finally:
+        collect_after_run()
+    return simulate_lives(design, profile, sources, seed, effort.max_events, reason, on_progress)
+
+
+def _integrate(
+    integration: Integration, effort: Effort, on_progress: Callable[[float], object]
+) -> YearlyTotal:
+    integration.run(effort, on_progress)
+    return YearlyTotal(
+        rank_by_harm(integration.faults()),
+        sample_size=integration.incidents,
+        placements=integration.placements(),
+        first_year_down_s=sum(fault.mean_of("down_s") for fault in integration.faults(years=1)),
+    )
+
+
+def _require_memoryless(
+    design: DesignSpec, profile: ProfileSpec, sources: list[IncidentSource]
+) -> None:
+    """Raise NotIntegrable unless the next fault is independent of the time and of earlier ones."""
+    if not sources:
+        raise NotIntegrable("no random fault affects the design")
+    for source in sources:
+        if source.has_memory and source.per_year > _RARE_PER_YEAR:
+            raise NotIntegrable(f"the time between {source.cause} faults is not exponential")
+    if design.swapped or any(targets_of(work, design) for work in profile.planned.values()):
+        raise NotIntegrable("planned work follows a calendar")

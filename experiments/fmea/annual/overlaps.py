@@ -1,0 +1,104 @@
+"""The correction for overlapping faults: what two faults cost together, less what each costs alone.
+
+This is the second term of an expansion in the fault rates. Three faults at once are left out; their
+share is smaller again by the fraction of time in which a fault is active.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+import numpy as np
+
+from sengu.experiments.fmea.annual.cells import Cell, choose_history
+from sengu.experiments.fmea.annual.harm import Floats
+from sengu.experiments.fmea.annual.incidents import History, IncidentRunner
+from sengu.experiments.fmea.annual.sampling import Injection, PointSequence, select_injection
+from sengu.experiments.fmea.annual.sources import IncidentSource
+from sengu.experiments.simulation.recording.rest_state import RestState
+from sengu.sim.clock import YEAR_S, from_seconds
+
+_FIRST_SIZE: Final = 16
+
+_MIN_DURATION_S: Final = 1.0
+"""Chosen: even a fault that is over at once can disturb another incident."""
+
+
+class Overlaps:
+    """An importance sample of pairs of faults.
+
+    A pair is drawn in proportion to its *exposure*: the seconds a year in which both are active.
+
+    Attributes:
+        exposure_s: that of all pairs; roughly the downtime if every overlap were an outage.
+        first_sources: the index of the source that began each sampled pair.
+        contributions: the annual harm vector that each pair adds; ordered by position.
+        refinement_cost: the expected cost of doubling the sample, in kernel events.
+    """
+
+    def __init__(
+        self,
+        cells: Mapping[RestState, Sequence[Cell]],
+        occupancy: Floats,
+        sources: Sequence[IncidentSource],
+        seed: int,
+    ) -> None:
+        """``cells``: for each state, the cell of each source."""
+        self._cells, self._sources = [*cells.values()], sources
+        self._sequence = PointSequence(seed, "overlaps")
+        rates = np.array([source.per_year * source.p_effective for source in sources])
+        durations_s = [[cell.mean_duration_s for cell in row] for row in self._cells]
+        first_s = np.maximum(durations_s, _MIN_DURATION_S)[:, :, None]
+        self._potential_s2 = first_s * np.minimum(first_s, first_s.transpose(0, 2, 1))
+        exposures = occupancy[:, None, None] * np.outer(rates, rates) * self._potential_s2 / YEAR_S
+        # Similar pairs are neighbours in the sequence if the state varies fastest.
+        self._cumulative_s = exposures.transpose(1, 2, 0).cumsum()
+        self.exposure_s = float(self._cumulative_s[-1])
+        self._points: list[tuple[float, int, Floats]] = []
+        self.first_sources: list[int] = []
+        self.contributions: Floats = np.zeros(0)
+        self.refinement_cost = 0
+
+    @property
+    def error_terms(self) -> Floats:
+        """A term for each pair; their squares add up to the variance of the correction."""
+        terms: Floats = self.contributions - self.contributions.mean(axis=0)
+        return terms
+
+    def refine(self, histories: Mapping[RestState, list[History]], runner: IncidentRunner) -> None:
+        """Double the sample."""
+        size, cost = len(self._points), runner.cost
+        for index in range(size, max(_FIRST_SIZE, 2 * size)):
+            self._points.append(self._simulate(index, histories, runner))
+        self.refinement_cost += runner.cost - cost
+        self._points.sort(key=lambda point: point[0])
+        self.first_sources = [source for _, source, _ in self._points]
+        self.contributions = np.array([harm for _, _, harm in self._points]) / len(self._points)
+
+    def _simulate(
+        self, index: int, histories: Mapping[RestState, list[History]], runner: IncidentRunner
+    ) -> tuple[float, int, Floats]:
+        """Return the position of a pair, its first source, and the annual harm that it implies."""
+        sequence, count = self._sequence, len(self._sources)
+        position = sequence.position(index)
+        place = int(np.searchsorted(self._cumulative_s, position * self.exposure_s))
+        first_number, rest = divmod(place, count * len(self._cells))
+        second_number, state = divmod(rest, len(self._cells))
+        first, first_ratio = self._injection(first_number, index, 0)
+        second, second_ratio = self._injection(second_number, index, 1)
+        second_cell = self._cells[state][second_number]
+        history = choose_history(histories[second_cell.state], 0, sequence.coordinate(index, 3))
+        alone = runner.run(history, first)
+        delay_ns = from_seconds(alone.duration_s * sequence.coordinate(index, 2))
+        excess = runner.run(history, first, (delay_ns, second)).harm - alone.harm
+        if not second_cell.is_harmless:
+            excess -= runner.run(history, second._replace(nonce=first.nonce)).harm
+        weight = self.exposure_s * alone.duration_s * first_ratio * second_ratio
+        potential_s2 = self._potential_s2[state, first_number, second_number]
+        return position, first_number, excess * weight / potential_s2
+
+    def _injection(self, number: int, index: int, dimension: int) -> tuple[Injection, float]:
+        nonce = self._sequence.nonce(2 * index + dimension)
+        position = self._sequence.coordinate(index, dimension)
+        return select_injection(number, self._sources[number], position, nonce / 2**52, nonce)

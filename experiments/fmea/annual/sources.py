@@ -1,0 +1,78 @@
+"""The recurring faults that a profile gives a design."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from sengu.experiments.simulation.recording.failovers import SILENCES
+from sengu.experiments.simulation.world.building import build_world
+from sengu.experiments.spec.profile import ProfileSpec
+from sengu.models.assembly.design.design import DesignSpec
+from sengu.sim.clock import YEAR_S
+from sengu.sim.distributions import Distribution, Exponential
+from sengu.sim.engine import Kernel
+
+
+class IncidentSource(NamedTuple):
+    """A recurring fault of a profile, on one target.
+
+    Attributes:
+        cause: its name in the profile.
+        target: the host, process, site or link; several are joined by commas.
+        per_year: its rate.
+        is_transient: nothing crashes, as in a pause or a partition.
+        every: the distribution of the time between faults; None for planned work.
+        duration: the distribution of its duration or repair; None if that is constant.
+        number: its index in `World.sources`.
+        exposed_hosts: of a fault that affects only a share of a site, the site's hosts.
+        p_affected: the probability that it affects each of these.
+    """
+
+    cause: str
+    target: str
+    per_year: float
+    is_transient: bool = False
+    every: Distribution | None = None
+    duration: Distribution | None = None
+    number: int = -1
+    exposed_hosts: tuple[str, ...] = ()
+    p_affected: float = 1.0
+
+    @property
+    def name(self) -> str:
+        """The cause and the target, such as ``zone-outage room-b``."""
+        return f"{self.cause} {self.target}"
+
+    @property
+    def has_memory(self) -> bool:
+        """Whether the time to the next fault depends on the time since the last one."""
+        return self.every is not None and not isinstance(self.every, Exponential)
+
+    @property
+    def p_effective(self) -> float:
+        """The probability that it affects at least one host."""
+        return 1.0 - (1.0 - self.p_affected) ** max(1, len(self.exposed_hosts))
+
+
+def list_sources(design: DesignSpec, profile: ProfileSpec) -> list[IncidentSource]:
+    """Return the recurring faults that a profile gives a design."""
+    world = build_world(design, profile, Kernel(), traced=False, driven=True)
+    sources = []
+    for number, source in enumerate(world.sources):
+        spec, target = profile.faults[source.cause], ", ".join(source.targets)
+        drawn = source.drawn_length
+        is_partial = spec.options.share is not None and target in design.sites
+        sources.append(
+            IncidentSource(
+                source.cause,
+                target,
+                YEAR_S / source.every.mean_s,
+                spec.fault in SILENCES,
+                spec.every,
+                drawn and drawn[0],
+                number,
+                tuple(sorted(world.targets.names.hosts_of(target))) if is_partial else (),
+                spec.options.share or 1.0 if is_partial else 1.0,
+            )
+        )
+    return sources

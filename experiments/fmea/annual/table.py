@@ -1,0 +1,166 @@
+"""The annual estimate as text: the headline, the table of faults, and rows for JSON."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING, Final
+
+from sengu.experiments.api.display import Verbatim
+from sengu.experiments.fmea.annual.estimate import HARM_OF, YearlyFault, YearlyTotal
+from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
+from sengu.experiments.results.formatting import (
+    Formatter,
+    format_elapsed,
+    format_percent,
+    format_rate,
+    format_seconds,
+    short_number,
+)
+from sengu.experiments.results.number_table import number_table
+from sengu.experiments.results.wording import is_informative
+from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
+from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
+
+if TYPE_CHECKING:
+    from rich.table import Table
+
+HEADLINE: Final = {
+    "down_s": "downtime",
+    "split_brain_s": "split brain",
+    "writes_lost": "lost writes",
+}
+"""The harms of the headline, with their labels."""
+
+_MAX_ROWS: Final = 8
+"""Chosen: the table lists this many faults, and the others in one row."""
+
+_FIRST_YEAR_RATIO: Final = 1.25
+"""Chosen: a first year that differs from the mean by a smaller factor is not mentioned."""
+
+_ROW_KEYS: Final = {
+    "down_s": "class_down_s",
+    "split_brain_s": "split_brain_s",
+    "writes_lost": "writes_lost",
+    "needless_failovers": "needless_failovers",
+    "unserved_s": "down_s",
+}
+"""The harm behind each key of a JSON row."""
+
+
+def formatter_for(harm: str) -> Formatter:
+    """Return the format of an annual harm, in which a trace of it is 0."""
+    number = format_seconds if harm.endswith("_s") else short_number
+    return lambda value: number(value if value >= 0.005 else 0.0)
+
+
+def format_mean(year: YearlyTotal, harm: str) -> str:
+    """Format the mean of a harm: ``2.6 min``."""
+    return formatter_for(harm)(year.mean_of(harm))
+
+
+def format_estimate(year: YearlyTotal, harm: str, separator: str = " ") -> str:
+    """Format the mean of a harm with its confidence interval: ``2.6 min (2.4 to 2.8 min)``."""
+    interval, number = year.interval_of(harm), formatter_for(harm)
+    if not interval.estimate:
+        return "none seen"
+    mean, bounds = interval.text_parts(number, brief=True)
+    return mean if bounds == mean else f"{mean}{separator}({bounds})"
+
+
+def format_rate_range(year: YearlyTotal, harm: str) -> str:
+    """Format the range that allows for uncertain failure rates; empty if there is none."""
+    interval = year.rate_range_of(harm)
+    if interval is None or not is_informative(interval.low, interval.high):
+        return ""
+    return interval.ci(formatter_for(harm), brief=True)
+
+
+def describe_method(year: YearlyTotal) -> str:
+    """Return a sentence on the period and the sample of an estimate."""
+    period = f"Means over {SERVICE_LIFE_YEARS} years of service"
+    if year.fallback:
+        return f"{period}, from {year.sample_size:,} whole years, because {year.fallback}."
+    sentence = f"{period}, from {year.sample_size:,} simulated incidents."
+    causes = sorted({fault.source.cause for fault in year.faults if fault.source.has_memory})
+    return f"{sentence} Treated as exponential: {join_words(causes)}." if causes else sentence
+
+
+def describe_first_year(year: YearlyTotal) -> str:
+    """Return a sentence if the first year differs materially from the mean, else empty text."""
+    first_s, mean_s = year.first_year_down_s, year.mean_of("down_s")
+    if first_s is None or abs(first_s - mean_s) < 5 * NEGLIGIBLE["down_s"]:
+        return ""
+    if max(first_s, mean_s) < _FIRST_YEAR_RATIO * min(first_s, mean_s):
+        return ""
+    sentence = f"The first year has {format_seconds(first_s)} of downtime"
+    initial, *others = year.placements
+    likeliest = max(others, key=year.placements.__getitem__, default=initial)
+    moved = sorted({*likeliest} - {*initial})
+    if not moved or year.placements[initial] > 0.9:
+        return f"{sentence}; later years meet what earlier faults have left behind."
+    share = format_percent(round(year.placements[likeliest], 2))
+    return f"{sentence}. Failovers then leave {join_words(moved)} as master {share} of the time."
+
+
+def describe_year(year: YearlyTotal, profile_name: str) -> Iterator[str]:
+    """Yield the headline: each harm with its sampling error, and apart from it the rates' range."""
+    yield f"An average year under {profile_name} (95 % CI in brackets):"
+    cells = {harm: format_estimate(year, harm) for harm in HEADLINE}
+    width = max(map(len, cells.values()))
+    for harm, label in HEADLINE.items():
+        rates = format_rate_range(year, harm)
+        uncertain = f"   with uncertain rates: {rates}" if rates else ""
+        yield Verbatim(f"  {label:<12} {cells[harm]:<{width}}{uncertain}".rstrip())
+    yield from filter(None, (describe_method(year), describe_first_year(year)))
+
+
+def recommend_by_year(years: Mapping[str, YearlyTotal]) -> Recommendation:
+    """Apply the rule of `recommend` to the annual estimates of designs, by name."""
+    return recommend(
+        [*years],
+        lambda metric, design, other: years[design].excess(metric, years[other]),
+        mean_of=lambda metric, design: years[design].mean_of(HARM_OF[metric]),
+    )
+
+
+def yearly_row(year: YearlyTotal, fault: YearlyFault) -> dict[str, object]:
+    """Return one fault of an estimate as plain values."""
+    row: dict[str, object] = {
+        "fault": fault.name,
+        "cause": fault.source.cause,
+        "target": fault.source.target,
+        "times_per_year": round(fault.source.per_year, 4),
+    }
+    alone = year.only([fault])
+    for key, harm in _ROW_KEYS.items():
+        sampled = alone.interval_of(harm)
+        ranged = alone.rate_range_of(harm) or sampled
+        values = {"": sampled.estimate, "_low": sampled.low, "_high": sampled.high}
+        values |= {"_rates_low": ranged.low, "_rates_high": ranged.high}
+        row |= {f"{key}_per_year{end}": round(value or 0.0, 4) for end, value in values.items()}
+    return row
+
+
+def yearly_table(year: YearlyTotal, title: str) -> Table:
+    """Return a table of the most harmful faults, the others in one row, and the total."""
+    harmful = (f for f in year.faults if f.trouble_s >= 3 or f.mean_of("writes_lost") >= 1)
+    shown = {fault.name: fault for fault in [*harmful][:_MAX_ROWS]}
+    others = [fault for fault in year.faults if fault.name not in shown]
+    heads = ("frequency", "downtime each", "downtime a year", "split brain", "lost writes")
+    table = number_table(title, heads, "In brackets: 95 % confidence interval (CI).")
+    for name, fault in shown.items():
+        rate, down_s = fault.source.per_year, fault.mean_of("down_s")
+        each = format_elapsed(down_s / rate) if down_s else "-"
+        table.add_row(name, format_rate(rate), each, *_cells(year.only([fault])))
+    if others:
+        table.add_row(f"{len(others)} others", "", "", *_cells(year.only(others)))
+    table.add_section()
+    table.add_row("all", "", "", *_cells(year))
+    return table
+
+
+def _cells(year: YearlyTotal) -> Iterator[str]:
+    yield format_estimate(year, "down_s") if year.mean_of("down_s") else "-"
+    yield format_mean(year, "split_brain_s")
+    yield format_mean(year, "writes_lost")

@@ -1,0 +1,203 @@
+"""The annual estimate agrees with exact Markov models, and falls back where it must."""
+
+import numpy as np
+import pytest
+from scipy.linalg import expm
+
+import sengu
+from sengu import SpecError
+from sengu.experiments.fmea.annual.estimator import estimate_year
+from sengu.experiments.fmea.annual.sampling import PointSequence
+from sengu.experiments.fmea.annual.table import describe_first_year, describe_method
+from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
+from sengu.experiments.simulation.recording import driven_world
+from sengu.sim.checkpoint import SnapshotError
+from sengu.sim.clock import YEAR_S
+
+ALONE = {
+    "hosts": {"db": "east", "web": "west"},
+    "redis": {"shop": {"master": "db", "replicas": []}},
+    "applications": {"site": {"instances": ["web"], "stores": ["shop"]}},
+}
+# After its first failover the master is on b, with two of the three Sentinels, and stays there.
+ONE_WAY = {
+    "hosts": {"a": "east", "b": "west", "web": "north"},
+    "redis": {"shop": {"master": "a", "replicas": ["b"]}},
+    "sentinel": {"shop": {"processes": ["a", "b", "b"], "down-after-milliseconds": "5s"}},
+    "applications": {"site": {"instances": ["web"], "stores": ["shop"]}},
+}
+
+
+def fault(kind, on, every, lasts=None, **options):
+    every = {"law": "exponential", "mean": every} if isinstance(every, str) else every
+    duration = {"lasts": lasts} if lasts else {}
+    return {"fault": kind, "on": on, "every": every, "source": "made up", **duration, **options}
+
+
+def profile(**faults):
+    return {"title": "Made up", "faults": faults}
+
+
+def estimate(design, rates, seed=0, **options):
+    return estimate_year(
+        sengu.Design.of(design).spec, sengu.Profile.of(rates).spec, seed, **options
+    )
+
+
+def test_the_cost_of_a_fault_is_its_rate_times_its_duration() -> None:
+    """Users would fix the most frequent fault instead of the most harmful one."""
+    rates = profile(
+        crash=fault("down", ["db"], "36.525d", "1h"), switch=fault("isolate", ["db"], "1y", "2h")
+    )
+    result = sengu.faults(ALONE, profile=rates, workers=1)
+    crash, switch = result.found
+    assert (crash.name, switch.name) == ("crash db", "switch db")
+    # The host takes 2 minutes to boot.
+    assert crash.mean_of("down_s") / 60 == pytest.approx(10 * 62, rel=0.02)
+    assert switch.mean_of("down_s") / 60 == pytest.approx(120, rel=0.02)
+    assert result.downtime.estimate == pytest.approx(740, rel=0.02)
+    assert result.frame["times_per_year"].tolist() == pytest.approx([10, 1])
+    assert "crash db" in str(result)
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_rare_fault_with_a_heavy_tail_is_integrated(seed: int) -> None:
+    """The headline would depend on whether the seed draws a partition of several days."""
+    lasts = {"law": "lognormal", "median": "2h", "log-sd": 1.6}
+    year = estimate(ALONE, profile(cut=fault("cut", "site-paths", "40y", lasts)), seed)
+    exact_s = 7200 * np.exp(1.6**2 / 2) / 40
+    interval = year.interval_of("down_s")
+    assert interval.estimate == pytest.approx(exact_s, rel=0.05)
+    assert interval.low < exact_s * 1.01
+    assert interval.high > exact_s
+
+
+def test_a_master_that_never_fails_back_matches_the_exact_chain() -> None:
+    """Every year would count as the first, in which the master is still where the file puts it."""
+    year = estimate(ONE_WAY, profile(crash=fault("down", ["a", "b"], "2y", "2h")))
+    # State a is left at 0.5 a year; state b is absorbing, and each crash of b lasts until it boots.
+    outages_s = 0.5 * (7200 + 120)
+
+    def share_on_b(years: float) -> float:
+        return 1 - (1 - np.exp(-0.5 * years)) / (0.5 * years)
+
+    assert year.placements[("redis@b",)] == pytest.approx(share_on_b(10), rel=0.001)
+    assert year.mean_of("down_s") == pytest.approx(outages_s * share_on_b(10), rel=0.01)
+    assert year.first_year_down_s == pytest.approx(outages_s * share_on_b(1), rel=0.02)
+    assert "leave redis@b as master 80 % of the time" in describe_first_year(year)
+
+
+def test_overlapping_faults_match_the_exact_chain() -> None:
+    """A design that survives every single fault would have no downtime."""
+    design = {**ALONE, "hosts": ["db", "web", "web2"]}
+    design["applications"] = {"site": {"instances": ["web", "web2"], "stores": ["shop"]}}
+    lasts = {"law": "exponential", "mean": "10h"}
+    year = estimate(design, profile(crash=fault("down", ["web", "web2"], "100d", lasts)))
+    down_s = 36_000 + 120
+    exact_s = YEAR_S * (down_s / (down_s + 100 * 86_400)) ** 2
+    interval = year.interval_of("down_s")
+    assert interval.estimate == pytest.approx(exact_s, rel=0.1)
+    assert interval.low < exact_s < interval.high
+
+
+def test_a_fault_of_a_share_of_a_site_counts_with_that_share() -> None:
+    """A zone outage that usually spares the only database would be missed, or always count."""
+    year = estimate(ALONE, profile(zone=fault("isolate", ["east"], "1y", "2h", share=0.24)))
+    assert year.mean_of("down_s") == pytest.approx(0.24 * 7200, rel=0.02)
+
+
+@pytest.mark.usefixtures("few_trials")
+@pytest.mark.parametrize(
+    ("restart", "faults", "reason"),
+    [
+        (
+            "1s",
+            fault("down", ["db"], {"law": "weibull", "mean": "1y", "shape": 2}, "1h"),
+            "not exp",
+        ),
+        ("1s", fault("hang", ["db"], "60d", "20d"), "faults overlap often"),
+        (None, fault("kill", "stores", "1y"), "does not recover"),
+    ],
+)
+def test_whole_years_are_simulated_where_the_model_fails(restart, faults, reason) -> None:
+    """A database that stays dead would cost a moment, and nobody would be warned."""
+    design = {**ALONE, "redis": {"shop": {"master": "db", "replicas": [], "restart": restart}}}
+    year = estimate(design, profile(fault=faults))
+    assert reason in describe_method(year)
+    runs = sengu.run(design, profile(fault=faults), years=year.sample_size, workers=1).tables.runs
+    assert year.mean_of("down_s") == pytest.approx(runs["unserved_s"].mean())
+
+
+@pytest.mark.usefixtures("few_trials")
+def test_checkpoints_give_the_same_estimate_as_new_worlds(monkeypatch: pytest.MonkeyPatch) -> None:
+    """What an incident leaves behind would be charged to the next one."""
+    rates = profile(crash=fault("down", ["a", "b"], "2y", {"law": "exponential", "mean": "1min"}))
+    restored = estimate(ONE_WAY, rates)
+
+    def refuse(root: object) -> None:
+        raise SnapshotError
+
+    monkeypatch.setattr(driven_world, "Checkpoint", refuse)
+    assert estimate(ONE_WAY, rates).interval_of("down_s") == restored.interval_of("down_s")
+
+
+def test_a_rare_fault_with_memory_is_integrated() -> None:
+    """The fallback would meet a fault that occurs every 50 years twice, or never."""
+    flood = fault("isolate", ["db"], "1y", "5h") | {"every": "50y"}
+    year = estimate(ALONE, profile(flood=flood))
+    assert year.mean_of("down_s") == pytest.approx(360, rel=0.02)
+    assert "Treated as exponential: flood" in describe_method(year)
+
+
+def test_equal_designs_do_not_differ() -> None:
+    """The sampling error of a level would hide a difference that paired incidents show."""
+    rates = profile(cut=fault("cut", "site-paths", "1y", {"law": "exponential", "mean": "1h"}))
+    first, second = (estimate(ALONE, rates, rough=True) for _ in range(2))
+    assert first.interval_of("down_s").high > 1.01 * first.mean_of("down_s")
+    difference = first.reduction("down_s", second)
+    assert (difference.low, difference.high) == (0, 0)
+
+
+def test_each_doubling_fills_the_empty_strata() -> None:
+    """A larger sample would leave some durations unsampled, and converge slowly."""
+    sequence = PointSequence(3, "fault")
+    for size in (2, 4, 32):
+        assert {int(size * sequence.position(index)) for index in range(size)} == {*range(size)}
+
+
+def test_occupancy_and_its_gradient_match_the_matrix_exponential() -> None:
+    """States would get wrong weights, or the sample would be refined in the wrong places."""
+    rates = np.array([[0.0, 2.0, 0.01], [0.3, 0.0, 0.2], [0.0, 5.0, 0.0]])
+    generator = rates - np.diag(rates.sum(axis=1))
+    exact = expm(np.block([[generator, np.eye(3)], [np.zeros((3, 6))]]) * 10)[0, 3:] / 10
+    assert occupancy(rates, 10) == pytest.approx(exact, rel=1e-6)
+    nudged = rates + 1e-4 * np.eye(3)[[1]].T @ np.eye(3)[[2]]
+    slope = (occupancy(nudged, 10) - occupancy(rates, 10)) / 1e-4
+    assert occupancy_gradient(rates, 10)[1, 2] == pytest.approx(slope, rel=0.03)
+
+
+def test_options_of_trials_are_refused_with_a_profile() -> None:
+    """An option would be ignored silently."""
+    with pytest.raises(ValueError, match="cannot be combined"):
+        sengu.faults(ALONE, profile="cloud-2026", lasts="5min")
+    with pytest.raises(SpecError, match="cloud-2062"):
+        sengu.faults(ALONE, profile="cloud-2062")
+
+
+@pytest.mark.slow
+def test_needless_failovers_match_whole_years() -> None:
+    """One command would count 0.52 needless failovers, and another 0.09."""
+    design = {
+        **ONE_WAY,
+        "sentinel": {"shop": {**ONE_WAY["sentinel"]["shop"], "processes": ["a", "b", "web"]}},
+    }
+    rates = profile(pause=fault("hang", ["a", "b"], "30d", "20s"))
+    year = estimate(design, rates)
+    (summary,) = sengu.run(design, rates, years=10, workers=1).summary().designs
+    needless, down = (
+        summary.numbers[f"{name}_per_year"] for name in ("failovers_needless", "unserved_minutes")
+    )
+    assert needless.low < year.mean_of("needless_failovers") < needless.high
+    assert down.low < year.mean_of("down_s") / 60 < down.high
+    rates = profile(pause=fault("hang", ["a", "b"], "30d", "1h"))
+    assert estimate(design, rates).mean_of("needless_failovers") == 0
