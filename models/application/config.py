@@ -255,9 +255,13 @@ def _way(
 ) -> dict[str, Sourced]:
     """How it finds the primary, if not as any other application."""
     reached = [as_name(draft.machines.name(host_of(word))) for word in link.hosts]
-    if "haproxy" in use or any(_SENTINEL in host for host in link.hosts):
+    if "haproxy" in use or "lookup" in use or any(_SENTINEL in host for host in link.hosts):
         return {}
     origin = draft.origin(link.directive)
+    if name := next((host for host in reached if host.endswith(".consul")), ""):
+        reason = "how it is registered in Consul is not simulated"
+        draft.guesses.append(f"that {name} ({origin}) follows the primary at once: {reason}")
+        return {}
     ports = {address_of(word, "3306").port for word in link.hosts}
     is_direct = servers & {*reached} and ports <= {"3306"}
     if use["resolver"] in ("router", "proxysql") and not is_direct:

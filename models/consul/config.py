@@ -19,9 +19,9 @@ from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram, names
-from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
+from sengu.models.base.files.sourced import ASSUMED, as_name
 from sengu.models.base.files.values import number, on
-from sengu.models.base.spec.assumed import PAGE
+from sengu.models.consul.config_services import draft_services, registrations, script_commands
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -35,7 +35,6 @@ AGENT: Final = Options("consul.ConsulSpec", sign="_", but=("era", "commit_time")
 
 GOSSIP: Final = Options("consul.GossipSpec", sign="_")
 DNS: Final = Options("consul.DnsConfigSpec", sign="_")
-CHECK: Final = Options("consul.HttpCheckSpec", sign="_", but=("name", "id"))
 
 
 def _add(draft: Draft) -> None:
@@ -56,10 +55,10 @@ def _add(draft: Draft) -> None:
             found = draft.options(options, within.inside) if within else {}
             if found:
                 block |= {key: found} if key else found
-    services = {name: service for agent in agents for name, service in _services(draft, agent)}
-    if not services and not draft.stores:
-        services = {"web": _assumed_service(draft, "web")}
-    if services:
+    bootstraps = [line for agent in agents if (line := agent.last("bootstrap")) and on(line)]
+    if len(bootstraps) == 1:  # several would each start a cluster, and are reported
+        draft.origin(*bootstraps)
+    if services := draft_services(draft, draft.deployment.of(CONSUL_FILES)):
         block["services"] = services
     draft.blocks["consul"] = {**block, **draft.restart("consul")}
 
@@ -115,44 +114,18 @@ def _locate(inventory: Inventory) -> None:
             inventory.host(name, inventory.label(config.name))
 
 
-def _services(draft: Draft, agent: Directive) -> Iterator[tuple[str, Any]]:
-    """Services with a page that Consul fetches: each becomes an application."""
-    for service in (*agent.each("service"), *agent.each("services")):
-        name = service.last("name")
-        checks = (*service.each("check"), *service.each("checks"))
-        pages = [entry for entry in checks if entry.last("http")]
-        if name is None or not name.value or not pages or name.value in draft.called:
-            continue
-        check = draft.options(CHECK, pages[0].inside)
-        origin = draft.origin(name, *(line for line in pages[0].each("http")))
-        yield name.value, _service(draft, name.value, origin, check)
-
-
-def _assumed_service(draft: Draft, name: str) -> dict[str, Any]:
-    return _service(draft, name, ASSUMED, {"interval": Sourced(PAGE["interval"], ASSUMED)})
-
-
-def _service(draft: Draft, name: str, origin: str, check: dict[str, Sourced]) -> dict[str, Any]:
-    draft.called[name] = [draft.host(f"{name}1"), draft.host(f"{name}2")]
-    page = {"name": f"{name}-alive", **check, "latency": Sourced(PAGE["latency"], ASSUMED)}
-    return {"of": Sourced(name, origin), "http-check": page}
-
-
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    """The check of a service that fetches a page."""
-    for config in deployment.of(CONSUL_FILES):
-        for service in (*config.root.each("service"), *config.root.each("services")):
-            name = service.last("name")
-            if name is None or as_name(name.value) != as_name(path[path.index("services") + 1]):
-                continue
-            for check in (*service.each("check"), *service.each("checks")):
-                if found := check.last(path[-1]):
-                    # Consul refuses a time without a unit (Go, ``time.ParseDuration``).
-                    written = in_style(value, found.value, "s")
-                    written = in_style(value, "1s", "s") if written.isdecimal() else written
-                    is_number = found.value.isdecimal()
-                    change = by_hand if is_number else other_value(found.words, written)
-                    yield Edit(found.mark, change, f"{path[-1]} {written}")
+    """Yield the edits that change an option of a service's check."""
+    for registration in registrations(deployment.of(CONSUL_FILES)):
+        if registration.name != as_name(path[path.index("services") + 1]):
+            continue
+        for check in registration.checks:
+            if line := check.last(path[-1]):
+                # Consul refuses a duration without a unit (Go, ``time.ParseDuration``).
+                text = in_style(value, line.value, "s")
+                text = in_style(value, "1s", "s") if text.isdecimal() else text
+                change = by_hand if line.value.isdecimal() else other_value(line.words, text)
+                yield Edit(line.mark, change, f"{path[-1]} {text}")
 
 
 def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
@@ -166,15 +139,24 @@ def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
         yield of.unit("consul", of.design.consul, ["consul"])
 
 
-_PUT: Final = re.compile(r"^[^#\n]*(?:/v1/kv/|\bconsul kv put +)[\"']?([\w./-]+)", re.MULTILINE)
-"""A call that writes a key."""
+_KV_CALL: Final = re.compile(r"^[^#\n]*(?:/v1/kv/|\bconsul kv put +)[\"']?([\w./-]+)", re.MULTILINE)
+_CATALOG_CALL: Final = re.compile(r"^[^#\n]*/v1/catalog/((?:de)?register)\b", re.MULTILINE)
+_NODE: Final = re.compile(r"""Node\\?["']\s*:\s*\\?["']([\w.-]+}?)\\?["']""")
 
 
 def _read_script(text: str, name: str) -> Directive:
-    """The keys that a script writes: ``kv`` and the key."""
-    found = ((mark, _PUT.match(line)) for mark, line in numbered(text, name))
-    keys = tuple(Directive(("kv", put[1]), mark) for mark, put in found if put)
-    return Directive((), Mark(name, 1, 1), keys)
+    """Parse a script's calls to Consul into ``kv KEY``, ``register NODE``, ``deregister NODE``."""
+    directives, command = [], ""
+    for mark, line in numbered(text, name):
+        command += line
+        if line.endswith("\\"):
+            continue
+        if key := _KV_CALL.match(command):
+            directives.append(Directive(("kv", key[1]), mark))
+        elif (call := _CATALOG_CALL.match(command)) and (node := _NODE.search(command)):
+            directives.append(Directive((call[1], node[1]), mark))
+        command = ""
+    return Directive((), Mark(name, 1, 1), tuple(directives))
 
 
 _FLAGS: Final = {"node": "node_name", "bind": "bind_addr", "join": "start_join", "dev": "server"}
@@ -202,7 +184,10 @@ def _from_command(container: Container) -> Iterator[Directive]:
 
 
 CONSUL_SCRIPTS: Final = ConfiguredProgram(
-    "script for Consul", _read_script, _PUT, known_options=KnownOptions("consul")
+    "script for Consul",
+    _read_script,
+    re.compile(f"{_KV_CALL.pattern}|{_CATALOG_CALL.pattern}", re.MULTILINE),
+    known_options=KnownOptions("consul"),
 )
 
 CONSUL_FILES: Final = ConfiguredProgram(
@@ -211,7 +196,7 @@ CONSUL_FILES: Final = ConfiguredProgram(
     names(
         "datacenter|data_dir|bootstrap_expect|retry_join|start_join|node_name|services?"
         "|checks?|client_addr|bind_addr|advertise_addr|raft_protocol|performance|encrypt"
-        "|bootstrap|server|dns_config|ui|ui_dir|ui_config|leave_on_terminate"
+        "|bootstrap|server(?!=[/\\d])|dns_config|ui|ui_dir|ui_config|leave_on_terminate"
     ),
     images="consul(?!.?templ)",
     from_command=_from_command,
@@ -225,6 +210,7 @@ CONSUL_FILES: Final = ConfiguredProgram(
     locate=_locate,
     add=_add,
     tuned=("interval", "timeout"),
+    scripts=script_commands,
     edits=_edits,
     written=_written,
 )

@@ -1,4 +1,4 @@
-"""The configuration of consul-template, and its templates of a hosts file."""
+"""Readers for the configuration of consul-template, and for its templates of a hosts file."""
 
 from __future__ import annotations
 
@@ -18,37 +18,40 @@ CONSUL_TEMPLATE_FILES: Final = ConfiguredProgram(
     names("template|source|destination|contents|consul|vault|wait|kill_signal|reload_signal"),
     started_as=("consul-template",),
     known_options=KnownOptions("consul_template"),
+    versions=("consul-template",),
 )
 
 _KEY: Final = re.compile(
     r"^[ \t]*\{\{-?[ \t]*key(?:OrDefault)?[ \t]+\"([^\"]+)\"[^}]*\}\}[ \t]+[\w.-]", re.MULTILINE
 )
-"""A line of a hosts file whose address is a key of Consul."""
+"""A hosts line whose address is the value of a Consul key."""
 
-
-_SERVICE: Final = re.compile(
-    r"\{\{-?\s*range\s+service\s+\"(?:[\w-]+\.)?([\w-]+)[^\"]*\"[^}]*\}\}\s*"
+_LOOP: Final = re.compile(
+    r"\{\{-?\s*range\s+(?:(nodes)|service\s+(?:\"(?:[\w-]+\.)?([\w-]+)[^\"]*\"|\.Name))[^}]*\}\}\s*"
     r"\{\{-?\s*\.(?:Node)?Address\s*-?\}\}[ \t]+[\w{]"
 )
-"""A loop that writes a line of a hosts file for each healthy instance of a service."""
+"""A loop that writes a hosts line for each node, or for each healthy instance of a service."""
 
 
 def _read_template(text: str, name: str) -> Directive:
-    """The lines that Consul fills in: ``key KEY HOSTNAME`` and ``service NAME``."""
+    """Parse a template into ``key KEY HOSTNAME``, ``service NAME`` and ``node *`` directives.
+
+    The name ``*`` stands for a loop over all services or nodes.
+    """
     lines = [
-        Directive(("key", found[1], line.rpartition("}}")[2].split()[0]), mark)
+        Directive(("key", match[1], line.rpartition("}}")[2].split()[0]), mark)
         for mark, line in numbered(text, name)
-        if (found := _KEY.match(line))
+        if (match := _KEY.match(line))
     ]
-    for found in _SERVICE.finditer(text):
-        mark = Mark(name, text.count("\n", 0, found.start()) + 1, 1)
-        lines.append(Directive(("service", found[1]), mark))
+    for match in _LOOP.finditer(text):
+        mark = Mark(name, text.count("\n", 0, match.start()) + 1, 1)
+        lines.append(Directive(("node" if match[1] else "service", match[2] or "*"), mark))
     return Directive((), Mark(name, 1, 1), tuple(lines))
 
 
 HOSTS_TEMPLATES: Final = ConfiguredProgram(
     "template of a hosts file",
     _read_template,
-    re.compile(f"{_KEY.pattern}|{_SERVICE.pattern}", re.MULTILINE),
+    re.compile(f"{_KEY.pattern}|{_LOOP.pattern}", re.MULTILINE),
     known_options=KnownOptions("consul_template"),
 )

@@ -1,4 +1,4 @@
-"""The configuration of dnsmasq: what tells it from other files, and what of it decides answers."""
+"""Reader for ``dnsmasq.conf``."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.programs import ConfiguredProgram
 
-_SET: Final = re.compile(r"^([ \t]*[\w-]+)[ \t]*=", re.MULTILINE)
+_ASSIGNMENT: Final = re.compile(r"^([ \t]*[\w-]+)[ \t]*=", re.MULTILINE)
 
 
 def _read(text: str, name: str) -> Directive:
-    """An option a line, with `=` before its value (dnsmasq(8), "CONFIG FILE")."""
-    return read_lines(_SET.sub(r"\1 ", text), name)
+    """Parse one ``option=value`` per line (dnsmasq(8), "CONFIG FILE")."""
+    return read_lines(_ASSIGNMENT.sub(r"\1 ", text), name)
 
 
 DNSMASQ_FILES: Final = ConfiguredProgram(
@@ -25,7 +25,7 @@ DNSMASQ_FILES: Final = ConfiguredProgram(
         r"^[ \t]*(no-hosts|addn-hosts|hostsdir|no-resolv|resolv-file|no-poll|strict-order"
         r"|all-servers|domain-needed|bogus-priv|cache-size|local-ttl|neg-ttl|max-ttl|no-negcache"
         r"|bind-interfaces|bind-dynamic|expand-hosts|listen-address|no-dhcp-interface|dhcp-range)"
-        r"[ \t]*(?==|$)",
+        r"[ \t]*(?==|$)|^[ \t]*((?:rev-)?server)=(?=/|\d+\.\d)",
         re.MULTILINE,
     ),
     started_as=("dnsmasq",),

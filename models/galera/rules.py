@@ -76,7 +76,9 @@ def even_number_of_nodes(deployment: Deployment) -> Iterator[Breach]:
 )
 def copy_stops_the_donor(deployment: Deployment) -> Iterator[Breach]:
     """``wsrep_sst_method`` is rsync, which is the default of MariaDB, or mysqldump."""
-    instead = "wsrep_sst_method = mariabackup, with wsrep_sst_auth"
+    # mariabackup is for MariaDB only (Percona XtraDB Cluster, "State snapshot transfer").
+    method = "xtrabackup-v2" if deployment.release("mysql") else "mariabackup, with wsrep_sst_auth"
+    instead = f"wsrep_sst_method = {method}"
     is_set = any(node.last("wsrep-sst-method") for node in nodes(deployment))
     for node in nodes(deployment):
         found = node.last("wsrep-sst-method")

@@ -5,17 +5,16 @@
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from pathlib import Path, PurePath
+from pathlib import PurePath
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.containers import Container
-from sengu.models.base.files.contents import MAX_BYTES, read_bytes
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import Edit, by_hand, in_style, line_before, other_value
 from sengu.models.base.files.known_options import KnownOptions
+from sengu.models.base.files.local_scripts import read_local_script
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram, lines
 from sengu.models.base.files.servers import Server
@@ -53,8 +52,6 @@ _ASKS_ROLE: Final = re.compile(
     r"/(?:primary|master|leader|read-write)\b|pg_is_in_recovery|read_only|\brole\b", re.IGNORECASE
 )
 """The same in a script: Patroni's API, PostgreSQL's function, MySQL's variable, Redis' INFO."""
-
-_COMMENT: Final = re.compile(r"(?m)^\s*#.*")
 
 
 def instances(deployment: Deployment) -> list[Instance]:
@@ -220,23 +217,12 @@ def _track_scripts(draft: Draft, instance: Instance, fronted: str) -> Iterator[t
             found.setdefault("interval", Sourced("100ms", ASSUMED))
         asks = {}
         if of != "proxy" and command is not None:
-            file, text = _script_of(command)
+            path, text = read_local_script(command)
+            file = PurePath(path).name
             leads = _ASKS_ROLE.search(text) if file else _LEADER.search(" ".join(command.words[1:]))
             asks = {"asks": Sourced("role:master" if leads else "answers", file or ASSUMED)}
         origin = draft.origin(command) if command is not None else ASSUMED
         yield as_name(script.value), {"of": Sourced(of, origin), **asks, **found}
-
-
-def _script_of(command: Directive) -> tuple[str, str]:
-    """The name and the commands of the script that a line runs, if it was copied with the file."""
-    here = Path(command.mark.source).parent
-    roots = [folder.parent for folder in (here, *here.parents) if folder.name == "etc"]
-    for word in " ".join(command.words[1:]).split():
-        within = (root / word.lstrip("/") for root in roots[:1] if root != Path(root.anchor))
-        for file in (*within, here / PurePath(word).name):
-            if os.path.isfile(file) and (data := read_bytes(file, MAX_BYTES)).startswith(b"#!"):
-                return file.name, _COMMENT.sub("", data.decode(errors="replace"))
-    return "", ""
 
 
 def _before(deployment: Deployment, store: str) -> Iterator[Iterable[Server]]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.addresses import Address, address_of
@@ -12,14 +12,15 @@ from sengu.models.base.files.edits import Edit, behind, in_style, other_value
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.lines import numbered, words_of
 from sengu.models.base.files.groups import Group
-from sengu.models.base.files.hosts import host_aliases
+from sengu.models.base.files.hosts import host_aliases, host_of, is_address
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
+from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.sourced import ASSUMED, Sourced
 from sengu.models.base.spec.quantities import file_key
-from sengu.models.mysql.config import STORE, mysql_servers
+from sengu.models.mysql.config import MYSQL_FILES, STORE, mysql_servers
 from sengu.models.mysql.drafting import read_only_lines, release_origin
 
 if TYPE_CHECKING:
@@ -39,13 +40,34 @@ MONITOR: Final = Options(
 
 
 def _before(deployment: Deployment, store: str) -> Iterator[list[Server]]:
-    """The servers that the monitor watches."""
+    """Yield the monitored servers. An unresolved login path matches any server with a file."""
     for config in deployment.of(MYSQLFAILOVER_FILES)[:1] if store == "mysql" else ():
+        unresolved = _unresolved_login_paths(deployment, config.root)
         yield [
-            Server(host_aliases([word]), [line], first=line.words[0] == "master")
+            Server(
+                host_aliases([] if word in unresolved else [word]),
+                [line],
+                first=line.words[0] == "master",
+            )
             for line in (*config.root.each("master"), *config.root.each("slaves"))
             for word in line.words[1:]
         ]
+
+
+def _unresolved_login_paths(deployment: Deployment, call: Directive) -> list[str]:
+    """Return the login paths that are neither defined nor named after a host.
+
+    Without any file of MySQL there is no host to compare them with, so they are taken for hosts.
+    """
+    words = (path.value for line in call.inside for path in line.each("login-path"))
+    return [
+        word
+        for word in words
+        if deployment.of(MYSQL_FILES)
+        and not is_address(host := host_of(word))
+        and not is_placeholder(host)
+        and not deployment.machines.find(host_aliases((), [host]))
+    ]
 
 
 def _add(draft: Draft) -> None:
@@ -57,6 +79,8 @@ def _add(draft: Draft) -> None:
     home = draft.host_of_file(monitors[0])
     members = draft.members([home], draft.label(monitors[0].name)) if home else None
     draft.add(Group("mysqlfailover", members or draft.members(["admin1"]), "monitor"))
+    if paths := _unresolved_login_paths(draft.deployment, call):
+        draft.guesses.append(f"which servers the login paths {', '.join(paths)} stand for")
     group["version"] = _version(draft)
     if group.pop("read-only", None):
         # A design has no script that switches it off, and one may be there.
@@ -116,6 +140,7 @@ def _read(text: str, name: str) -> Directive:
     """The options of the first call of mysqlfailover; ``user:password@`` is left out of servers."""
     call: list[Directive] = []
     joined = re.sub(r"\\\n", lambda _: "  ", text)
+    login_paths = dict(_login_paths(joined))
     for mark, line in numbered(joined, name):
         if line.startswith("#") or "mysqlfailover" not in line:
             continue
@@ -126,18 +151,46 @@ def _read(text: str, name: str) -> Directive:
                 call.append(Directive((key,), Mark(name, mark.line, column)))
             else:
                 value = word
-            if value and call and _is_harmless(call[-1].words[0]):
-                servers = _without_accounts(value)
-                call[-1] = Directive((call[-1].words[0], *servers), call[-1].mark)
+            if value.strip() and call and call[-1].words in (("exec-before",), ("exec-after",)):
+                # Only the script is kept: its arguments may hold a password.
+                call[-1] = Directive((*call[-1].words, value.split()[0]), call[-1].mark)
+            elif value and call and _is_harmless(call[-1].words[0]):
+                call[-1] = _with_value(call[-1], value, login_paths)
         if call:
             break
     return Directive((), Mark(name, 1, 1), tuple(call))
 
 
-def _without_accounts(value: str) -> list[str]:
-    """The servers of a list; a comma may also stand in a password."""
+def _login_paths(script: str) -> Iterator[tuple[str, str]]:
+    """Yield the name and the host of each login path that ``mysql_config_editor set`` defines."""
+    for arguments in re.findall(r"(?m)^[^#\n]*mysql_config_editor\s+set\b(.*)", script):
+        name = re.search(r"(?:--login-path[= ]| -G ?)['\"]?([\w.-]+)", arguments)
+        host = re.search(r"(?:--host[= ]| -h ?)['\"]?([^\s'\"]+)", arguments)
+        if name and host:
+            yield name[1], host[1]
+
+
+def _with_value(option: Directive, value: str, login_paths: Mapping[str, str]) -> Directive:
+    """Return the option with its values, without credentials and with login paths resolved.
+
+    A server is ``user[:password]@host[:port]`` or ``login-path[:port]`` (``parse_connection`` of
+    MySQL Utilities). Undefined login paths are listed inside the directive.
+    """
     parts = value.split(",")
-    return [part.rpartition("@")[2] for part in parts if "@" in part or "@" not in value]
+    # A password may contain a comma. Only the parts behind the last @ are certainly not in one.
+    last_account = max((index for index, part in enumerate(parts) if "@" in part), default=-1)
+    is_server_list = option.words[0] in ("master", "slaves", "candidates")
+    words, undefined = [], []
+    for index, part in enumerate(parts):
+        name, colon, port = part.partition(":")
+        if "@" in part:
+            words.append(part.rpartition("@")[2])
+        elif is_server_list and name in login_paths:
+            words.append(f"{login_paths[name]}{colon}{port}")
+        elif index > last_account:
+            words.append(part)
+            undefined += [Directive(("login-path", part), option.mark)] * is_server_list
+    return Directive((option.words[0], *words), option.mark, tuple(undefined))
 
 
 def _listens(deployment: Deployment) -> Iterator[Address]:

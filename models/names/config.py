@@ -1,21 +1,23 @@
-"""Names that scripts give to masters in Consul, and that consul-template writes on each host.
+"""Draft how clients find a master or a service through Consul.
 
-They stand in several files: ``client-reconfig-script`` of sentinel.conf and ``--exec-after`` of
-mysqlfailover name a script, the script writes a key of Consul, a template makes a line of the hosts
-file of it, and dnsmasq reads that. A design has an external node in place of the key: both are
-written by a call to the agent, and need a leader.
+The path spans several files. ``client-reconfig-script`` of sentinel.conf and ``--exec-after`` of
+mysqlfailover name a script, which registers a node or writes a key in Consul. A template turns that
+into a line of the hosts file, which dnsmasq serves. A design uses an external node for a key, too:
+both are written by a call to the agent, and both need a Consul leader.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+import re
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import PurePath
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.hosts import host_of
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
-from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
+from sengu.models.base.files.sourced import ASSUMED, PLACED, Sourced, as_name
 from sengu.models.consul.config import CONSUL_SCRIPTS
 from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
 from sengu.models.dnsmasq.config import DNSMASQ_FILES
@@ -28,104 +30,220 @@ if TYPE_CHECKING:
 _WAIT: Final = Options("consul_template.WaitSpec")
 
 
-class Caller(NamedTuple):
-    """A line that names the script which is run when a store has a new master."""
+class Hook(NamedTuple):
+    """A directive that names the script to run when a store has a new master."""
 
     store: str
     block: str
     line: Directive
 
 
+class PublishedName(NamedTuple):
+    """A name under which Consul publishes the master of a store.
+
+    Attributes:
+        store, block: the name of the store, and its block in the design.
+        pattern: the host names that resolve to the master.
+        default: the host name to use if no client file gives one.
+    """
+
+    store: str
+    block: str
+    pattern: str
+    default: str
+
+
 def _add(draft: Draft) -> None:
-    """Add the names of services and of masters, and the programs that distribute them."""
-    keys = _keys(draft)
-    files = [*draft.deployment.of(CONSUL_TEMPLATE_FILES), *draft.deployment.of(DNSMASQ_FILES)]
-    if not files or "consul" not in draft.blocks:
+    """Add the names of masters and services, and the programs that distribute them."""
+    if "consul" not in draft.blocks:
         return
-    nodes: dict[str, Any] = {}
-    for caller, key, told in _written(draft, keys):
-        group = draft.blocks[caller.block][caller.store]
-        name = as_name(keys[key].words[2])
-        origin = draft.origin(caller.line, keys[key]) + told
-        nodes[name] = Sourced(group["master"].value, group["master"].origin)
-        if caller.block == "redis":
-            group["published"] = Sourced(name, origin)
-        else:
-            group["published"] = Sourced({"master-name": name}, origin)
-            script = Sourced("register-master-db.sh", origin)
-            draft.blocks["mysqlfailover"]["monitor"]["exec-after"] = script
-        draft.stores[caller.store] = {"resolver": "system", "lookup": name}
-    if nodes:
-        draft.blocks["consul"]["external-nodes"] = nodes
-    roots = (config.root for config in draft.deployment.of(HOSTS_TEMPLATES))
-    lines = [line for root in roots for line in root.each("service") if line.value in draft.called]
-    for line in lines:
-        draft.ways[line.value] = {"resolver": Sourced("system", draft.origin(line))}
-    if nodes or lines:
+    lines = [line for config in draft.deployment.of(HOSTS_TEMPLATES) for line in config.root.inside]
+    if not (draft.deployment.of(CONSUL_TEMPLATE_FILES) or draft.deployment.of(DNSMASQ_FILES)):
+        lines = []
+    services = draft.blocks["consul"].get("services", {})
+    listed = {
+        name: line
+        for line in lines
+        for name in services
+        if line.words[0] == "service" and line.value in (name, "*")
+    }
+    for name in listed.keys() & draft.called.keys():
+        draft.ways[name] = {"resolver": Sourced("system", draft.origin(listed[name]))}
+    keys = {line.words[1]: line for line in lines if line.words[0] == "key"}
+    nodes = [*_add_external_nodes(draft, keys)]
+    node_lines = [line for line in lines if line.words[0] in ("key", "node")]
+    has_hosts_file = bool(listed or (nodes and node_lines))
+    for published in (*_master_services(draft), *nodes):
+        _route_clients(draft, published, has_hosts_file=has_hosts_file)
+    if has_hosts_file:
+        draft.origin(*listed.values(), *(line for line in node_lines if line.words[0] == "node"))
         draft.blocks["names"] = _distribution(draft)
 
 
-def _keys(draft: Draft) -> Mapping[str, Directive]:
-    """The lines of hosts files that are made from keys, by key."""
-    roots = (config.root for config in draft.deployment.of(HOSTS_TEMPLATES))
-    return {line.words[1]: line for root in roots for line in root.each("key")}
+def _master_services(draft: Draft) -> Iterator[PublishedName]:
+    """Yield the services that publish a Redis master."""
+    for name, service in draft.blocks["consul"].get("services", {}).items():
+        if "check" in service:
+            tags = service["tags"].value if "tags" in service else []
+            prefix = "|".join(re.escape(f"{tag}.") for tag in tags)
+            pattern = rf"(?:{prefix})?{re.escape(name)}\.service{_domain(draft)}"
+            default = ".".join((*tags[:1], name, "service", "consul"))
+            yield PublishedName(service["of"].value, "redis", pattern, default)
 
 
-def _callers(draft: Draft) -> Iterator[Caller]:
+def _domain(draft: Draft) -> str:
+    """Return the pattern of Consul's domain, with or without the datacenter."""
+    datacenter = draft.blocks["consul"].get("datacenter", Sourced("dc1", ASSUMED)).value
+    return rf"(?:\.{re.escape(datacenter)})?\.consul"
+
+
+def _route_clients(draft: Draft, published: PublishedName, *, has_hosts_file: bool) -> None:
+    """Let the application look a name up, unless its own files connect to something else."""
+    connections = [*draft.connections(published.block)]
+    matches = [
+        (connection.directive, host)
+        for connection in connections
+        for host in (host_of(address).removesuffix(".") for address in connection.hosts)
+        if re.fullmatch(published.pattern, host)
+    ]
+    if matches:
+        name, origin = matches[0][1], draft.origin(matches[0][0])
+        _place_clients(draft, [directive for directive, _ in matches])
+    elif connections:
+        return
+    else:
+        name, origin = published.default, ASSUMED
+        draft.guesses.append(f"that clients look up {name}")
+    if not has_hosts_file and not name.endswith(".consul"):
+        name += ".node.consul"  # as a search domain would complete it
+    resolver = "system" if has_hosts_file else "consul"
+    draft.stores[published.store] = {"resolver": resolver, "lookup": Sourced(name, origin)}
+
+
+def _place_clients(draft: Draft, connections: Sequence[Directive]) -> None:
+    """Run the application on the hosts that hold these connections, if all hosts are known."""
+    sources = {connection.mark.source for connection in connections}
+    files = (config for config in draft.deployment.configs if config.name in sources)
+    hosts = {draft.host_of_file(config): draft.label(config.name) for config in files}
+    if not draft.client_hosts and all(hosts):
+        draft.client_hosts = [draft.host(host, origin) for host, origin in hosts.items()]
+
+
+def _hooks(draft: Draft) -> Iterator[Hook]:
     for config in draft.deployment.of(SENTINEL_FILES):
         for line in config.root.each("sentinel", "client-reconfig-script"):
             if len(line.words) > 3 and as_name(line.words[2]) in draft.blocks.get("redis", {}):
-                yield Caller(as_name(line.words[2]), "redis", line)
+                yield Hook(as_name(line.words[2]), "redis", line)
     for config in draft.deployment.of(MYSQLFAILOVER_FILES):
-        line_after = config.root.last("exec-after")
-        if line_after is not None and "mysql" in draft.blocks:
-            yield Caller(next(iter(draft.blocks["mysql"])), "mysql", line_after)
+        exec_after = config.root.last("exec-after")
+        if exec_after is not None and "mysql" in draft.blocks:
+            yield Hook(next(iter(draft.blocks["mysql"])), "mysql", exec_after)
 
 
-def _written(draft: Draft, keys: Mapping[str, Directive]) -> Iterator[tuple[Caller, str, str]]:
-    """Each caller once, the key that its script writes, and what of that is assumed.
+def _calls_of(draft: Draft, line: Directive | None, kind: str) -> list[Directive]:
+    """Return the calls of one kind that the script named by ``line`` makes to Consul."""
+    scripts = {PurePath(file.name).name: file.root for file in draft.deployment.of(CONSUL_SCRIPTS)}
+    script = scripts.get(PurePath(line.value).name) if line else None
+    return [*script.each(kind)] if script else []
 
-    Of a script that is not here, it is the key that no other one writes, if there is only one.
+
+def _hook_names(draft: Draft, keys: Mapping[str, Directive]) -> Iterator[tuple[Hook, str, str]]:
+    """Yield each hook once, with the host name that its script publishes and the origin of that.
+
+    If a single script is missing and a single key of the templates is unaccounted for, that script
+    is assumed to write the key.
     """
-    scripts = {PurePath(one.name).name: one.root for one in draft.deployment.of(CONSUL_SCRIPTS)}
-    callers = {(one.block, one.store): one for one in _callers(draft)}
-    named: dict[tuple[str, str], str] = {}
-    for place, caller in callers.items():
-        script = scripts.get(PurePath(caller.line.value).name)
-        puts = [line for line in script.inside if line.value in keys] if script is not None else []
-        if puts:
-            draft.origin(*puts)
-            named[place] = puts[0].value
-    left = [key for key in keys if key not in named.values()]
-    for place, caller in callers.items():
-        if place in named:
-            yield caller, named[place], ""
-        elif len(left) == 1 and len(callers) == len(named) + 1:
-            yield caller, left[0], f"; {ASSUMED}, as its script is not here"
+    unresolved, unused_keys = [], dict(keys)
+    for hook in {(hook.block, hook.store): hook for hook in _hooks(draft)}.values():
+        writes = [call for call in _calls_of(draft, hook.line, "kv") if call.value in keys]
+        if writes:
+            draft.origin(*writes)
+            key = keys[writes[0].value]
+            unused_keys.pop(writes[0].value, None)
+            yield hook, key.words[2], draft.origin(hook.line, key)
+        elif nodes := _calls_of(draft, hook.line, "register"):
+            draft.origin(*_calls_of(draft, hook.line, "kv"))  # no template reads these keys
+            yield hook, nodes[0].value, draft.origin(hook.line, nodes[0])
+        else:
+            unresolved.append(hook)
+    if len(unresolved) == len(unused_keys) == 1:
+        (hook,), (key,) = unresolved, unused_keys.values()
+        origin = f"{draft.origin(hook.line, key)}; {ASSUMED}, as its script is not here"
+        yield hook, key.words[2], origin
+
+
+def _add_external_nodes(draft: Draft, keys: Mapping[str, Directive]) -> Iterator[PublishedName]:
+    """Add an external node for each name that a hook points at a new master, and yield it."""
+    for hook, word, origin in _hook_names(draft, keys):
+        name, group = as_name(word), draft.blocks[hook.block][hook.store]
+        nodes = draft.blocks["consul"].setdefault("external-nodes", {})
+        nodes[name] = group["master"]
+        if hook.block == "redis":
+            group["published"] = Sourced(name, origin)
+        else:
+            names = {"master-name": name, **({"typo": "yes"} if word.endswith("}") else {})}
+            for call in _calls_of(draft, hook.line, "deregister"):
+                if as_name(call.value) != name:
+                    names["slave-name"] = replica = as_name(call.value)
+                    nodes[replica] = Sourced(group["slaves"].value[0], draft.origin(call))
+            group["published"] = Sourced(names, origin)
+            _add_monitor_hooks(draft, name, origin)
+        yield PublishedName(
+            hook.store, hook.block, rf"{re.escape(name)}(?:\.node{_domain(draft)})?", name
+        )
+
+
+def _add_monitor_hooks(draft: Draft, name: str, origin: str) -> None:
+    """Give mysqlfailover the simulated scripts that do what its own do."""
+    monitor = draft.blocks["mysqlfailover"]["monitor"]
+    monitor["exec-after"] = Sourced("register-master-db.sh", origin)
+    line = draft.deployment.of(MYSQLFAILOVER_FILES)[0].root.last("exec-before")
+    calls = [call for call in _calls_of(draft, line, "deregister") if call.value == name]
+    if line and calls:
+        draft.origin(*_calls_of(draft, line, "kv"))
+        monitor["exec-before"] = Sourced("deregister-master-db.sh", draft.origin(line, *calls))
 
 
 def _distribution(draft: Draft) -> dict[str, Any]:
-    """How soon the hosts file is written, and how dnsmasq gets to know."""
-    block: dict[str, Any] = {}
+    """Return the ``names`` block: consul-template, and how it makes dnsmasq reread the file."""
+    template_block: dict[str, Any] = {}
+    if (is_old := draft.deployment.older("consul-template", "0.25")) is not None:
+        nearest = "the simulated version that is nearest to --version"
+        template_block["version"] = Sourced("0.10" if is_old else "0.39", nearest)
     command = None
     for config in draft.deployment.of(CONSUL_TEMPLATE_FILES):
         for template in config.root.each("template"):
-            draft.origin(*template.everywhere())
+            draft.origin(template, *template.each("command"), *template.each("wait"))
             command = template.last("command") or command
-            wait = template.last("wait")
-            if wait is not None and (found := draft.options(_WAIT, wait.inside)):
-                block["consul-template"] = {"wait": found}
+            if wait := draft.options(_WAIT, template.inside_of("wait")):
+                template_block["wait"] = wait
     if draft.deployment.unit_of("consul-template"):
-        restart = draft.restart("consul-template") or {"restart": None}
-        block["consul-template"] = block.get("consul-template", {}) | restart
+        template_block |= draft.restart("consul-template") or {"restart": None}
     for config in draft.deployment.of(DNSMASQ_FILES):
-        draft.origin(*config.root.each("addn-hosts"), *config.root.each("hostsdir"))
-    # A reload reads the files again and closes no port (dnsmasq(8), "NOTES"): nearest is the
-    # shortest restart.
-    reloads = command is not None and any(one in command.value for one in ("reload", "HUP"))
-    origin = draft.origin(command) if command is not None else ASSUMED
-    block["dnsmasq"] = {"init": Sourced("bare" if reloads else "systemd", origin)}
-    return block
+        lines = (config.root.each(name) for name in ("addn-hosts", "hostsdir"))
+        if hosts_files := [line for group in lines for line in group]:
+            draft.origin(*hosts_files, *config.root.each("no-hosts"))
+    # A reload rereads the files and closes no port (dnsmasq(8), "NOTES"), so the shortest restart
+    # is the closest match.
+    text = command.value if command else ""
+    is_reload = "reload" in text or "HUP" in text
+    origin = draft.origin(command) if command and (is_reload or "systemctl" in text) else ASSUMED
+    return {
+        **_template_hosts(draft),
+        **({"consul-template": template_block} if template_block else {}),
+        "dnsmasq": {"init": Sourced("bare" if is_reload else "systemd", origin)},
+    }
+
+
+def _template_hosts(draft: Draft) -> dict[str, Sourced]:
+    """Return the hosts of consul-template; it runs everywhere unless these include the clients."""
+    if placed := draft.placed_hosts("consul-template"):
+        return {"hosts": Sourced(placed, PLACED)}
+    files = draft.deployment.of(CONSUL_TEMPLATE_FILES)
+    hosts = {as_name(draft.host_of_file(config)): draft.label(config.name) for config in files}
+    if draft.client_hosts and {*draft.client_hosts} <= hosts.keys() <= draft.hosts.keys():
+        return {"hosts": Sourced([*hosts], "; ".join(hosts.values()))}
+    return {}
 
 
 NAME_FILES: Final = ConfiguredProgram("names from Consul", block="consul-template", add=_add)

@@ -197,5 +197,9 @@ def api_server_stops_writes(deployment: Deployment) -> Iterator[Breach]:
     for config in deployment.of(PATRONI_FILES):
         store, failsafe = config.root.at("kubernetes"), dynamic(config, "failsafe_mode")
         if store and not on(failsafe) and is_filled_in(failsafe):
-            instead = setting(config, "failsafe_mode: true") + ", with Patroni 3.0 or later"
+            instead = setting(config, "failsafe_mode: true")
+            if deployment.older("patroni", "3"):
+                instead = f"an upgrade to Patroni 3.0 or later, and then {instead}"
+            elif deployment.older("patroni", "3") is None:
+                instead += ", with Patroni 3.0 or later"
             yield Breach((failsafe or store).mark, "failsafe_mode off", instead)

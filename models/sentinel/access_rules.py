@@ -9,14 +9,19 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.files.addresses import address_of
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
-from sengu.models.base.files.hosts import is_local
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.base.files.values import on
 from sengu.models.redis.config import REDIS_FILES, master_line
+from sengu.models.sentinel.blockers import (
+    is_protected,
+    local_binds,
+    protected_mode,
+    refused_hostnames,
+    renamed_commands,
+    shared_ids,
+)
 from sengu.models.sentinel.config import SENTINEL_FILES
 
 if TYPE_CHECKING:
-    from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
 
 _DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
@@ -84,28 +89,80 @@ def listens_at_localhost(deployment: Deployment) -> Iterator[Breach]:
         for line in config.root.each("sentinel", "monitor")
         if len(line.words) > 3
     ]
-    for config in deployment.of(REDIS_FILES):
-        followed = master_line(config.root)
-        others = [*watched, *(followed.words[1:2] if followed else ())]
-        bind = config.root.last("bind")
-        if bind is None or not bind.value or not any(not is_local(host) for host in others):
-            continue
-        if all(is_local(word.lstrip("-")) for word in bind.words[1:]):
-            instead = "an address that other hosts reach, beside 127.0.0.1"
-            if _is_protected(deployment, config):
-                instead += (
-                    "; and protected-mode no, or a password (requirepass and masterauth on each "
-                    "server, sentinel auth-pass): with neither, Redis answers no other host"
-                )
-            yield Breach(bind.mark, " ".join(bind.words), instead)
+    for config in (*deployment.of(REDIS_FILES), *deployment.of(SENTINEL_FILES)):
+        replicaof = master_line(config.root)
+        for blocker in local_binds(
+            [config], [*watched, *(replicaof.words[1:2] if replicaof else ())]
+        ):
+            instead = "an address that other hosts can reach, in addition to 127.0.0.1"
+            if is_protected(deployment, config):
+                instead += f"; and {_UNPROTECT}"
+            yield Breach(blocker.line.mark, blocker.values, instead)
 
 
-def _is_protected(deployment: Deployment, config: Config) -> bool:
-    """Whether Redis refuses other hosts, as there is no password (``src/networking.c``)."""
-    asked, mode = config.root.last("requirepass"), config.root.last("protected-mode")
-    if (asked and asked.value) or deployment.older("redis", "3.2"):
-        return False
-    return mode is None or on(mode)
+_UNPROTECT: Final = (
+    "protected-mode no on a trusted network, or a password (requirepass and masterauth on each "
+    "server, and sentinel auth-pass)"
+)
+
+
+@rule(
+    "error",
+    "Protected mode refuses connections from other hosts",
+    happens="Without a password, the process answers only its own host. Sentinels cannot agree "
+    "that the master is down, replicas cannot connect, and there is no failover.",
+    source="https://github.com/redis/redis/issues/4405",
+)
+def protected_mode_refuses_peers(deployment: Deployment) -> Iterator[Breach]:
+    """Find Sentinels and replicated servers that run in protected mode."""
+    sentinels, servers = deployment.of(SENTINEL_FILES), deployment.of(REDIS_FILES)
+    is_replicated = sentinels or any(master_line(config.root) for config in servers)
+    for blocker in protected_mode(deployment, [*sentinels, *servers] if is_replicated else []):
+        is_sentinel = blocker.config.program is SENTINEL_FILES
+        instead = "protected-mode no on a trusted network" if is_sentinel else _UNPROTECT
+        yield Breach(blocker.line.mark, blocker.values, instead)
+
+
+@rule(
+    "error",
+    "Several Sentinels have the same ID",
+    happens="Each takes the hello messages of the others for its own, so they never discover each "
+    "other and cannot reach their quorum. This happens when a file is copied after a first start.",
+    source="https://github.com/redis/redis/issues/5742",
+)
+def same_sentinel_id(deployment: Deployment) -> Iterator[Breach]:
+    """Find a ``sentinel myid`` that Sentinels on different hosts share."""
+    for blocker in shared_ids(deployment, deployment.of(SENTINEL_FILES)):
+        instead = "no sentinel myid line: stop each Sentinel, delete the line, and start it again"
+        yield Breach(blocker.line.mark, blocker.values, instead)
+
+
+@rule(
+    "error",
+    "Sentinel does not start with a host name for the master",
+    happens="From Redis 6.2 on, it accepts only IP addresses unless resolve-hostnames is on.",
+    source="https://github.com/redis/redis/blob/6.2.0/src/sentinel.c",
+)
+def hostname_not_resolved(deployment: Deployment) -> Iterator[Breach]:
+    """Find a host name in ``sentinel monitor`` without ``resolve-hostnames yes``."""
+    for blocker in refused_hostnames(deployment, deployment.of(SENTINEL_FILES)):
+        yield Breach(blocker.line.mark, blocker.values, "sentinel resolve-hostnames yes")
+
+
+@rule(
+    "error",
+    "Redis renames a command that Sentinel needs",
+    happens="Sentinel monitors and promotes servers with this command. Redis rejects it, so every "
+    "failover is aborted.",
+    source="https://github.com/redis/redis/blob/7.0/sentinel.conf",
+)
+def command_renamed(deployment: Deployment) -> Iterator[Breach]:
+    """Find a ``rename-command`` of a server that no Sentinel has, too."""
+    for blocker in renamed_commands(deployment.of(REDIS_FILES), deployment.of(SENTINEL_FILES)):
+        instead = f"no {blocker.values}"
+        if blocker.line.value and not deployment.older("redis", "5"):
+            instead += ", or the same line as sentinel rename-command for each master"
+        yield Breach(blocker.line.mark, blocker.values, instead)
 
 
 @rule(

@@ -32,6 +32,12 @@ from sengu.models.redis.config import (
     roster,
     servers_in,
 )
+from sengu.models.sentinel.blockers import (
+    find_blockers,
+    harmless_access_lines,
+    shared_ids,
+    unresolved_masters,
+)
 from sengu.models.sentinel.deployed import in_container, in_script
 from sengu.models.sentinel.tuning import TUNED, commands, edits
 
@@ -197,6 +203,8 @@ def _add(draft: Draft) -> None:
     """Add each master with its Sentinels; without enough of these, an operator promotes."""
     watched = {watch.name: watch for watch in watches(draft)}
     used: set[str] = set()
+    for config in (*draft.deployment.of(SENTINEL_FILES), *draft.deployment.of(REDIS_FILES)):
+        draft.origin(*harmless_access_lines(draft.deployment, config))
     for group in draft.groups_of("redis"):
         watch = watched.get(group.name)
         if watch and used & {*group.hosts}:  # one Redis a host is simulated
@@ -210,11 +218,11 @@ def _add(draft: Draft) -> None:
             draft.stores[group.name] = {"resolver": "sentinel"}
         else:
             draft.stores[group.name] = {"resolver": "hosts"}
-            draft.employ(group.name, "enough Sentinels" if watch else "sentinel")
+            draft.employ(group.name, "enough working Sentinels" if watch else "sentinel")
 
 
 def _add_sentinels(draft: Draft, watch: Watch) -> bool:
-    """Add the Sentinels of a master, and return whether they can reach their quorum."""
+    """Add the Sentinels of a master, and return whether they can fail over."""
     group = draft.groups["sentinel", watch.name]
     quorum = Sourced(watch.quorum, draft.origin(watch.monitor))
     if not watch.quorum:
@@ -229,6 +237,8 @@ def _add_sentinels(draft: Draft, watch: Watch) -> bool:
         reason = f"quorum {quorum.value} is above the number of Sentinels"
         guesses.append(f"that an operator promotes a replica ({reason}, {quorum.origin})")
         return False
+    if _is_blocked(draft, watch):
+        return False
     blocks = draft.blocks.setdefault("sentinel", {})
     # A Sentinel that watches several masters is one process each here, and each has its name.
     begun = sum(len(block["processes"].value) for block in blocks.values())
@@ -241,6 +251,32 @@ def _add_sentinels(draft: Draft, watch: Watch) -> bool:
         **draft.restart("redis-sentinel"),
     }
     return True
+
+
+def _is_blocked(draft: Draft, watch: Watch) -> bool:
+    """Return whether a setting rules out failovers; one that may do so is reported as a guess."""
+    deployment, servers = draft.deployment, draft.deployment.of(REDIS_FILES)
+    blockers = find_blockers(deployment, servers, watch.files)
+    if not blockers:
+        if deployment.older("redis", "6.2") is None:
+            for blocker in [*unresolved_masters(watch.files)][:1]:
+                draft.doubts.append(
+                    f"{draft.place(blocker.line)} names the master by a host name. From Redis 6.2 "
+                    "on, Sentinel needs 'sentinel resolve-hostnames yes' to start"
+                )
+        return False
+    draft.origin(*(blocker.line for blocker in blockers))
+    reason = f"{blockers[0].values}, {draft.place(blockers[0].line)}"
+    affected = [blocker.config for blocker in blockers]
+    if all(b.config.instance and b.line.words[1:2] == ("monitor",) for b in blockers):
+        # The entrypoint of a container often replaces the host name before Sentinel starts.
+        draft.guesses.append(f"that the Sentinels start ({reason})")
+        return False
+    if any(files and all(file in affected for file in files) for files in (watch.files, servers)):
+        draft.guesses.append(f"that an operator promotes a replica ({reason})")
+        return True
+    draft.uncertain.append(f"that the Sentinels can fail over ({reason})")
+    return False
 
 
 def _has_run(config: Config) -> bool:
@@ -257,8 +293,9 @@ def _known(inventory: Inventory, watch: Watch) -> list[str]:
         for config in inventory.deployment.of(SENTINEL_FILES)
         if config.hosts and (config.instance or not config.root.inside)
     ]
+    copies = [blocker.config for blocker in shared_ids(inventory.deployment, watch.files)]
     for config in containers or watch.files:
-        myid = config.root.last("sentinel", "myid")
+        myid = None if config in copies else config.root.last("sentinel", "myid")
         key = myid.value if myid else "".join((config.name, *config.hosts))
         # Containers may all announce the address of the Docker host.
         aliases = host_aliases(config.hosts[:1]) if config.instance else next(calls(config))
@@ -315,6 +352,9 @@ def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
         of.line([*above, "quorum"], "sentinel", "monitor", store, *place, watch.quorum),
         of.line(above, "sentinel", "myid", "1"),
         of.line(above, "sentinel", "announce-ip", own),
+        # A design takes for granted that its processes can reach each other.
+        of.line(above, "sentinel", "resolve-hostnames", "yes"),
+        of.line(above, "protected-mode", "no"),
     ]
     for myid, host in enumerate(others, 2):  # the id distinguishes two on one host
         known.append(of.line(above, "sentinel", "known-sentinel", store, host, "26379", myid))

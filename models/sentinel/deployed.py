@@ -36,6 +36,8 @@ def in_container(container: Container) -> Iterator[Directive]:
         is_needed = is_bitnami or key in ("name", "port")
         for line in container.setting(next(names, ""), key, default=default if is_needed else ""):
             found[key] = line
+    # The file inside an unknown image may have this option.
+    found.setdefault("resolve-hostnames", Directive(("", "${RESOLVE_HOSTNAMES}"), container.mark))
     name, port, host, quorum = (found.pop(key, None) for key in ("name", "port", "host", "quorum"))
     lines = []
     if name and port and host:

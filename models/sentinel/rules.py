@@ -13,6 +13,7 @@ from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import number, on
 from sengu.models.redis.config import REDIS_FILES, master_line, min_replicas_line
 from sengu.models.sentinel.config import SENTINEL_FILES
+from sengu.models.sentinel.write_quorum import Topology, smallest_topology
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -71,39 +72,54 @@ def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_DOCS}/sentinel.md#example-2-basic-setup-with-three-boxes",
 )
 def cut_off_master_takes_writes(deployment: Deployment) -> Iterator[Breach]:
-    """``min-replicas-to-write`` or ``min-replicas-max-lag`` is 0 while Sentinels watch it."""
+    """Find masters that accept writes with only the replicas that are cut off with them."""
     for config in deployment.of(REDIS_FILES) if deployment.of(SENTINEL_FILES) else ():
-        words = "slaves" if _says_slave(deployment, config) else "replicas"
-        for name, default in (("to-write", 0), ("max-lag", 10)):
-            found = min_replicas_line(config.root, name)
-            if not is_filled_in(found):
+        topology = smallest_topology(deployment.inventory)
+        word = "slaves" if _says_slave(deployment, config) else "replicas"
+        for name, default, least in (("to-write", 0, topology.safe_value), ("max-lag", 10, 1)):
+            line = min_replicas_line(config.root, name)
+            if not is_filled_in(line):
                 break
-            if number(found, default) == 0:
-                given = found.words[0] if found else f"min-{words}-{name}"
-                instead = f"min-{words}-to-write 1 and min-{words}-max-lag 10"
-                if _replicas(deployment) < 2:
-                    instead += ", with two replicas or more: a single one would stop all writes"
-                mark = found.mark if found else config.root.mark
-                yield Breach(mark, f"{given} 0{'' if found else ' (default)'}", instead)
+            if (value := number(line, default)) < least:
+                values = f"{line.words[0]} {value}" if line else f"min-{word}-{name} 0 (default)"
+                if least > 1:
+                    site, count = topology.servers[0], topology.stranded_replicas
+                    values += f"; replicas at {site}, with the master: {count}"
+                yield Breach((line or config.root).mark, values, _write_quorum(topology, word))
                 break
+
+
+def _write_quorum(topology: Topology, word: str) -> str:
+    """Return the advice on ``min-replicas-to-write``, with its cost in redundancy."""
+    value = topology.safe_value
+    options = f"min-{word}-to-write {value} and min-{word}-max-lag 10"
+    if topology.replicas <= value:
+        return (
+            f"{options}, once there are {value + 1} replicas: with fewer, the loss of any one "
+            "server stops all writes"
+        )
+    return options + topology.describe_cost(value)
 
 
 @rule(
     "warning",
     "The loss of one replica stops all writes",
-    happens="The master refuses writes while fewer replicas follow it than min-replicas-to-write "
-    "asks for. A replica that restarts takes the service down.",
+    happens="The master refuses writes while it has fewer replicas than min-replicas-to-write. "
+    "Restarting a replica takes the service down.",
     source="https://github.com/redis/redis/blob/7.0/redis.conf",
 )
 def needs_every_replica(deployment: Deployment) -> Iterator[Breach]:
-    """``min-replicas-to-write`` is as high as the number of replicas."""
-    known = _replicas(deployment)
-    for config in deployment.of(REDIS_FILES) if known else ():
-        found = min_replicas_line(config.root)
-        if found is not None and number(found, 0) >= known:
-            values = f"{found.words[0]} {found.value}, {known} replica{'s' if known > 1 else ''}"
-            instead = f"{found.words[0]} {known - 1}" if known > 1 else "a second replica"
-            yield Breach(found.mark, values, instead)
+    """Find a ``min-replicas-to-write`` that is as high as the number of replicas."""
+    topology = smallest_topology(deployment.inventory)
+    count = topology.replicas
+    for config in deployment.of(REDIS_FILES) if count else ():
+        line = min_replicas_line(config.root)
+        if line is not None and number(line, 0) >= count:
+            values = f"{line.words[0]} {line.value}, {count} replica{'s' if count > 1 else ''}"
+            instead = f"{line.words[0]} {count - 1}{topology.describe_cost(count - 1)}"
+            if count <= topology.safe_value:  # a lower value would let a replaced master write
+                instead = "another replica at another site" if count > 1 else "a second replica"
+            yield Breach(line.mark, values, instead)
 
 
 def _says_slave(deployment: Deployment, config: Config) -> bool:
@@ -113,12 +129,6 @@ def _says_slave(deployment: Deployment, config: Config) -> bool:
         names = [line.words[0] for line in config.root.inside if line.words]
         older = any("slave" in name for name in names) and not any("replica" in n for n in names)
     return older
-
-
-def _replicas(deployment: Deployment) -> int:
-    """How many replicas the files name, of the master that has fewest."""
-    groups = deployment.inventory.groups_of("redis")
-    return min((max(len(group.known) - 1, 0) for group in groups), default=0)
 
 
 @rule(
@@ -140,7 +150,7 @@ def no_replica_to_promote(deployment: Deployment) -> Iterator[Breach]:
     if (
         deployment.of(SENTINEL_FILES)
         and kept
-        and len(kept) >= max(len(files), _replicas(deployment))
+        and len(kept) >= max(len(files), smallest_topology(deployment.inventory).replicas)
     ):
         for line in kept:
             yield Breach(line.mark, f"{line.words[0]} 0 on each replica", f"{line.words[0]} 100")

@@ -151,7 +151,33 @@ def nodes(*shards: tuple[str, ...]) -> str:
     return "\n".join(lines)
 
 
+MONITORS = f"sentinel monitor shop {A} 6379 2"
+SERVICE = 'service {{ name = "web" check {{ http = "http://localhost" interval = "{}" }} }}'
+
 CASES = {
+    "duration-without-unit": Case(
+        files(consul=SERVICE.format("7")), "interval 7", files(consul=SERVICE.format("7s"))
+    ),
+    "protected-mode-refuses-peers": Case(
+        files(sentinel=f"{MONITORS}\nprotected-mode yes"),
+        "protected-mode yes, and no password",
+        files(sentinel=f"{MONITORS}\nprotected-mode no"),
+    ),
+    "same-sentinel-id": Case(
+        files(**{host: f"bind {host}\n{MONITORS}\nsentinel myid 0a" for host in (A, B)}),
+        f"the same sentinel myid on {A}, {B}",
+        files(**{host: f"bind {host}\n{MONITORS}\nsentinel myid {host}" for host in (A, B)}),
+    ),
+    "hostname-not-resolved": Case(
+        files(sentinel="sentinel monitor shop db1 6379 2\nsentinel resolve-hostnames no"),
+        "monitor db1, and no resolve-hostnames yes",
+        files(sentinel="sentinel monitor shop db1 6379 2\nsentinel resolve-hostnames yes"),
+    ),
+    "command-renamed": Case(
+        files(sentinel=MONITORS, redis='rename-command CONFIG ""'),
+        "rename-command CONFIG",
+        files(sentinel=MONITORS, redis='rename-command FLUSHALL ""'),
+    ),
     "most-masters-on-one-host": Case(
         files(nodes=nodes((B, C), (B, "192.0.2.19"), (C, B))),
         f"3 masters - 2 on {B} = 1 < 2",

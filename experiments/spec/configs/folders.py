@@ -48,6 +48,8 @@ from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.formats.mappings import is_yaml
 from sengu.models.base.files.gaps import Gap, collect_gaps, is_within, report_gap
+from sengu.models.base.files.local_scripts import read_local_script
+
 
 _SHARED: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")
 """Formats of many programs: a broken file stops the run only if it is named after a known one."""
@@ -214,6 +216,8 @@ def _read_listed(found: FileSet, listed: dict[str, bool]) -> None:
         if config.instance
         or not (config.program.images and config.name in inputs and config.name.endswith(".sh"))
     ]
+    commands = (line for config in found.configs for line in config.program.scripts(config.root))
+    inputs |= {os.path.normpath(read_local_script(command)[0]) for command in commands}
     found.skipped = [error for error in found.skipped if os.path.normpath(error.file) not in inputs]
 
 

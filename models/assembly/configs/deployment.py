@@ -17,7 +17,7 @@ from sengu.models.assembly.configs.machines import Machines
 from sengu.models.assembly.configs.overlooked import Overlooked
 from sengu.models.assembly.configs.placement import choose_platform, place_files
 from sengu.models.assembly.configs.programs import PROGRAMS, STORES, SYSTEMD
-from sengu.models.assembly.configs.units import program_started
+from sengu.models.assembly.configs.units import apply_unit_options, program_started
 from sengu.models.base.files.addresses import Address
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.gaps import Gap, is_within
@@ -96,7 +96,7 @@ class Deployment:
     def __post_init__(self) -> None:
         """Give each container and each pod its files."""
         configs = choose_platform(place_files(resolve_pods(self.configs)))
-        object.__setattr__(self, "configs", configs)
+        object.__setattr__(self, "configs", apply_unit_options(configs))
 
     @property
     def notes(self) -> list[str]:

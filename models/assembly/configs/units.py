@@ -1,11 +1,17 @@
-"""Identify the program of a systemd unit by its ``ExecStart=``."""
+"""Read ``ExecStart=`` of a systemd unit: the program that it starts, and its options."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import PurePath
 from typing import Final
 
-from sengu.models.assembly.configs.programs import PROGRAMS
+from sengu.models.assembly.configs.config import Config
+from sengu.models.assembly.configs.paths import closeness
+from sengu.models.assembly.configs.programs import PROGRAMS, SYSTEMD
+from sengu.models.base.files.containers import Container, start_of
 from sengu.models.base.files.directives import Directive
 
 _STARTED_AS: Final = {
@@ -15,6 +21,9 @@ _STARTED_AS: Final = {
 """The canonical program name of each executable."""
 
 _STARTED: Final = re.compile(rf"(?:^|[\s/'\"])({'|'.join(_STARTED_AS)})(?:\.py)?(?=[\s'\"]|$)")
+
+_TAKE_OPTIONS: Final = ("mysqld", "redis-server", "redis-sentinel", "consul")
+"""The programs whose command line can set the options of their configuration file."""
 
 
 def program_started(unit: Directive) -> str:
@@ -41,3 +50,32 @@ def supervises_itself(unit: Directive) -> bool:
     flags = {*unit.text("service", "execstart").split()}
     without_parent = {"-f", "--foreground", "-e", "--exit-on-error"}
     return program_started(unit) == "proxysql" and not flags & without_parent
+
+
+def apply_unit_options(configs: Sequence[Config]) -> list[Config]:
+    """Append the options in each unit's ``ExecStart=`` to the nearest files of its program.
+
+    They come last, because the command line overrides the file. The function is idempotent.
+    """
+    result = [*configs]
+    for unit in (config for config in configs if config.program is SYSTEMD):
+        name = program_started(unit.root)
+        if name not in _TAKE_OPTIONS or " -" not in unit.root.text("service", "execstart"):
+            continue
+        distances = {
+            index: closeness(config.name, unit.name)
+            for index, config in enumerate(configs)
+            if config.program.started_as[:1] == (name,) and config.hosts == unit.hosts
+        }
+        nearest = [index for index in distances if distances[index] == max(distances.values())]
+        if name == "consul":  # the files in a directory belong to one agent
+            nearest = [*{PurePath(configs[i].name).parent: i for i in reversed(nearest)}.values()]
+        command = start_of(unit.root.section("service"), "execstart")
+        container = Container(unit.root, "", {}, start=command)
+        for index in nearest:
+            program, root = result[index].program, result[index].root
+            read = program.in_container if name == "mysqld" else program.from_command
+            lines = (line for options in read(container) for line in options.inside)
+            inside = (*root.inside, *(line for line in lines if line not in root.inside))
+            result[index] = replace(result[index], root=replace(root, inside=inside))
+    return result

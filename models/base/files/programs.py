@@ -58,6 +58,7 @@ class ConfiguredProgram:
         images: a pattern of the names of its container images and Ansible groups.
         in_container: the settings that such an image derives from command and environment.
         in_script: the settings that a command of a script makes, such as ``redis-cli``.
+        scripts: the commands in its file whose scripts it reads from the disk.
         manages: the kind of data store whose failover it handles, as a block of a design.
         known_options: its harmless options; all others that a draft does not use are reported.
         new_words: option names that imply a minimum version.
@@ -91,6 +92,7 @@ class ConfiguredProgram:
     images: str = ""
     in_container: Callable[[Container], Iterator[Directive]] = lambda container: iter(())
     in_script: Callable[[Command], Iterator[Directive]] = lambda command: iter(())
+    scripts: Callable[[Directive], Iterable[Directive]] = lambda root: ()
     manages: str = ""
     known_options: KnownOptions | None = None
     new_words: VersionMarkers | None = None

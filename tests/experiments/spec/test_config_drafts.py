@@ -405,7 +405,12 @@ def test_templates_are_sound(name: str, capsys: pytest.CaptureFixture[str]) -> N
     ("program", "text", "version", "blocks"),
     [
         ("patroni", "scope: pg\netcd3: {hosts: 'e1:2379'}\n", "3.2.2", ["patroni"]),
-        ("redis", "sentinel monitor m 10.0.0.1 6379 2\n", "4.0.9", ["redis", "sentinel"]),
+        (
+            "redis",
+            "bind 0.0.0.0\nsentinel monitor m 10.0.0.1 6379 2\n",
+            "4.0.9",
+            ["redis", "sentinel"],
+        ),
     ],
 )
 def test_the_version_that_runs_is_simulated(

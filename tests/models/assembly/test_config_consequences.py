@@ -220,6 +220,9 @@ ELSEWHERE = {
     "sentinel-forgets-to-ping",
     "monitor-needs-gtids",
     "writes-without-a-group",
+    # test_failover_blockers.py
+    *("protected-mode-refuses-peers", "same-sentinel-id", "hostname-not-resolved"),
+    "command-renamed",
 }
 """Rules with a test of their own above."""
 
@@ -228,7 +231,7 @@ NOT_SIMULATED = {
         *("refused-line", "number-cut-off", "listens-at-localhost", "master-at-localhost"),
         *("server-at-localhost", "same-name", "same-server-id", "sentinels-disagree"),
         *("master-cannot-log-in", "sentinel-cannot-log-in", "both-have-the-address"),
-        "plugin-has-other-words",
+        *("plugin-has-other-words", "duration-without-unit"),
     },
     "a way that never works, or only to some servers": {
         *("check-misses-patroni", "servers-not-checked", "database-behind-http"),

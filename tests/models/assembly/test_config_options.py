@@ -15,6 +15,7 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.options import Options, file_options
 from sengu.models.consul import config as consul
+from sengu.models.consul import config_services
 from sengu.models.etcd import config as keys
 from sengu.models.galera import config as galera
 from sengu.models.group_replication import config as group_replication
@@ -283,7 +284,7 @@ FILES: dict[str, tuple[dict[str, str], Tables]] = {
             ("consul",): consul.AGENT,
             ("consul", "gossip"): consul.GOSSIP,
             ("consul", "dns_config"): consul.DNS,
-            ("consul", "services", "web", "http_check"): consul.CHECK,
+            ("consul", "services", "web", "http_check"): config_services.CHECK,
         },
     ),
 }

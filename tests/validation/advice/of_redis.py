@@ -50,6 +50,17 @@ NODES: Final = """{0}1 192.0.2.11:6379@16379 myself,master - 0 0 1 connected 0-5
 
 CLUSTERED: Final = f"{REDIS}cluster-enabled yes\ncluster-node-timeout 15000\n"
 
+CONSUL_SERVICE: Final = f"""data_dir = "data"
+bind_addr = "{A}"
+service {{
+  name = "redis"
+  check {{
+    tcp = "localhost:6379"
+    interval = "7"
+  }}
+}}
+"""
+
 TRIALS: Final[Mapping[str, Trial]] = {
     "too-few-sentinels-left": Trial(
         {"sentinel.conf": WATCH.replace("6379 2", "6379 3")},
@@ -122,6 +133,30 @@ TRIALS: Final[Mapping[str, Trial]] = {
             Change("redis.conf", "bind 127.0.0.1", f"bind 127.0.0.1 {B}", in_words=True),
             Change("redis.conf", "port", "protected-mode no\nport"),
         ),
+    ),
+    "protected-mode-refuses-peers": Trial(
+        {"redis.conf": REPLICA.replace("mode no", "mode yes")},
+        (Change("redis.conf", "protected-mode yes", "protected-mode no"),),
+    ),
+    "same-sentinel-id": Trial(
+        {
+            f"{name}.conf": f"bind {host}\nsentinel myid {_id('a')}\n{sentinel_file()}"
+            for name, host in (("one", A), ("two", B))
+        },
+        (Change("two.conf", f"sentinel myid {_id('a')}\n", "", in_words=True),),
+    ),
+    "hostname-not-resolved": Trial(
+        {"sentinel.conf": sentinel_file(host="localhost")},
+        (Change("sentinel.conf", "port", "sentinel resolve-hostnames yes\nport"),),
+        {"redis": "7.0.15"},
+    ),
+    "command-renamed": Trial(
+        {"sentinel.conf": WATCH, "redis.conf": f'{REDIS}rename-command CONFIG ""\n'},
+        (Change("redis.conf", 'rename-command CONFIG ""\n', "", in_words=True),),
+    ),
+    "duration-without-unit": Trial(
+        {"consul.hcl": CONSUL_SERVICE},
+        (Change("consul.hcl", 'interval = "7"', 'interval = "7s"'),),
     ),
     "sentinels-disagree": Trial(
         {

@@ -1,0 +1,160 @@
+"""Settings that prevent every failover, although the Sentinels are enough for their quorum.
+
+The lint rules report them, and a draft does not simulate a failover that they rule out. Source:
+redis/redis, with the tag and the function named at each check.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.models.base.files.directives import Directive
+from sengu.models.base.files.hosts import calls, is_address, is_local
+from sengu.models.base.files.placeholders import is_placeholder
+from sengu.models.base.files.values import on
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.config import Config
+    from sengu.models.assembly.configs.deployment import Deployment
+
+_FAILOVER_COMMANDS: Final = frozenset(
+    ("PING", "INFO", "PUBLISH", "SUBSCRIBE", "MULTI", "SLAVEOF", "CONFIG", "CLIENT", "EXEC")
+)
+"""The commands that Sentinel needs (7.0.15, ``sentinel.c``, ``sentinelInstanceMapCommand``). It
+sends the last five in one transaction, which a single unknown command aborts."""
+
+
+class Blocker(NamedTuple):
+    """A setting that prevents failovers: its file, its line, and the offending values."""
+
+    config: Config
+    line: Directive
+    values: str
+
+
+def _is_sentinel(config: Config) -> bool:
+    return config.program.block == "sentinel"
+
+
+def has_password(config: Config) -> bool:
+    """Return whether the default user has a password, or may have one in an ACL file."""
+    root = config.root
+    rules = [word for line in root.each("user", "default") for word in line.words[2:]]
+    return bool(
+        root.text("requirepass") or root.text("aclfile") or (rules and "nopass" not in rules)
+    )
+
+
+def is_protected(deployment: Deployment, config: Config) -> bool:
+    """Return whether protected mode is on, explicitly or by default, and there is no password.
+
+    It came with 3.2.0. Sentinel has it off by default since 5.0.1 (``initSentinelConfig``).
+    """
+    if has_password(config) or deployment.older("redis", "3.2"):
+        return False
+    if mode := config.root.last("protected-mode"):
+        return on(mode)
+    return not _is_sentinel(config) or bool(deployment.older("redis", "5.0.1"))
+
+
+def protected_mode(deployment: Deployment, configs: Sequence[Config]) -> Iterator[Blocker]:
+    """Yield the processes that refuse other hosts (``networking.c``, ``clientAcceptHandler``).
+
+    Up to 6.2, a ``bind`` line lifts the protection. A server's default is not judged, because
+    container images and charts change it.
+    """
+    for config in configs:
+        mode, bind = config.root.last("protected-mode"), config.root.last("bind")
+        is_bound = bind is not None and deployment.older("redis", "7") is not False
+        is_judged = mode is not None or (_is_sentinel(config) and not config.instance)
+        if is_judged and not is_bound and is_protected(deployment, config):
+            values = f"protected-mode yes{'' if mode else ' (default)'}, and no password"
+            yield Blocker(config, mode or config.root, values)
+
+
+def local_binds(configs: Sequence[Config], masters: Sequence[str]) -> Iterator[Blocker]:
+    """Yield the processes that listen only on loopback, although a master is elsewhere."""
+    for config in configs if not all(map(is_local, masters)) else ():
+        bind = config.root.last("bind")
+        if bind and bind.value and all(is_local(word.lstrip("-")) for word in bind.words[1:]):
+            yield Blocker(config, bind, " ".join(bind.words))
+
+
+def shared_ids(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[Blocker]:
+    """Yield the Sentinels that have the same ID as one on another host.
+
+    A Sentinel ignores hello messages that carry its own ID (7.0.15,
+    ``sentinelReceiveHelloMessages``), so these never discover each other.
+    """
+    owners: dict[str, dict[str, Config]] = {}
+    for config in sentinels:
+        myid = config.root.last("sentinel", "myid")
+        names = config.hosts or deployment.host_in(config.name)
+        host = names[0] if names else deployment.machines.find(next(calls(config)))
+        if myid and host and not is_placeholder(myid.value + host):
+            owners.setdefault(myid.value, {})[host] = config
+    for configs in (configs for configs in owners.values() if len(configs) > 1):
+        for config in configs.values():
+            line = config.root.last("sentinel", "myid") or config.root
+            yield Blocker(config, line, f"the same sentinel myid on {', '.join(configs)}")
+
+
+def unresolved_masters(sentinels: Sequence[Config]) -> Iterator[Blocker]:
+    """Yield the Sentinels that monitor a host name without ``resolve-hostnames yes``."""
+    for config in sentinels:
+        option = config.root.last("sentinel", "resolve-hostnames")
+        if config.pod_set or (option and option.value.lower() != "no"):
+            continue
+        for line in config.root.each("sentinel", "monitor"):
+            host = "".join(line.words[3:4])
+            if host and not (is_address(host) or is_placeholder(host) or host.isupper()):
+                yield Blocker(config, line, f"monitor {host}, and no resolve-hostnames yes")
+
+
+def refused_hostnames(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[Blocker]:
+    """Yield the Sentinels that do not start because their master has a host name.
+
+    Since 6.2.0, ``createSentinelAddr`` accepts only addresses by default; older releases resolve
+    the name once. A file that has the option is of 6.2 or later.
+    """
+    is_new = deployment.older("redis", "6.2") is False
+    for blocker in unresolved_masters(sentinels):
+        if is_new or blocker.config.root.last("sentinel", "resolve-hostnames"):
+            yield blocker
+
+
+def renamed_commands(servers: Sequence[Config], sentinels: Sequence[Config]) -> Iterator[Blocker]:
+    """Yield the servers that rename a command of the failover without Sentinel knowing."""
+    lines = (
+        line for config in sentinels for line in config.root.each("sentinel", "rename-command")
+    )
+    mapped = {word.upper() for line in lines for word in line.words[3:4]}
+    for config in servers if sentinels else ():
+        for line in config.root.each("rename-command"):
+            command = "".join(line.words[1:2]).upper()
+            if command in _FAILOVER_COMMANDS - mapped and line.value.upper() != command:
+                yield Blocker(config, line, f"rename-command {command}")
+
+
+def find_blockers(
+    deployment: Deployment, servers: Sequence[Config], sentinels: Sequence[Config]
+) -> list[Blocker]:
+    """Return the blockers in the files of a master's servers and Sentinels."""
+    return [
+        *protected_mode(deployment, [*sentinels, *servers]),
+        *shared_ids(deployment, sentinels),
+        *refused_hostnames(deployment, sentinels),
+        *renamed_commands(servers, sentinels),
+    ]
+
+
+def harmless_access_lines(deployment: Deployment, config: Config) -> Iterator[Directive]:
+    """Yield the access options whose values restrict nothing that a failover needs."""
+    is_bound = config.root.last("bind") and deployment.older("redis", "7")
+    if has_password(config) or is_bound:
+        yield from config.root.each("protected-mode")
+    for line in config.root.each("user"):
+        rules = line.words[2:]
+        if "on" in rules and "+@all" in rules and not any(rule[:1] == "-" for rule in rules):
+            yield line

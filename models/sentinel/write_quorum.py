@@ -1,0 +1,71 @@
+"""Choose ``min-replicas-to-write`` from the topology, and state what a value costs."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, NamedTuple
+
+from sengu.models.base.files.values import number
+
+if TYPE_CHECKING:
+    from sengu.models.assembly.configs.inventory import Inventory
+
+
+class Topology(NamedTuple):
+    """A master, its replicas and its Sentinels.
+
+    Attributes:
+        servers: the site of each known server, the master first; empty where it is unknown.
+        sentinels: the site of each Sentinel.
+        votes: the number of Sentinels that a failover needs.
+    """
+
+    servers: list[str]
+    sentinels: list[str]
+    votes: int
+
+    @property
+    def replicas(self) -> int:
+        """The number of replicas that the files show."""
+        return max(len(self.servers) - 1, 0)
+
+    @property
+    def stranded_replicas(self) -> int:
+        """The replicas that stay with the master when its site is cut off and others fail over."""
+        site = self.servers[0] if self.servers else ""
+        return self.servers.count(site) - 1 if site and self._fails_over_without(site) else 0
+
+    @property
+    def safe_value(self) -> int:
+        """The lowest value that stops a master which has been replaced."""
+        return self.stranded_replicas + 1
+
+    def _fails_over_without(self, site: str) -> bool:
+        has_votes = len(self.sentinels) - self.sentinels.count(site) >= self.votes
+        return has_votes and self.servers.count(site) < len(self.servers)
+
+    def fatal_sites(self, value: int) -> list[str]:
+        """Return the sites whose loss stops all writes with this value, but not with 0."""
+        return [
+            site
+            for site, count in Counter(filter(None, self.servers)).items()
+            if (site != self.servers[0] or self._fails_over_without(site))
+            and self.replicas - count < value
+        ]
+
+    def describe_cost(self, value: int) -> str:
+        """Return a clause on the redundancy that a value gives up; empty if it gives up none."""
+        sites = " or ".join(self.fatal_sites(value))
+        return f". Cost: the loss of {sites} then stops all writes" if sites else ""
+
+
+def smallest_topology(inventory: Inventory) -> Topology:
+    """Return the topology of the master with the fewest replicas, since all share their files."""
+    topologies = [Topology([], [], 0)] * (not inventory.groups_of("redis"))
+    for group in inventory.groups_of("redis"):
+        sentinels = inventory.groups.get(("sentinel", group.name))
+        hosts = sentinels.hosts if sentinels else []
+        votes = max(len(hosts) // 2 + 1, number(sentinels.line, 1) if sentinels else 1)
+        sites = [*map(inventory.site_of, group.known)]
+        topologies.append(Topology(sites, [*map(inventory.site_of, hosts)], votes))
+    return min(topologies, key=lambda topology: topology.replicas)

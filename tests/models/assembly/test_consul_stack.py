@@ -1,0 +1,126 @@
+"""Drafts of the talk's stack: Consul services, DNS names, dnsmasq and mysqlfailover."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+import pytest
+
+import sengu
+from sengu.experiments.api.configs import check_configs, deployment_of
+from sengu.models.assembly.configs.programs import program_of
+from sengu.models.assembly.design.design import DesignSpec
+
+TALK = Path(__file__).parent / "data" / "talk"
+BASELINE = Path(__file__).parents[3] / "notebooks" / "baseline.yaml"
+VERSIONS = {"redis": "3.0.3", "consul": "0.5.2", "mysql": "5.6", "consul-template": "0.10.0"}
+
+
+def draft_of(root: Path) -> DesignSpec:
+    return sengu.parse_design(sengu.draft(root)).spec
+
+
+def talk_without(tmp_path: Path, *patterns: str) -> Path:
+    return shutil.copytree(TALK, tmp_path / "talk", ignore=shutil.ignore_patterns(*patterns))
+
+
+def write(root: Path, files: dict[str, str]) -> Path:
+    for name, text in files.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text(text)
+    return root
+
+
+def structure(design: DesignSpec, client: str) -> dict[str, object]:
+    """Return everything in a design that the talk's configuration files determine."""
+    (mysql,), monitor = design.mysql.values(), design.mysqlfailover["monitor"]
+    sentinel, consul, app = design.sentinel["cache"], design.consul, design.applications[client]
+    cache, api = consul.services["cache"], consul.services["api"].http_check
+    return {
+        "sites": {name: host.site for name, host in design.hosts.items()},
+        "redis": design.redis["cache"].hosts,
+        "sentinel": (sentinel.processes, sentinel.quorum, sentinel.down_after_milliseconds),
+        "mysql": (mysql.hosts, mysql.version, mysql.gtid_mode, mysql.published),
+        "monitor": monitor.model_dump(exclude={"of", "restart"}),
+        "consul": (consul.version, consul.servers, consul.external_nodes),
+        "cache": (cache.of, cache.tags, cache.check.script, cache.check.interval),
+        "api": (api.interval, api.timeout, sorted(design.applications["api"].instances.values())),
+        "names": (design.names.hosts, design.names.consul_template.version),
+        "clients": [*app.instances.values()],
+        "resolvers": [use.resolver for use in (*app.stores.values(), *app.calls.values())],
+        "lookups": [
+            use.lookup or consul.dns_name_of(design.service_of(store))
+            for store, use in app.stores.items()
+        ],
+    }
+
+
+def test_the_talks_files_give_the_baseline() -> None:
+    """The system that sengu was written for would be drafted only in part."""
+    draft = sengu.parse_design(sengu.draft(TALK, versions=VERSIONS)).spec
+    assert structure(draft, "app") == structure(sengu.design(BASELINE).spec, "web")
+    provenance = draft.provenance
+    assert not (provenance.guessed or provenance.uncertain or provenance.not_simulated)
+
+
+def test_without_a_hosts_file_clients_ask_consul(tmp_path: Path) -> None:
+    """``*.service.consul`` would be taken for an address that follows the master at once."""
+    root = talk_without(tmp_path, "hosts.ctmpl", "consul-template.hcl")
+    design = sengu.parse_design(sengu.draft(root))
+    uses = [(use.resolver, use.lookup) for use in design.spec.applications["app"].stores.values()]
+    assert uses == [
+        ("consul", "master.cache.service.dc1.consul"),
+        ("consul", "db-master.node.consul"),
+    ]
+    trial = sengu.inject(design, "down db01 at 60s", until="60min")
+    assert 0 < trial.milestones["unserved_s"].iloc[0] < 1800
+
+
+def test_a_missing_check_script_is_a_guess(tmp_path: Path) -> None:
+    """An assumed script would pass for one that was read."""
+    design = draft_of(talk_without(tmp_path, "redis-master-check.sh"))
+    assert design.consul.services["cache"].check.script == "role-only"
+    assert "passes only on the master" in str(design.provenance.guessed)
+
+
+def test_a_client_of_sentinel_does_not_use_the_service(tmp_path: Path) -> None:
+    """The service would override what the application's own file says."""
+    root = talk_without(tmp_path, "web.conf")
+    write(root, {"app.conf": "REDIS_URL=redis://192.0.2.11:26379/0\n"})
+    assert draft_of(root).applications["app"].stores["cache"].resolver == "sentinel"
+
+
+def test_the_one_line_dnsmasq_conf_is_recognised() -> None:
+    """It would be read as the file of a Consul agent, or not at all."""
+    assert program_of("server=/consul/127.0.0.1#8600\n", "10-consul").name == "dnsmasq"
+    assert program_of("server=true\n", "server.hcl").name == "Consul"
+
+
+SERVERS = {f"db{n}/my.cnf": f"[mysqld]\nreport_host=db{n}\ngtid_mode=ON\n" for n in (1, 2)}
+MONITOR = "mysqlfailover --master=peer:3306 --slaves=own --daemon=start\n"
+LOGIN_PATHS = (
+    "mysql_config_editor set --login-path=own --user=admin --host=db1\n"
+    "mysql_config_editor set -G peer -u admin -h db2\n"
+)
+
+
+@pytest.mark.parametrize(("script", "master"), [(LOGIN_PATHS + MONITOR, "db2"), (MONITOR, "db1")])
+def test_a_login_path_is_no_server(tmp_path: Path, script: str, master: str) -> None:
+    """Two servers would be read as four, with a login path as the master."""
+    design = draft_of(write(tmp_path, {**SERVERS, "db2/start.sh": f"#!/bin/sh\n{script}"}))
+    assert (design.mysql["mysql"].master, len(design.mysql["mysql"].hosts)) == (master, 2)
+    assert design.mysqlfailover["monitor"].host == "db2"
+    assert ("login paths" in str(design.provenance.guessed)) == (script == MONITOR)
+
+
+def test_options_in_a_unit_reach_the_server(tmp_path: Path) -> None:
+    """``--wsrep-new-cluster`` in ``ExecStart=`` would pass the check, or count for all nodes."""
+    cluster = "[mysqld]\nwsrep_on=ON\nwsrep_cluster_address=gcomm://n1,n2,n3\nwsrep_node_address="
+    files = {f"{node}/my.cnf": cluster + node for node in ("n1", "n2", "n3")}
+    files["n2/mariadb.service"] = "[Service]\nExecStart=/usr/sbin/mariadbd --wsrep-new-cluster\n"
+    findings = check_configs(deployment_of([write(tmp_path, files)]).configs)
+    assert [Path(f.place).name for f in findings if f.rule.name == "begins-a-new-cluster"] == [
+        "mariadb.service:2"
+    ]
+    assert draft_of(tmp_path).galera["mysql"].begins_alone == ("n2",)
