@@ -5,12 +5,16 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import permutations
+from itertools import pairwise, permutations
 from math import inf
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.commands.explain.causes import LIKELY, Cause, Kind
-from sengu.experiments.commands.explain.client_errors import ErrorPeriod, find_error_periods
+from sengu.experiments.commands.explain.client_errors import (
+    CONTINUOUS_S,
+    ErrorPeriod,
+    find_error_periods,
+)
 from sengu.experiments.commands.explain.diagnosis import diagnose
 from sengu.experiments.commands.explain.faults import Clue, Fault, Hypothesis
 from sengu.experiments.commands.explain.interruptions import (
@@ -128,9 +132,19 @@ class Incident:
     def interruptions(self) -> list[Span]:
         """When requests failed, by client or by server logs, whichever show more.
 
-        The two are not added: with skew between their clocks, one period would count twice.
+        The two are not added: with skew between their clocks, one period would count twice. But
+        where one of them covers a pause in the other, there was a single outage.
         """
-        return self._server_spans if self.inferred else self._client_spans
+        servers, clients = self._server_spans, self._client_spans
+        spans, others = (servers, clients) if self.inferred else (clients, servers)
+        pauses = (
+            (before[1], after[0])
+            for before, after in pairwise(spans)
+            if any(
+                a - CONTINUOUS_S <= before[1] and after[0] <= b + CONTINUOUS_S for a, b in others
+            )
+        )
+        return merge_spans([*spans, *pauses], 0.0)
 
     @property
     def down_s(self) -> float:

@@ -11,6 +11,7 @@ from sengu.experiments.commands.explain.log_events import STORES, Event, LogSour
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import Peers, Report
 from sengu.experiments.commands.explain.primaries import PrimaryTenure, primary_at
+from sengu.models.haproxy.rules import READS
 
 _GALERA_RESOLUTION_S: Final = 1.0
 """MariaDB logs whole seconds, so two lines may be this much closer than their timestamps."""
@@ -43,6 +44,7 @@ def find_interruptions(
         *_without_primary(logs, peers, tenures, reports),
         *_waiting_for_replica(logs, peers, tenures, reports),
         *_group_without_primary(logs, tenures, reports),
+        *_proxy_without_server(logs, peers),
         # Each node logs each stall; one node's lines are on one clock.
         *max(stalls, key=lambda own: sum(stall.end_s - stall.start_s for stall in own), default=()),
     ]
@@ -238,6 +240,27 @@ def _group_without_primary(
             reason = f"the group could not reach its primary {report.subject}"
             end_s = min(end.at_s, *(old.until_s for old in same))
             yield Interruption(report.at_s, end_s, reason, report.event, end)
+
+
+def _proxy_without_server(logs: Logs, peers: Peers) -> Iterator[Interruption]:
+    """Yield the periods from HAProxy's "no server available" to the next UP in that backend.
+
+    Backends for readers do not count, nor do those of hosts that are known to run no data store.
+    """
+    stores = logs.hosts_with(*STORES, "patroni")
+    for host in sorted(logs.hosts_with("haproxy")):
+        began: dict[str, Event] = {}
+        for event in (line for line in logs.by_host.get(host, ()) if line.program == "haproxy"):
+            backend = event.fields.get("backend", "").strip("'")
+            if event.line.event == "no-server" and not READS.search(backend):
+                began.setdefault(backend, event)
+            elif event.line.means in ("starts", "reloads"):
+                began.clear()  # a new process takes all servers for up, and logs no UP
+            elif event.line.event == "UP" and (first := began.pop(backend, None)):
+                server = peers.resolve(event.fields["server"])
+                if server in stores or server not in logs.by_host:
+                    reason = f"HAProxy on {host_name(host)} had no server for {backend}"
+                    yield Interruption(first.at_s, event.at_s, reason, first, event)
 
 
 def _galera_stalls(logs: Logs, host: str) -> Iterator[Interruption]:

@@ -81,7 +81,9 @@ def summarise_impact(incident: Incident, logs: Logs, clock: LocalTime) -> str:
     if not incident.affects_writes:
         impact = "A fault is logged; no line shows whether writes failed"
     elif incident.down_s >= SHORTEST_S:
-        writes = "Writes could not commit" if incident.inferred else "Some or all writes failed"
+        # A proxy shows only what happened to its own clients.
+        is_total = incident.inferred and all(s.began.program != "haproxy" for s in incident.stalls)
+        writes = "Writes could not commit" if is_total else "Some or all writes failed"
         impact = f"{writes} {length}"
     elif "promoted" in incident.moments:
         impact = "The primary changed; the logs do not show how long writes failed"
