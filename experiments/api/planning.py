@@ -20,6 +20,7 @@ from sengu.experiments.api.arguments import (
     read_integer,
 )
 from sengu.experiments.api.designs import Design, Profile, format_yaml_value
+from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.results.statistics.stopping import FIRST_LOOK
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.world.building import build_world
@@ -29,6 +30,7 @@ from sengu.experiments.study.analysis.sweep import Variation, read_variation
 from sengu.experiments.study.decision import DECIDABLE, LEAST_YEARS, WORTH, Decision, Goal
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.precision import STOPPABLE, Precision
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import YEAR_NS
 from sengu.sim.engine import Engine, Kernel
@@ -119,7 +121,10 @@ def build_study(
     under = [_load_profile(profile, for_profile) for profile in as_list(profiles)]
     _require_names("designs", [design.name for design in loaded])
     _require_names("profiles", [profile.name for profile in under])
-    points = tuple(_build_point(design, profile, note) for profile in under for design in loaded)
+    specs = [design.spec for design in loaded]
+    points = tuple(
+        _build_point(design, profile, specs, note) for profile in under for design in loaded
+    )
     if asked is not None:
         # An incident begins at rest, as a year does; what months bring is another question. Nobody
         # knows when a user's script is at rest.
@@ -222,13 +227,16 @@ def _require_names(kind: str, names: Sequence[str]) -> None:
             raise ArgumentError("", told)
 
 
-def _build_point(design: Design, profile: Profile, note: Note) -> StudyPoint:
+def _build_point(
+    design: Design, profile: Profile, all_designs: Sequence[DesignSpec], note: Note
+) -> StudyPoint:
     """Build a study point, and its world once, so that errors show before a thousand runs."""
-    point = StudyPoint(design.name, design.spec, profile.name, profile.spec, design.written)
+    fitted = fit_profile(profile.spec, design.spec, all_designs)
+    point = StudyPoint(design.name, design.spec, profile.name, fitted, design.written)
     try:
-        world = build_world(design.spec, profile.spec, Kernel(), traced=False)
+        world = build_world(design.spec, fitted, Kernel(), traced=False)
     except ValueError as error:
-        for cause in sorted(profile.spec.faults):
+        for cause in sorted(fitted.faults):
             if _cannot_strike(point, cause):
                 told = f"fault '{cause}': {error} (in the design {design.name})"
                 place = with_profile_prefix(profile.error_at(("faults", cause, "on"), told))
@@ -242,12 +250,12 @@ def _build_point(design: Design, profile: Profile, note: Note) -> StudyPoint:
             f"{profile.name} has no people: nobody promotes a replica of "
             f"{', '.join(operator.promote_by_hand)} in {design.name}"
         )
-    for cause, names in killed_for_good(design.spec, profile.spec, world.processes).items():
+    for cause, names in killed_for_good(design.spec, fitted, world.processes).items():
         called = people is not None and (operator is None or operator.on_call)
         ends = "its host boots" + " or users are down and somebody comes" * called
         killed = f"in {design.name}, {cause} kills {', '.join(names)}"
         note(f"{killed}, and no restart is set: each stays dead until {ends}")
-    for system in never_killed(design.spec, profile.spec):
+    for system in never_killed(design.spec, fitted):
         note(
             f"{system.singular} never crashes in {design.name}: no fault of {profile.name} kills it"
         )

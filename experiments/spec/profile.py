@@ -109,7 +109,8 @@ class FaultSpec(StrictModel):
     """The kind of fault."""
     on: Selector | tuple[TargetName, ...]
     """The targets: a group, or a list of hosts (`a01`), processes (`mysql@db02`) or pairs
-    (`east-west`, `a01-a02`). A group that the design does not have is skipped.
+    (`east-west`, `a01-a02`). A group that the design does not have is skipped, and so is a name
+    that only another of the compared designs has.
     """
     together: YesNo = False
     """Fail all targets at the same time, as a common-cause failure."""
@@ -160,7 +161,7 @@ class FaultSpec(StrictModel):
     """With `switchover`: stop writes first, and close the connections that remain on the old
     master. Redis then loses no writes.
     """
-    source: str = Field(min_length=1)
+    source: str = Field(default="assumed", min_length=1)
     """The source of the numbers, or a note that they are assumed."""
 
     @property
@@ -281,7 +282,7 @@ class PlannedSpec(StrictModel):
     counts: YesNo = True
     """Whether its downtime counts against an SLO. Use `no` if the SLO excludes maintenance windows.
     """
-    source: str = Field(min_length=1)
+    source: str = Field(default="assumed", min_length=1)
     """The source of the numbers, or a note that they are assumed."""
 
     @property
@@ -321,7 +322,7 @@ class PeopleSpec(StrictModel):
     """Time to choose the master and act on it: promote a replica manually, or demote one of two
     masters.
     """
-    source: str = Field(min_length=1)
+    source: str = Field(default="assumed", min_length=1)
     """The source of the numbers, or a note that they are assumed."""
 
 
@@ -329,7 +330,7 @@ class ProfileSpec(StrictModel):
     """A failure profile: faults, planned work and on-call staff."""
 
     kind: ClassVar[str] = "profile"
-    title: str
+    title: str = "Untitled profile"
     """A one-line summary, shown by `sengu list`."""
     description: str = ""
     """Free-form notes on the profile."""

@@ -177,7 +177,7 @@ WRONG_PROFILES = [
     ("two ends", "repaired-by: crew", "repaired-by: crew\n    lasts: 4h"),
     ("no crew", "people:\n", "peopel:\n"),
     ("crew of none", "crew: 1", "crew: 0"),
-    ("no source", "    source: assumed\npeople", "people"),
+    ("empty source", "    source: assumed\npeople", '    source: ""\npeople'),
     ("loss above 1", "fault: down", "fault: loss\n    p-loss: 150%"),
     ("negative mean", "mean: 652d", "mean: -652d"),
     ("a repair without a crew", "repaired-by: crew", "lasts: 4h\n    fix: 4h"),
