@@ -1,4 +1,4 @@
-"""CloudNativePG: clusters in which the loss of one pod stops all writes, or nobody takes over."""
+"""Lint rules for CloudNativePG: synchronous replicas, failover and rolling updates."""
 
 from __future__ import annotations
 
@@ -18,52 +18,52 @@ _DOCS: Final = "https://cloudnative-pg.io/docs/1.30"
 @rule(
     "warning",
     "Each commit needs every replica",
-    happens="When one pod is lost or drained, no commit ends until it is back. That holds after a "
-    "failover, too.",
+    happens="When one pod is lost or drained, commits block until it is back. The same applies "
+    "after a failover.",
     source=f"{_DOCS}/replication",
 )
 def no_replica_to_spare(deployment: Deployment) -> Iterator[Breach]:
-    """``synchronous.number`` is as much as there are replicas, and durability is required."""
+    """Find required durability with a ``synchronous.number`` that equals the replicas."""
     for config in deployment.of(CLOUDNATIVE_PG_FILES):
-        wanted = config.root.at("spec", "postgresql", "synchronous")
-        if wanted is None or not wanted.inside or config.pod_set is None:
+        synchronous = config.root.at("spec", "postgresql", "synchronous")
+        if synchronous is None or not synchronous.inside or config.pod_set is None:
             continue
-        count, needed = len(config.pod_set.pods), number(wanted.last("number"), 1)
-        if needed >= count - 1 and wanted.values("dataDurability") != ("preferred",):
+        count, needed = len(config.pod_set.pods), number(synchronous.last("number"), 1)
+        if needed >= count - 1 and synchronous.values("dataDurability") != ("preferred",):
             instead = (
                 f"instances: {needed + 2}; or dataDurability: preferred, which may lose writes"
             )
-            yield Breach(wanted.mark, f"number: {needed}, instances: {count}", instead)
+            yield Breach(synchronous.mark, f"number: {needed}, instances: {count}", instead)
 
 
 @rule(
     "warning",
     "Each failover waits for minutes",
-    happens="failoverDelay comes on top of the minute that the loss of a node costs anyway.",
+    happens="failoverDelay is added to the minute that it takes to detect a lost node.",
     source=f"{_DOCS}/failover",
 )
 def failover_delayed(deployment: Deployment) -> Iterator[Breach]:
-    """``failoverDelay`` is two minutes or more."""
+    """Find a ``failoverDelay`` of two minutes or more."""
     for config in deployment.of(CLOUDNATIVE_PG_FILES):
-        found = config.root.at("spec", "failoverDelay")
-        if found is not None and number(found, 0) >= 120:
-            yield Breach(found.mark, f"failoverDelay: {found.value}", "failoverDelay: 0")
+        line = config.root.at("spec", "failoverDelay")
+        if line is not None and number(line, 0) >= 120:
+            yield Breach(line.mark, f"failoverDelay: {line.value}", "failoverDelay: 0")
 
 
 @rule(
     "warning",
     "An instance is fenced",
-    happens="Its PostgreSQL is stopped, which the simulation does not assume. If it is the "
-    "primary, nobody can write, and nobody takes over.",
+    happens="Its PostgreSQL is stopped, which the simulation ignores. If it is the primary, writes "
+    "fail and there is no failover.",
     source=f"{_DOCS}/fencing",
 )
 def instance_fenced(deployment: Deployment) -> Iterator[Breach]:
-    """The annotation ``cnpg.io/fencedInstances`` names one."""
+    """Find an instance in the annotation ``cnpg.io/fencedInstances``."""
     for config in deployment.of(CLOUDNATIVE_PG_FILES):
-        found = config.root.at("metadata", "annotations", "cnpg.io/fencedInstances")
-        if found is not None and found.value.strip("[] ") and config.pod_set is not None:
+        line = config.root.at("metadata", "annotations", "cnpg.io/fencedInstances")
+        if line is not None and line.value.strip("[] ") and config.pod_set is not None:
             instead = f'kubectl cnpg fencing off {config.pod_set.group} "*"'
-            yield Breach(found.mark, f"cnpg.io/fencedInstances: {found.value}", instead)
+            yield Breach(line.mark, f"cnpg.io/fencedInstances: {line.value}", instead)
 
 
 @rule(
@@ -74,12 +74,12 @@ def instance_fenced(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_DOCS}/labels_annotations",
 )
 def reconciliation_disabled(deployment: Deployment) -> Iterator[Breach]:
-    """The annotation ``cnpg.io/reconciliationLoop`` is ``disabled``."""
+    """Find the annotation ``cnpg.io/reconciliationLoop: disabled``."""
     name = "cnpg.io/reconciliationLoop"
     for config in deployment.of(CLOUDNATIVE_PG_FILES):
-        found = config.root.at("metadata", "annotations", name)
-        if found is not None and found.value == "disabled":
-            yield Breach(found.mark, f"{name}: disabled", "no such annotation")
+        line = config.root.at("metadata", "annotations", name)
+        if line is not None and line.value == "disabled":
+            yield Breach(line.mark, f"{name}: disabled", "no such annotation")
 
 
 @rule(
@@ -90,7 +90,7 @@ def reconciliation_disabled(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_DOCS}/rolling_update",
 )
 def update_without_switchover(deployment: Deployment) -> Iterator[Breach]:
-    """Several instances, unsupervised updates, and ``primaryUpdateMethod: restart``."""
+    """Find unsupervised updates of several instances with ``primaryUpdateMethod: restart``."""
     for config in deployment.of(CLOUDNATIVE_PG_FILES):
         spec, pods = config.root.section("spec"), config.pod_set
         if pods is None or len(pods.pods) < 2 or spec.text("primaryUpdateStrategy") == "supervised":

@@ -1,4 +1,4 @@
-"""Galera: nodes that stay away, and clusters that stop or are two."""
+"""Lint rules for Galera: bootstrapping, quorum and state transfers."""
 
 from __future__ import annotations
 
@@ -25,17 +25,17 @@ _DOCS: Final = "https://galeracluster.com/library/documentation"
 
 @rule(
     "error",
-    "After a restart this node does not come back to its cluster",
-    happens="It would begin a new cluster. Galera refuses that after a crash (safe_to_bootstrap: "
-    "0), and the server does not start until somebody helps.",
+    "This node does not rejoin its cluster after a restart",
+    happens="It tries to bootstrap a new cluster. After a crash, Galera refuses that "
+    "(safe_to_bootstrap: 0), and the server stays down until an operator acts.",
     source="https://github.com/codership/galera/blob/4.x/galera/src/replicator_smm.cpp",
 )
 def begins_a_new_cluster(deployment: Deployment) -> Iterator[Breach]:
-    """``wsrep_cluster_address`` names no other node, or ``--wsrep-new-cluster`` is set."""
+    """Find ``--wsrep-new-cluster``, or a ``wsrep_cluster_address`` without other nodes."""
     inventory, lines = deployment.inventory, (node.last(ADDRESS) for node in nodes(deployment))
-    in_lists = {word for line in lines if line for word in listed(line)}
-    known = [
-        next((word for word in inventory.aliases(host) if word in in_lists), host)
+    listed_hosts = {word for line in lines if line for word in listed(line)}
+    addresses = [
+        next((word for word in inventory.aliases(host) if word in listed_hosts), host)
         for group, _ in inventory.quorums("galera")
         for host in group.voters
     ]
@@ -44,20 +44,20 @@ def begins_a_new_cluster(deployment: Deployment) -> Iterator[Breach]:
         if line is not None and line.words[0] != ADDRESS:
             yield Breach(line.mark, "--wsrep-new-cluster", "this option for the first start only")
         elif line is not None:
-            others = ",".join(known) or "ADDRESS,ADDRESS,ADDRESS"
+            others = ",".join(addresses) or "ADDRESS,ADDRESS,ADDRESS"
             values = f"wsrep_cluster_address = {line.value}"
             yield Breach(line.mark, values, f"wsrep_cluster_address = gcomm://{others}")
 
 
 @rule(
     "warning",
-    "With an even number of nodes one is of no use",
-    happens="More than half of the votes must be there. With two nodes, the crash of either stops "
-    "all writes until somebody acts; with four, that of any two.",
+    "An even number of nodes adds no fault tolerance",
+    happens="The cluster needs more than half of the votes. With two nodes, the crash of either "
+    "stops all writes until an operator acts; with four, the crash of any two does.",
     source=f"{_DOCS}/weighted-quorum.html",
 )
 def even_number_of_nodes(deployment: Deployment) -> Iterator[Breach]:
-    """Two, four or more members, and nobody has another weight."""
+    """Find an even number of members, unless one has a ``pc.weight``."""
     options = (line for node in nodes(deployment) for line in provider_options(node))
     if any(option.words[0] == "pc-weight" for option in options):
         return
@@ -69,38 +69,40 @@ def even_number_of_nodes(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "A node that copies all data stops another one",
-    happens="The node that gives the data takes no writes until the copy is done. That happens "
-    "when a node was away for long, or is new. With two nodes, nobody takes writes then.",
+    "A full state transfer blocks the donor",
+    happens="The donor accepts no writes until the transfer is done. A transfer is needed when a "
+    "node is new or was down for long. With two nodes, all writes stop.",
     source="https://mariadb.com/kb/en/introduction-to-state-snapshot-transfers-ssts/",
 )
 def copy_stops_the_donor(deployment: Deployment) -> Iterator[Breach]:
-    """``wsrep_sst_method`` is rsync, which is the default of MariaDB, or mysqldump."""
+    """Find ``wsrep_sst_method`` rsync (the default of MariaDB) or mysqldump."""
     # mariabackup is for MariaDB only (Percona XtraDB Cluster, "State snapshot transfer").
     method = "xtrabackup-v2" if deployment.release("mysql") else "mariabackup, with wsrep_sst_auth"
     instead = f"wsrep_sst_method = {method}"
     is_set = any(node.last("wsrep-sst-method") for node in nodes(deployment))
     for node in nodes(deployment):
-        found = node.last("wsrep-sst-method")
-        if found is not None and found.value in ("rsync", "mysqldump"):
-            yield Breach(found.mark, f"wsrep_sst_method = {found.value}", instead)
+        line = node.last("wsrep-sst-method")
+        if line is not None and line.value in ("rsync", "mysqldump"):
+            yield Breach(line.mark, f"wsrep_sst_method = {line.value}", instead)
         elif not is_set and is_mariadb(deployment, node) and node.last(ADDRESS):
             yield Breach(node.mark, "wsrep_sst_method = rsync (default)", instead)
 
 
 @rule(
     "error",
-    "Cut in two, both parts of this cluster take writes",
-    happens="When they meet again, the nodes of one part abort, and what their clients wrote is "
-    "lost.",
+    "In a partition, both sides of this cluster accept writes",
+    happens="When the partition heals, the nodes of one side abort, and the writes of their "
+    "clients are lost.",
     source=f"{_DOCS}/galera-parameters.html#pc-ignore-sb",
 )
 def both_parts_go_on(deployment: Deployment) -> Iterator[Breach]:
-    """``pc.ignore_sb`` or ``pc.ignore_quorum`` is on."""
+    """Find ``pc.ignore_sb`` or ``pc.ignore_quorum``."""
     for node in nodes(deployment):
         for option in provider_options(node):
             if option.words[0] in ("pc-ignore-sb", "pc-ignore-quorum") and on(option):
                 name = provider_name(option.words[0])
                 yield Breach(
-                    option.mark, f"{name}={option.value}", f"{name}=false, and garbd as a third"
+                    option.mark,
+                    f"{name}={option.value}",
+                    f"{name}=false, and garbd as a third member",
                 )

@@ -1,4 +1,4 @@
-"""Group Replication: members that stay outside, and groups that are two."""
+"""Lint rules for Group Replication: bootstrapping, rejoining and quorum."""
 
 from __future__ import annotations
 
@@ -18,73 +18,73 @@ if TYPE_CHECKING:
 _MANUAL: Final = "https://dev.mysql.com/doc/refman/8.4/en"
 
 
-def _set(server: Directive, name: str) -> Directive | None:
-    """The line that sets an option to a value that is there."""
-    found = server.last(name)
-    return found if found is not None and is_filled_in(found) else None
+def _explicit(server: Directive, name: str) -> Directive | None:
+    """Return the line that sets an option, unless its value is a placeholder."""
+    line = server.last(name)
+    return line if line is not None and is_filled_in(line) else None
 
 
 @rule(
     "error",
-    "After a restart this server begins a second group",
-    happens="It does not join the others, and takes writes beside them. Both groups have the same "
-    "name, and what one of them took is lost.",
+    "After a restart, this server bootstraps a second group",
+    happens="It does not join the others, and accepts writes on its own. Both groups have the same "
+    "name, and the writes of one are lost.",
     source=f"{_MANUAL}/group-replication-bootstrap.html",
 )
 def begins_a_second_group(deployment: Deployment) -> Iterator[Breach]:
-    """``group_replication_bootstrap_group = ON`` in a file: it is for the first start alone."""
+    """Find ``group_replication_bootstrap_group = ON``, which is only for the first start."""
     for server in group_members(deployment):
-        found = _set(server, "group-replication-bootstrap-group")
-        if found is not None and is_on(found):
+        line = _explicit(server, "group-replication-bootstrap-group")
+        if line is not None and is_on(line):
             values = "group_replication_bootstrap_group = ON"
-            yield Breach(found.mark, values, "group_replication_bootstrap_group = OFF")
+            yield Breach(line.mark, values, "group_replication_bootstrap_group = OFF")
 
 
 @rule(
     "warning",
-    "A member that was cut off does not come back by itself",
-    happens="It is expelled, refuses writes, and waits until somebody starts its replication. "
-    "Meanwhile the group has a member less to lose.",
+    "An expelled member does not rejoin by itself",
+    happens="After a partition it refuses writes until an operator restarts its replication. "
+    "Meanwhile the group tolerates one failure less.",
     source=f"{_MANUAL}/group-replication-responses-failure-rejoin.html",
 )
 def never_comes_back(deployment: Deployment) -> Iterator[Breach]:
-    """``group_replication_autorejoin_tries`` is 0; that was the default before 8.0.21."""
-    old = has_old_defaults(deployment)
+    """Find ``group_replication_autorejoin_tries = 0``, the default before 8.0.21."""
+    is_old = has_old_defaults(deployment)
     for server in group_members(deployment):
         name = "group_replication_autorejoin_tries"
-        found = server.last("group-replication-autorejoin-tries")
-        if found is None and old:
+        line = server.last("group-replication-autorejoin-tries")
+        if line is None and is_old:
             upgrade = " (needs MySQL 8.0.16)" * bool(deployment.older("mysql", "8.0.16"))
             yield Breach(server.mark, f"{name} = 0 (default)", f"{name} = 3{upgrade}")
-        elif found is not None and is_filled_in(found) and number(found, 3) == 0:
-            yield Breach(found.mark, f"{name} = 0", f"{name} = 3")
+        elif line is not None and is_filled_in(line) and number(line, 3) == 0:
+            yield Breach(line.mark, f"{name} = 0", f"{name} = 3")
 
 
 @rule(
     "warning",
-    "After a restart this server stays outside its group",
-    happens="It joins only when somebody starts its replication. Meanwhile the group has a member "
-    "less to lose.",
+    "After a restart, this server does not rejoin its group",
+    happens="It joins only when an operator starts its replication. Meanwhile the group tolerates "
+    "one failure less.",
     source=f"{_MANUAL}/group-replication-configuring-instances.html",
 )
 def stays_out_after_restart(deployment: Deployment) -> Iterator[Breach]:
-    """``group_replication_start_on_boot`` is off, as the manual has it for the first start."""
+    """Find ``group_replication_start_on_boot = OFF``, which the manual uses for the first start."""
     for server in group_members(deployment):
-        found = _set(server, "group-replication-start-on-boot")
-        if found is not None and not is_on(found):
+        line = _explicit(server, "group-replication-start-on-boot")
+        if line is not None and not is_on(line):
             option = "group_replication_start_on_boot"
-            yield Breach(found.mark, f"{option} = OFF", f"{option} = ON")
+            yield Breach(line.mark, f"{option} = OFF", f"{option} = ON")
 
 
 @rule(
     "warning",
-    "With an even number of members one is of no use",
-    happens="More than half of them must be there. With two, the loss of either stops all writes "
-    "until somebody acts; with four, that of any two.",
+    "An even number of members adds no fault tolerance",
+    happens="The group needs more than half of its members. With two, the loss of either stops all "
+    "writes until an operator acts; with four, the loss of any two does.",
     source=f"{_MANUAL}/group-replication-responses-failure-partition.html",
 )
 def even_number_in_group(deployment: Deployment) -> Iterator[Breach]:
-    """The inventory has two, four or more members."""
+    """Find groups with an even number of members."""
     for group, mark in deployment.inventory.quorums("group-replication"):
         if len(group.voters) % 2 == 0:
             instead = f"{len(group.voters) + 1} members"
@@ -93,36 +93,36 @@ def even_number_in_group(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "A restarted member may stay outside, and take writes there",
-    happens="The group still lists the process that has died, and refuses the new one. That gives "
-    "up after 60 s, and then does what super_read_only says.",
+    "A restarted member may fail to rejoin, and accept writes on its own",
+    happens="The group still lists the dead process and refuses the new one. That gives up after "
+    "60 s, and then accepts writes unless super_read_only is on.",
     source="https://github.com/mysql/mysql-server/blob/8.4/plugin/group_replication/include/plugin.h",
 )
 def expels_too_late(deployment: Deployment) -> Iterator[Breach]:
-    """``member_expel_timeout`` is longer than 30 s.
+    """Find a ``member_expel_timeout`` above 30 s.
 
-    A member is expelled up to 6 s of silence, a multiple of 15 s and 1 s later; a new process
-    needs up to 14 s to get in (``tests/fidelity/data/mysql-group``).
+    Expelling a member takes up to 6 s of silence, a multiple of 15 s, and 1 s more. A new process
+    needs up to 14 s to join (``tests/fidelity/data/mysql-group``).
     """
     for server in group_members(deployment):
-        found = _set(server, "group-replication-member-expel-timeout")
-        if found is not None and number(found, 5) > 30:
+        line = _explicit(server, "group-replication-member-expel-timeout")
+        if line is not None and number(line, 5) > 30:
             option = "group_replication_member_expel_timeout"
-            yield Breach(found.mark, f"{option} = {found.value}", f"{option} = 30 or less")
+            yield Breach(line.mark, f"{option} = {line.value}", f"{option} = 30 or less")
 
 
 @rule(
     "warning",
-    "After a power cut each server takes writes of its own",
-    happens="If all members were down, none of them finds a group. Each gives up after 60 s, and "
-    "then takes writes that the others never get.",
+    "After a power failure, each server accepts writes on its own",
+    happens="If all members were down, none finds a group. Each gives up after 60 s, and then "
+    "accepts writes that the others never receive.",
     source=f"{_MANUAL}/start-group-replication.html",
 )
 def writes_without_a_group(deployment: Deployment) -> Iterator[Breach]:
-    """``super_read_only`` is not on in the file: the primary of a group switches it off."""
+    """Find members that start without ``super_read_only``; a primary turns it off itself."""
     for server in group_members(deployment):
-        found = server.last("super-read-only")
-        if found is None or (is_filled_in(found) and not is_on(found)):
-            said = "OFF" if found else "OFF (default)"
-            mark = (found or server).mark
-            yield Breach(mark, f"super_read_only = {said}", "super_read_only = ON")
+        line = server.last("super-read-only")
+        if line is None or (is_filled_in(line) and not is_on(line)):
+            value = "OFF" if line else "OFF (default)"
+            mark = (line or server).mark
+            yield Breach(mark, f"super_read_only = {value}", "super_read_only = ON")

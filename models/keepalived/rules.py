@@ -1,4 +1,4 @@
-"""keepalived: who has the address, and when it moves."""
+"""Lint rules for keepalived: which host holds the virtual IP, and when it moves."""
 
 from __future__ import annotations
 
@@ -19,25 +19,26 @@ _MANUAL: Final = (
 )
 
 
-def _compared(deployment: Deployment) -> list[Instance]:
+def _comparable(deployment: Deployment) -> list[Instance]:
     return [instance for instance in instances(deployment) if instance.is_filled_in]
 
 
-def _others(instance: Instance, among: list[Instance]) -> list[Instance]:
-    """The instances of other hosts that can have the same address; each host has its file."""
-    return [other for other in among if other.root is not instance.root and instance.shares(other)]
+def _peers(instance: Instance, candidates: list[Instance]) -> list[Instance]:
+    """Return the instances on other hosts that share the address; each host has its own file."""
+    return [
+        other for other in candidates if other.root is not instance.root and instance.shares(other)
+    ]
 
 
 @rule(
     "warning",
-    "The address comes back although nopreempt is set",
-    happens="nopreempt has no effect in an instance that begins as MASTER. When its host is back "
-    "after a failure, it takes the address at once, and every connection breaks a second "
-    "time.",
+    "The address fails back although nopreempt is set",
+    happens="nopreempt has no effect on an instance that starts as MASTER. When its host returns "
+    "after a failure, it takes the address at once, and every connection breaks a second time.",
     source=_MANUAL,
 )
 def nopreempt_without_effect(deployment: Deployment) -> Iterator[Breach]:
-    """``nopreempt`` with ``state MASTER`` or ``priority 255``."""
+    """Find ``nopreempt`` together with ``state MASTER`` or ``priority 255``."""
     for instance in instances(deployment):
         state, priority = instance.line.last("state"), instance.line.last("priority")
         if instance.line.last("nopreempt") and not instance.keeps:
@@ -54,22 +55,22 @@ def nopreempt_without_effect(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "notice",
     "Several hosts have the same priority for one address",
-    happens="Which of them has it is left to chance. When two start or take over at the same "
-    "moment, both have the address for about a second, and connections break twice.",
+    happens="Which of them holds it is a matter of timing. When two start or take over at the same "
+    "moment, both hold the address for about a second, and connections break twice.",
     source="https://github.com/acassen/keepalived/issues/1515",
 )
 def equal_priority(deployment: Deployment) -> Iterator[Breach]:
-    """The same ``priority`` on two hosts, also by default."""
-    known = _compared(deployment)
-    for place, instance in enumerate(known):
-        for other in _others(instance, known[:place]):
+    """Find the same ``priority`` on two hosts, including the default."""
+    comparable = _comparable(deployment)
+    for index, instance in enumerate(comparable):
+        for other in _peers(instance, comparable[:index]):
             if other.priority == instance.priority:
                 mark = (instance.line.last("priority") or instance.line).mark
                 values = f"{instance.name}: priority {instance.priority} on both hosts"
                 yield Breach(
                     mark,
                     values,
-                    "another priority on each host; and on all of them state BACKUP and nopreempt, "
+                    "a different priority on each host, and state BACKUP and nopreempt on all, "
                     "so that the address stays when a host comes back",
                 )
                 break
@@ -77,44 +78,48 @@ def equal_priority(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
-    "The address stays where its check fails",
-    happens="A failed script only changes the priority, and not so that another host takes over. "
-    "Clients go on to the host whose HAProxy or database is dead, until an operator acts.",
+    "The address stays on a host whose check fails",
+    happens="A failed script only lowers the priority, and no other host takes over. Clients keep "
+    "going to the host whose HAProxy or database is dead, until an operator acts.",
     source="https://github.com/acassen/keepalived/issues/2599",
 )
 def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
-    """A weight that is smaller than the distance to the others, or that meets ``nopreempt``.
+    """Find a weight that is smaller than the gap in priority, or is combined with ``nopreempt``.
 
-    A host in the state BACKUP takes over from one of lower priority, unless ``nopreempt`` holds
-    (``vrrp.c``, ``vrrp_state_backup``).
+    A BACKUP host takes over from one with a lower priority unless ``nopreempt`` is set (``vrrp.c``,
+    ``vrrp_state_backup``).
     """
-    known = _compared(deployment)
-    for instance in known:
-        others = _others(instance, known)
+    comparable = _comparable(deployment)
+    for instance in comparable:
+        others = _peers(instance, comparable)
         for name, line in instance.weights.items():
             lowest = instance.highest - abs(number(line, 0))
             weight = f"{name} has weight {line.value}"
             if all(other.keeps for other in others or [instance]):
                 values = f"{instance.name}: nopreempt, and {weight}"
             elif others and all(other.keeps or other.highest <= lowest for other in others):
-                most = max(other.highest for other in others)
-                values = f"{instance.name}: {weight}: {lowest} is left, and the others have {most}"
+                highest = max(other.highest for other in others)
+                values = (
+                    f"{instance.name}: {weight}: {lowest} is left, and the others have {highest}"
+                )
             else:
                 continue
-            yield Breach(line.mark, values, "no weight: a host whose script fails gives it up")
+            yield Breach(
+                line.mark, values, "no weight: a host whose script fails then releases the address"
+            )
 
 
 @rule(
     "warning",
-    "Nobody looks whether the program behind the address lives",
-    happens="keepalived moves the address only when a host or its network fails. If HAProxy or the "
-    "database alone dies, the address stays, and clients reach nobody.",
+    "keepalived does not check the program behind the address",
+    happens="It moves the address only when a host or its network fails. If only HAProxy or the "
+    "database dies, the address stays, and clients cannot connect.",
     source=_MANUAL,
 )
 def nothing_tracked(deployment: Deployment) -> Iterator[Breach]:
-    """A ``vrrp_script`` that no instance tracks, one that is not there, or none beside HAProxy."""
-    # They may stand in another file of the same host.
-    known = {
+    """Find a ``vrrp_script`` that is untracked or undefined, or none at all beside HAProxy."""
+    # Scripts may be defined in another file of the same host.
+    defined = {
         line.value
         for config in deployment.of(KEEPALIVED_FILES)
         for kind in TRACKED
@@ -129,34 +134,34 @@ def nothing_tracked(deployment: Deployment) -> Iterator[Breach]:
         missing = [
             entry for line in tracks if line.words[0] != "track_file" for entry in line.inside
         ]
-        if missing and not config.unread and not known & {entry.words[0] for entry in missing}:
+        if missing and not config.unread and not defined & {entry.words[0] for entry in missing}:
             name = missing[0].words[0]
             values = f"track_script {name}, and no vrrp_script has that name"
             instead = f'vrrp_script {name} {{ script "..." }}'
-            yield Breach(missing[0].mark, values, instead + _secured(config))
+            yield Breach(missing[0].mark, values, instead + _script_security(config))
         if any(entry.inside or entry.value for entry in tracks) or not instances:
             continue
         if scripts:
             values = f"no instance tracks the script {scripts[0].value}"
             instead = f"{TRACKED[scripts[0].words[0]]} {{ {scripts[0].value} }} in the instance"
-            yield Breach(scripts[0].mark, values, instead + _secured(config))
+            yield Breach(scripts[0].mark, values, instead + _script_security(config))
         elif deployment.of(HAPROXY_FILES):
             values = f"{instances[0].value} has no track_script"
-            yield Breach(instances[0].mark, values, _LOOKS + _secured(config))
+            yield Breach(instances[0].mark, values, _TRACK_HAPROXY + _script_security(config))
 
 
-_LOOKS: Final = (
+_TRACK_HAPROXY: Final = (
     'vrrp_script haproxy { script "/usr/bin/pgrep -x haproxy" }, and track_script { haproxy } in '
     "the instance"
 )
-"""``killall -0`` fails for a user who may not signal HAProxy: then no host has the address."""
+"""Not ``killall -0``: it fails for a user who may not signal HAProxy, on every host."""
 
 
-def _secured(config: Config) -> str:
-    """What keepalived 2 wants before it runs a script without a warning in its log."""
-    known = config.root.at("global_defs")
+def _script_security(config: Config) -> str:
+    """Return the advice on the options that keepalived 2 needs to run scripts without a warning."""
+    global_defs = config.root.at("global_defs")
     words = ("enable_script_security", "script_user")
-    missing = [word for word in words if known is None or known.last(word) is None]
+    missing = [word for word in words if global_defs is None or global_defs.last(word) is None]
     if not missing:
         return ""
     return f"; in global_defs {' and '.join(missing).replace('script_user', 'script_user root')}"
@@ -164,20 +169,20 @@ def _secured(config: Config) -> str:
 
 @rule(
     "error",
-    "Two hosts have the address at the same time",
-    happens="Neither takes the other's advertisements for those of its address. Each has it for "
-    "good, and clients reach now one, now the other.",
+    "Two hosts hold the address at the same time",
+    happens="Each ignores the other's advertisements and keeps the address. Clients reach either "
+    "host, depending on their ARP cache.",
     source="https://github.com/acassen/keepalived/issues/2370",
 )
 def both_have_the_address(deployment: Deployment) -> Iterator[Breach]:
-    """``virtual_router_id`` differs, or ``advert_int`` in VRRP version 2."""
-    known = _compared(deployment)
-    for place, instance in enumerate(known):
-        for other in _others(instance, known[:place]):
+    """Find a different ``virtual_router_id``, or a different ``advert_int`` in VRRP version 2."""
+    comparable = _comparable(deployment)
+    for index, instance in enumerate(comparable):
+        for other in _peers(instance, comparable[:index]):
             if instance.addresses and instance.router != other.router:
                 values = f"{instance.name}: virtual_router_id {instance.router} and {other.router}"
-                line, right = instance.line.last("virtual_router_id"), other.router
-                yield Breach((line or instance.line).mark, values, f"virtual_router_id {right}")
+                line, router_id = instance.line.last("virtual_router_id"), other.router
+                yield Breach((line or instance.line).mark, values, f"virtual_router_id {router_id}")
             elif _interval(instance) != _interval(other) and not _is_version_3(instance):
                 values = f"{instance.name}: advert_int {_interval(instance)} and {_interval(other)}"
                 line = instance.line.last("advert_int")

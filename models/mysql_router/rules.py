@@ -1,4 +1,4 @@
-"""MySQL Router: writers that it leads past the primary."""
+"""Lint rules for how MySQL Router finds the primary."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ if TYPE_CHECKING:
 @rule(
     "error",
     "MySQL Router does not know which member is the primary",
-    happens="With a fixed list it leads to the first server that lets it in. After a failover that "
-    "may be a secondary, which refuses every write.",
+    happens="With a static list, it routes to the first server that accepts the connection. After "
+    "a failover that may be a secondary, which refuses every write.",
     source="https://dev.mysql.com/doc/mysql-router/8.0/en/"
     "mysql-router-configuration-file-example.html",
 )
 def router_knows_no_primary(deployment: Deployment) -> Iterator[Breach]:
-    """``destinations`` lists the members of a group, and no route asks for the primary."""
+    """Find ``destinations`` that list a group's members while no route asks for the primary."""
     for line in fixed_routes(deployment) if group_servers(deployment) else ():
         instead = (
             "the file that `mysqlrouter --bootstrap` writes; before that, in MySQL Shell: "

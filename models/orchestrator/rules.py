@@ -1,4 +1,4 @@
-"""Orchestrator: failovers that do not come, come late, or leave two sources."""
+"""Lint rules for Orchestrator: missing or late failovers, and split brain."""
 
 from __future__ import annotations
 
@@ -32,26 +32,30 @@ if TYPE_CHECKING:
 _DOCS: Final = "https://github.com/percona/orchestrator/blob/master/docs"
 
 
-def _files(deployment: Deployment) -> list[Directive]:
+def _settings(deployment: Deployment) -> list[Directive]:
     return [config.root for config in deployment.of(ORCHESTRATOR_FILES) if config.root.inside]
 
 
-def _watched(deployment: Deployment) -> list[Directive]:
-    servers = mysql_servers(deployment) if _files(deployment) else ()
+def _monitored_servers(deployment: Deployment) -> list[Directive]:
+    servers = mysql_servers(deployment) if _settings(deployment) else ()
     members = group_members(deployment)
-    return [own for own in servers if own.inside and not (is_galera(own) or own in members)]
+    return [
+        server
+        for server in servers
+        if server.inside and not (is_galera(server) or server in members)
+    ]
 
 
 @rule(
     "error",
-    "Orchestrator promotes nobody",
-    happens="It finds the source dead, and waits for an operator: it fails over only the clusters "
-    "that RecoverMasterClusterFilters names.",
+    "Orchestrator promotes no replica",
+    happens="It detects the dead source and waits for an operator, because it recovers only the "
+    "clusters in RecoverMasterClusterFilters.",
     source=f"{_DOCS}/configuration-recovery.md",
 )
 def no_cluster_is_recovered(deployment: Deployment) -> Iterator[Breach]:
-    """The list is empty, which is the default, or that of the sample."""
-    for root in _files(deployment):
+    """Find filters that are empty, as by default, or are those of the sample file."""
+    for root in _settings(deployment):
         if not recovers(root):
             line = root.last(FILTERS)
             values = f"RecoverMasterClusterFilters: [{line.value if line else ''}]"
@@ -60,15 +64,15 @@ def no_cluster_is_recovered(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
-    "The replica that Orchestrator promotes takes no writes",
-    happens="It puts the others below that replica, and leaves it read-only. No script is there "
-    "that would do the rest.",
+    "The replica that Orchestrator promotes refuses writes",
+    happens="Orchestrator repoints the other replicas to it but leaves it read-only, and no hook "
+    "finishes the promotion.",
     source=f"{_DOCS}/configuration-recovery.md",
 )
 def promotion_not_applied(deployment: Deployment) -> Iterator[Breach]:
-    """``ApplyMySQLPromotionAfterMasterFailover`` is false, and no hook follows a failover."""
+    """Find ``ApplyMySQLPromotionAfterMasterFailover: false`` without a post-failover hook."""
     name = "ApplyMySQLPromotionAfterMasterFailover"
-    for root in _files(deployment):
+    for root in _settings(deployment):
         line = root.last(name.lower())
         if line is not None and line.value == "false" and not runs_scripts(root):
             yield Breach(line.mark, f"{name}: false", f'"{name}": true')
@@ -76,17 +80,17 @@ def promotion_not_applied(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
-    "Orchestrator cannot put these replicas below a new source",
-    happens="Without GTIDs it does not know where each has to go on. It promotes one, and the "
-    "others replicate no more.",
+    "Orchestrator cannot repoint these replicas to a new source",
+    happens="Without GTIDs it cannot tell where each replica must resume. It promotes one, and the "
+    "others stop replicating.",
     source=f"{_DOCS}/topology-recovery.md",
 )
 def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
-    """No ``gtid_mode``, and no Pseudo-GTID. MariaDB always has GTIDs."""
-    files, gtids = _files(deployment), WITH_GTIDS[0]
+    """Find servers with neither ``gtid_mode`` nor Pseudo-GTID. MariaDB always has GTIDs."""
+    files, gtids = _settings(deployment), WITH_GTIDS[0]
     if any(on(root.last("autopseudogtid")) or root.values("pseudogtidpattern") for root in files):
         return
-    for server in _watched(deployment):
+    for server in _monitored_servers(deployment):
         line = server.last(gtids.name)
         if not (gtids.is_set(line) or is_mariadb(deployment, server)):
             values = f"gtid_mode {line.value if line else 'OFF (default)'}"
@@ -97,15 +101,15 @@ def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "After a failover the new source has no replica",
+    "After a failover, the new source has no replica",
     happens="A replica that does not log what it applies cannot serve the others. Orchestrator "
-    "promotes one, and leaves the rest with the dead source. This is not simulated.",
+    "promotes one, and leaves the rest attached to the dead source. This is not simulated.",
     source="https://github.com/percona/orchestrator/blob/master/go/inst/instance_topology.go",
 )
 def replica_cannot_be_a_source(deployment: Deployment) -> Iterator[Breach]:
-    """``log_slave_updates`` is off, as by default in MariaDB and before MySQL 8."""
+    """Find ``log_slave_updates = OFF``, the default in MariaDB and before MySQL 8."""
     is_on_by_default = simulated_version(deployment).startswith("8")
-    for server in _watched(deployment):
+    for server in _monitored_servers(deployment):
         line = server.last("log-replica-updates") or server.last("log-slave-updates")
         if not (is_on(line) or not is_filled_in(line) if line else is_on_by_default):
             values = f"log_slave_updates {line.value if line else 'OFF (default)'}"
@@ -114,16 +118,16 @@ def replica_cannot_be_a_source(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "After a failover the old source comes back and takes writes",
-    happens="Orchestrator tries once to make it read-only, while it is dead. ProxySQL, or whoever "
-    "else goes by read_only, then writes to both.",
+    "After a failover, the old source returns and accepts writes",
+    happens="Orchestrator tries only once to make it read-only, while it is still down. ProxySQL, "
+    "or any router that follows read_only, then writes to both servers.",
     source=f"{_DOCS}/topology-recovery.md",
 )
 def old_source_starts_writable(deployment: Deployment) -> Iterator[Breach]:
-    """No ``read_only`` in the file of a server."""
-    for server in _watched(deployment):
-        said = filter(None, map(server.last, ("read-only", "super-read-only")))
-        if not read_only_lines(server) and all(map(is_filled_in, said)):
+    """Find servers that start without ``read_only``."""
+    for server in _monitored_servers(deployment):
+        lines = filter(None, map(server.last, ("read-only", "super-read-only")))
+        if not read_only_lines(server) and all(map(is_filled_in, lines)):
             instead = 'read_only = ON on all servers, and "RecoverNonWriteableMaster": true'
             yield Breach(server.mark, "no read_only = ON", instead)
 
@@ -131,18 +135,18 @@ def old_source_starts_writable(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "A silent source is replaced only after a minute or more",
-    happens="Orchestrator waits until all replicas have lost their source. They notice a host that "
-    "is gone, or a server that hangs, only after replica_net_timeout.",
+    happens="Orchestrator waits until all replicas have lost their source. They detect a lost host "
+    "or a hung server only after replica_net_timeout.",
     source=f"{_DOCS}/configuration-failure-detection.md",
 )
 def replicas_notice_late(deployment: Deployment) -> Iterator[Breach]:
-    """The time-out is the default, or longer, and Orchestrator reads no heartbeat."""
-    queries = (config.values(name) for config in _files(deployment) for name in _LAG_QUERIES)
-    if any(said and said != ("false",) for said in queries):
+    """Find a timeout of 60 s or more while Orchestrator has no lag query."""
+    queries = (config.values(name) for config in _settings(deployment) for name in _LAG_QUERIES)
+    if any(query and query != ("false",) for query in queries):
         return
     version = simulated_version(deployment)
     default_s = default_net_timeout_s(version)
-    for server in _watched(deployment):
+    for server in _monitored_servers(deployment):
         line = net_timeout_line(server)
         if (line is None or is_filled_in(line)) and number(line, default_s) >= 60:
             values = f"replica_net_timeout {line.value if line else f'{default_s} (default)'}"
@@ -156,12 +160,13 @@ _LAG_QUERIES: Final = ("replicationlagquery", "slavelagquery")
 
 @rule(
     "warning",
-    "With an even number of Orchestrators one is of no use",
-    happens="More than half of them must be there. With two, the loss of either ends all failover.",
+    "An even number of Orchestrator nodes adds no fault tolerance",
+    happens="Raft needs more than half of the nodes. With two, the loss of either prevents all "
+    "failovers.",
     source=f"{_DOCS}/raft.md",
 )
 def even_number_of_orchestrators(deployment: Deployment) -> Iterator[Breach]:
-    """``RaftNodes`` has two, four or more."""
+    """Find an even number of ``RaftNodes``."""
     for group, mark in deployment.inventory.quorums("orchestrator"):
         if len(group.voters) % 2 == 0:
             yield Breach(mark, group.describe_tolerance("nodes"), f"{len(group.voters) + 1} nodes")

@@ -1,4 +1,4 @@
-"""ProxySQL: replicas that it takes for writers, and writers that it does not follow."""
+"""Lint rules for how ProxySQL finds the writer."""
 
 from __future__ import annotations
 
@@ -18,19 +18,19 @@ if TYPE_CHECKING:
 @rule(
     "error",
     "ProxySQL sends writes to a replica",
-    happens="It takes each server for a writer that is not read-only, and two of these start so. "
-    "What is written to the replica, the source never gets.",
+    happens="It treats every server that is not read-only as a writer, and two of these start "
+    "writable. Writes to the replica never reach the source.",
     source="https://github.com/sysown/proxysql/blob/v2.7/lib/MySQL_HostGroups_Manager.cpp",
 )
 def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
-    """It goes by ``read_only``, which the files of two servers do not have."""
+    """Find several servers without ``read_only`` behind replication hostgroups."""
     is_scripted = any(line.last("read-only") for line in lines_of(deployment, "set"))
     if is_scripted or not deployment.inventory.groups_of("mysql"):
         return
     roots = (config.root for config in configs_of(deployment))
     if any(line.inside for root in roots for line in root.each(HOSTGROUPS["mysql"])):
-        own = filter(is_of_one, mysql_servers(deployment))
-        writable = [server.mark for server in own if not read_only_lines(server)]
+        servers = filter(is_of_one, mysql_servers(deployment))
+        writable = [server.mark for server in servers if not read_only_lines(server)]
         for mark in writable[1:]:
             values = f"no read_only, as in {writable[0].source}"
             yield Breach(mark, values, "read_only = ON in whichever of the two is a replica")
@@ -44,7 +44,7 @@ def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
     source="https://github.com/sysown/proxysql/blob/v2.7/lib/MySQL_Monitor.cpp",
 )
 def monitor_disabled(deployment: Deployment) -> Iterator[Breach]:
-    """Hostgroups depend on the monitor, but ``monitor_enabled`` or their ``active`` is off."""
+    """Find hostgroups that depend on the monitor while ``monitor_enabled`` or ``active`` is off."""
     for config in configs_of(deployment):
         root = config.root
         groups = [row for table in HOSTGROUPS.values() for row in root.each(table) if row.inside]

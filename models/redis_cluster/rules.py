@@ -17,31 +17,31 @@ _SOURCE: Final = "https://redis.io/docs/latest/operate/oss_and_stack/reference/c
 
 @rule(
     "error",
-    "One host has so many masters that its loss ends the Redis Cluster",
-    happens="Only masters vote, and more than half of them must. Those that are left are too few, "
-    "so no replica is promoted, and the other shards stop too.",
+    "The loss of one host leaves the Redis Cluster without a majority",
+    happens="A failover needs the votes of more than half of the masters. Too few remain, so no "
+    "replica is promoted, and the other shards stop too.",
     source=_SOURCE,
 )
 def most_masters_on_one_host(deployment: Deployment) -> Iterator[Breach]:
-    """The masters elsewhere are no majority."""
+    """Find a host without which the masters are no majority."""
     for shards in clusters(deployment):
         count = len(shards)
-        host, there = Counter(shard.hosts[0] for shard in shards).most_common(1)[0]
-        if count - there < count // 2 + 1:
-            values = f"{count} masters - {there} on {host} = {count - there} < {count // 2 + 1}"
+        host, on_host = Counter(shard.hosts[0] for shard in shards).most_common(1)[0]
+        if count - on_host < count // 2 + 1:
+            values = f"{count} masters - {on_host} on {host} = {count - on_host} < {count // 2 + 1}"
             line = next(shard.master for shard in shards if shard.hosts[0] == host)
             yield Breach(line.mark, values, "3 masters or more, each on a host of its own")
 
 
 @rule(
     "error",
-    "A shard has no replica on another host than its master",
-    happens="When that host is lost, the shard is down until it is back, and unless "
-    "cluster-require-full-coverage is no, all the others with it.",
+    "All nodes of a shard are on one host",
+    happens="When that host is lost, the shard is down until it returns. So are all other shards, "
+    "unless cluster-require-full-coverage is no.",
     source=_SOURCE,
 )
 def no_replica_elsewhere(deployment: Deployment) -> Iterator[Breach]:
-    """All nodes of a shard are on one host."""
+    """Find shards without a replica on another host."""
     for shards in clusters(deployment):
         for number, shard in enumerate(shards, 1):
             if len({*shard.hosts}) == 1:

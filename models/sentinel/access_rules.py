@@ -1,4 +1,4 @@
-"""Whether a master, its replicas and its Sentinels let each other in."""
+"""Lint rules for addresses and authentication between a master, its replicas and its Sentinels."""
 
 from __future__ import annotations
 
@@ -27,48 +27,50 @@ if TYPE_CHECKING:
 _DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
 
 
-def _differ(one: Directive, other: Directive) -> bool:
-    """Whether two passwords are others, as far as the files say them."""
-    return one.value != other.value and not is_placeholder(one.value + other.value)
+def _differ(first: Directive, second: Directive) -> bool:
+    """Return whether two passwords are known to differ."""
+    return first.value != second.value and not is_placeholder(first.value + second.value)
 
 
 @rule(
     "error",
-    "After a failover the old master cannot follow the new one",
-    happens="The others ask for a password, and this server has none to give, or another one. It "
-    "stays out of date, and nobody is left to take over the next time.",
+    "After a failover, the old master cannot replicate from the new one",
+    happens="The other servers require a password, and this one has none or the wrong one. It "
+    "falls behind, which leaves no replica for the next failover.",
     source=f"{_DOCS}/sentinel.md#configuring-sentinel-instances-with-authentication",
 )
 def master_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
-    """``requirepass`` without the same ``masterauth``, on a server that may become a replica."""
+    """Find ``requirepass`` without a matching ``masterauth`` on a replicated server."""
     for config in deployment.of(REDIS_FILES):
-        asked, given = config.root.last("requirepass"), config.root.last("masterauth")
+        requirepass, masterauth = config.root.last("requirepass"), config.root.last("masterauth")
         is_replicated = deployment.of(SENTINEL_FILES) or master_line(config.root)
-        if not (asked and asked.value and is_replicated):
+        if not (requirepass and requirepass.value and is_replicated):
             continue
-        if given is None or not given.value:
-            yield Breach(asked.mark, "requirepass, and no masterauth", "masterauth, on each server")
-        elif _differ(asked, given):
+        if masterauth is None or not masterauth.value:
+            yield Breach(
+                requirepass.mark, "requirepass, and no masterauth", "masterauth, on each server"
+            )
+        elif _differ(requirepass, masterauth):
             values = "requirepass and masterauth differ"
-            yield Breach(given.mark, values, "one password for both, on each server")
+            yield Breach(masterauth.mark, values, "one password for both, on each server")
 
 
 @rule(
     "error",
-    "Sentinel cannot log in at Redis",
-    happens="Redis refuses its PING, so it takes a healthy master for down, finds no replica, and "
-    "never promotes one.",
+    "Sentinel cannot authenticate with Redis",
+    happens="Redis rejects its PING, so it considers a healthy master down, discovers no replica, "
+    "and never promotes one.",
     source=f"{_DOCS}/sentinel.md#configuring-sentinel-instances-with-authentication",
 )
 def sentinel_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
-    """``requirepass`` in the files of Redis, and no ``sentinel auth-pass`` for the master."""
-    asked = [
-        one for config in deployment.of(REDIS_FILES) if (one := config.root.last("requirepass"))
+    """Find ``requirepass`` on the servers without ``sentinel auth-pass`` for their master."""
+    passwords = [
+        line for config in deployment.of(REDIS_FILES) if (line := config.root.last("requirepass"))
     ]
-    for config in deployment.of(SENTINEL_FILES) if any(one.value for one in asked) else ():
-        known = {line.words[2:3] for line in config.root.each("sentinel", "auth-pass")}
+    for config in deployment.of(SENTINEL_FILES) if any(line.value for line in passwords) else ():
+        masters = {line.words[2:3] for line in config.root.each("sentinel", "auth-pass")}
         for monitor in config.root.each("sentinel", "monitor"):
-            if monitor.words[2:3] not in known and not any(map(is_placeholder, chain(*known))):
+            if monitor.words[2:3] not in masters and not any(map(is_placeholder, chain(*masters))):
                 name = " ".join(monitor.words[2:3])
                 instead = f"sentinel auth-pass {name}, with the password of Redis"
                 yield Breach(monitor.mark, f"{name}: requirepass, and no auth-pass", instead)
@@ -76,13 +78,13 @@ def sentinel_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
-    "Redis listens only at its own host",
-    happens="Neither replicas nor Sentinels on other hosts reach it: it is alone, and nobody takes "
-    "over.",
+    "Redis or Sentinel listens only on loopback",
+    happens="Replicas and Sentinels on other hosts cannot reach it, so it takes no part in "
+    "replication or failover.",
     source="https://github.com/redis/redis/blob/7.0/redis.conf",
 )
 def listens_at_localhost(deployment: Deployment) -> Iterator[Breach]:
-    """``bind`` has only local addresses, and its master or replicas are elsewhere."""
+    """Find a ``bind`` with only loopback addresses while the master is on another host."""
     watched = [
         line.words[3]
         for config in deployment.of(SENTINEL_FILES)
@@ -167,21 +169,23 @@ def command_renamed(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
-    "Sentinels watch different servers under one name",
-    happens="They do not find each other, as each asks another server for the others. None of them "
-    "has a majority, and nobody is promoted.",
+    "Sentinels monitor different servers under one name",
+    happens="Sentinels discover each other through the master, so these never meet. None of them "
+    "has a majority, and no replica is promoted.",
     source=f"{_DOCS}/sentinel.md#sentinels-and-replicas-auto-discovery",
 )
 def sentinels_disagree(deployment: Deployment) -> Iterator[Breach]:
-    """Files of Sentinels that have met nobody name different masters."""
-    seen: dict[str, Directive] = {}
+    """Find Sentinels that have not discovered each other and name different masters."""
+    monitors: dict[str, Directive] = {}
     machines = deployment.machines
     for config in deployment.of(SENTINEL_FILES):
         if any(line.words[1:2] == ("known-sentinel",) for line in config.root.each("sentinel")):
             continue
         for monitor in config.root.each("sentinel", "monitor"):
-            first = seen.setdefault(" ".join(monitor.words[2:3]), monitor)
-            here, there = (":".join(line.words[3:5]) for line in (monitor, first))
-            if address_of(here).is_place_of(address_of(there), machines) is False:
-                values = f"{monitor.words[2]}: {here} here, {there} in {first.mark.source}"
+            first = monitors.setdefault(" ".join(monitor.words[2:3]), monitor)
+            address, first_address = (":".join(line.words[3:5]) for line in (monitor, first))
+            if address_of(address).is_place_of(address_of(first_address), machines) is False:
+                values = (
+                    f"{monitor.words[2]}: {address} here, {first_address} in {first.mark.source}"
+                )
                 yield Breach(monitor.mark, values, "the address of the master in all of them")

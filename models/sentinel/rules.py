@@ -1,4 +1,4 @@
-"""Redis and its Sentinels: who may promote a replica, and which writes are lost when it happens."""
+"""Lint rules for Redis with Sentinel: the quorum, promotion, and lost writes."""
 
 from __future__ import annotations
 
@@ -25,24 +25,23 @@ _DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
 @rule(
     "error",
     "No failover once one host is lost",
-    happens="The Sentinels that are left are too few to agree, or no majority. If the master fails "
-    "with that host, or after it, nobody promotes a replica, and writes fail until "
-    "somebody comes.",
+    happens="The remaining Sentinels are below the quorum or are no majority. If the master fails "
+    "with that host or after it, no replica is promoted, and writes fail until an operator acts.",
     source=f"{_DOCS}/sentinel.md#fundamental-things-to-know-about-sentinel-before-deploying",
 )
 def too_few_sentinels_left(deployment: Deployment) -> Iterator[Breach]:
-    """The Sentinels without those of the fullest host are fewer than quorum or majority."""
+    """Find groups that lose their quorum or majority with the host that has the most Sentinels."""
     for group, mark in deployment.inventory.quorums("sentinel"):
         count, quorum = len(group.voters), number(group.line, 1)
-        host, there = Counter(group.voters).most_common(1)[0]
+        host, on_host = Counter(group.voters).most_common(1)[0]
         needed = max(quorum, group.majority)
-        if count - there < needed:
+        if count - on_host < needed:
             word = "quorum" if quorum > group.majority else "majority"
-            values = f"{count} known - {there} on {host} = {count - there} < {word} {needed}"
+            values = f"{count} known - {on_host} on {host} = {count - on_host} < {word} {needed}"
             name, setting = group.title.rpartition(" ")[2], f"quorum {group.majority}"
             instead = (
-                f"{setting}; in running Sentinels: sentinel set {name} {setting}, at each"
-                if there == 1 and count > 2
+                f"{setting}; on each running Sentinel: sentinel set {name} {setting}"
+                if on_host == 1 and count > 2
                 else "a Sentinel on each of 3 hosts"
             )
             yield Breach(mark, f"{name}: {values}", instead)
@@ -50,13 +49,13 @@ def too_few_sentinels_left(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
-    "Sentinel tells everybody that the master is at their own host",
-    happens="Other hosts take 127.0.0.1 for themselves: neither clients nor other Sentinels find "
-    "the master there. The Sentinels that know it are on its host, and are lost with it.",
+    "Sentinel announces a loopback address as the master",
+    happens="Clients and Sentinels on other hosts connect to their own 127.0.0.1 and do not find "
+    "the master. The only Sentinels that reach it are on its host, and fail with it.",
     source=f"{_DOCS}/sentinel.md#obtaining-the-address-of-the-current-master",
 )
 def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
-    """``sentinel monitor`` names 127.0.0.1."""
+    """Find a loopback address in ``sentinel monitor``."""
     for config in deployment.of(SENTINEL_FILES):
         for line in config.root.each("sentinel", "monitor"):
             if len(line.words) > 3 and is_local(line.words[3]):
@@ -66,16 +65,16 @@ def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "A master that is cut off goes on taking writes",
-    happens="The others promote a replica. Clients beside the old master still write to it, and "
-    "all that it has acknowledged since the cut is lost when the network is back.",
+    "An isolated master keeps accepting writes",
+    happens="The other side promotes a replica while clients near the old master still write to "
+    "it. Every write that it acknowledged during the partition is lost when the network recovers.",
     source=f"{_DOCS}/sentinel.md#example-2-basic-setup-with-three-boxes",
 )
 def cut_off_master_takes_writes(deployment: Deployment) -> Iterator[Breach]:
     """Find masters that accept writes with only the replicas that are cut off with them."""
     for config in deployment.of(REDIS_FILES) if deployment.of(SENTINEL_FILES) else ():
         topology = smallest_topology(deployment.inventory)
-        word = "slaves" if _says_slave(deployment, config) else "replicas"
+        word = "slaves" if _uses_old_names(deployment, config) else "replicas"
         for name, default, least in (("to-write", 0, topology.safe_value), ("max-lag", 10, 1)):
             line = min_replicas_line(config.root, name)
             if not is_filled_in(line):
@@ -122,8 +121,8 @@ def needs_every_replica(deployment: Deployment) -> Iterator[Breach]:
             yield Breach(line.mark, values, instead)
 
 
-def _says_slave(deployment: Deployment, config: Config) -> bool:
-    """Whether this Redis knows only the old words; Redis 5 brought the new ones."""
+def _uses_old_names(deployment: Deployment, config: Config) -> bool:
+    """Return whether this Redis uses the option names from before version 5."""
     older = deployment.older("redis", "5")
     if older is None:
         names = [line.words[0] for line in config.root.inside if line.words]
@@ -133,15 +132,15 @@ def _says_slave(deployment: Deployment, config: Config) -> bool:
 
 @rule(
     "error",
-    "Sentinel may promote no replica",
-    happens="It passes over replicas of priority 0. If the master fails, writes fail until it is "
+    "No replica can be promoted",
+    happens="Sentinel skips replicas with priority 0. If the master fails, writes fail until it is "
     "back.",
     source="https://github.com/redis/redis/blob/7.0/redis.conf",
 )
 def no_replica_to_promote(deployment: Deployment) -> Iterator[Breach]:
-    """``replica-priority 0`` in the files of all replicas."""
+    """Find ``replica-priority 0`` on every replica."""
     files = [config for config in deployment.of(REDIS_FILES) if master_line(config.root)]
-    kept = [
+    excluded = [
         line
         for config in files
         if (line := config.root.last("replica-priority") or config.root.last("slave-priority"))
@@ -149,71 +148,75 @@ def no_replica_to_promote(deployment: Deployment) -> Iterator[Breach]:
     ]
     if (
         deployment.of(SENTINEL_FILES)
-        and kept
-        and len(kept) >= max(len(files), smallest_topology(deployment.inventory).replicas)
+        and excluded
+        and len(excluded) >= max(len(files), smallest_topology(deployment.inventory).replicas)
     ):
-        for line in kept:
+        for line in excluded:
             yield Breach(line.mark, f"{line.words[0]} 0 on each replica", f"{line.words[0]} 100")
 
 
 @rule(
     "error",
     "A restart empties the master, and then its replicas",
-    happens="The server comes back without data before a Sentinel notices. The replicas copy that: "
-    "everything is lost, on all hosts.",
+    happens="The server returns without data before any Sentinel notices. The replicas copy the "
+    "empty data set, so all data is lost on all hosts.",
     source=f"{_DOCS}/replication.md#safety-of-replication-when-master-has-persistence-turned-off",
 )
 def restart_loses_everything(deployment: Deployment) -> Iterator[Breach]:
-    """Nothing is written to disk, there are replicas, and something starts the server again."""
+    """Find replicated servers that have no persistence and are restarted after a crash."""
     unit = deployment.unit_of("redis-server")
     restart = unit.at("service", "restart") if unit else None
     if unit and (restart is None or restart.value == "no" or not is_filled_in(restart)):
         return
     for saves in emptied_by_restart(deployment):
-        why = f"Restart={restart.value}" if restart else "started again by systemd or by hand"
-        values = f'save "", appendonly no, {why}'
-        yield Breach(saves.mark, values, _WRITES)
+        restarted_by = f"Restart={restart.value}" if restart else "restarted by systemd or by hand"
+        values = f'save "", appendonly no, {restarted_by}'
+        yield Breach(saves.mark, values, _ENABLE_AOF)
 
 
-_WRITES: Final = (
+_ENABLE_AOF: Final = (
     "appendonly yes, but first in the running server: config set appendonly yes. A restart "
-    "with the new line alone empties it; or Restart=no in its systemd unit"
+    "with only the new line loses the data. Or Restart=no in its systemd unit"
 )
-"""A server that starts with ``appendonly yes`` reads that file alone, which is not there yet."""
+"""A server that starts with ``appendonly yes`` loads only the AOF, which does not exist yet."""
 
 
 def emptied_by_restart(deployment: Deployment) -> list[Directive]:
-    """The lines that keep a Redis with replicas from writing anything to disk."""
-    found = []
+    """Return the ``save`` lines of replicated servers that write nothing to disk."""
+    lines = []
     for config in deployment.of(REDIS_FILES):
         saves = [*config.root.each("save")]
         replicated = deployment.of(SENTINEL_FILES) or master_line(config.root)
-        appends = config.root.last("appendonly")
-        off = bool(saves) and not saves[-1].value and not on(appends) and is_filled_in(appends)
-        if off and replicated:
-            found.append(saves[-1])
-    return found
+        appendonly = config.root.last("appendonly")
+        is_volatile = (
+            bool(saves) and not saves[-1].value and not on(appendonly) and is_filled_in(appendonly)
+        )
+        if is_volatile and replicated:
+            lines.append(saves[-1])
+    return lines
 
 
 @rule(
     "warning",
-    "Some failovers never come: this Sentinel is older than 4.0.10",
-    happens="If a host falls silent just when INFO is due, the Sentinel sends no further PING and "
-    "does not notice that the master is gone.",
+    "Sentinel before 4.0.10 can miss a failed master",
+    happens="If a host goes silent just when INFO is due, the Sentinel sends no more PINGs and "
+    "never detects that the master is down.",
     source="https://github.com/redis/redis/issues/2819",
 )
 def sentinel_forgets_to_ping(deployment: Deployment) -> Iterator[Breach]:
-    """The user says so, or the file has words that Redis 5 no longer writes."""
+    """Find an old version, by ``--version`` or by option names that Redis 5 no longer writes."""
     older = deployment.older("redis", "4.0.10")
     for config in deployment.of(SENTINEL_FILES):
-        old_words = config.root.last("sentinel", "known-slave")
+        known_slave = config.root.last("sentinel", "known-slave")
         if older:
             release = deployment.release("redis")
             assert release is not None
             values = f"version {release.number} < 4.0.10"
             yield Breach(config.root.mark, values, "Redis 4.0.10 or later")
-        elif older is None and old_words:
+        elif older is None and known_slave:
             values = "known-slave: written before Redis 5, maybe before 4.0.10"
             yield Breach(
-                old_words.mark, values, "Redis 4.0.10 or later; if it is: --version redis=4.0.10"
+                known_slave.mark,
+                values,
+                "Redis 4.0.10 or later; if you already run that, pass --version redis=4.0.10",
             )

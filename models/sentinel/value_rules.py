@@ -1,4 +1,4 @@
-"""Values that Redis reads otherwise than people, or for which it does not start."""
+"""Lint rules for lines that Redis rejects, or parses differently than they look."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 _SOURCE: Final = "https://github.com/redis/redis/blob/7.0/src"
 _ANY_TEXT: Final = ("user", "loadmodule", "rename-command")
-"""Directives in which a word may begin with #: passwords as hashes, and others' arguments."""
+"""Directives whose arguments may start with ``#``, such as password hashes."""
 
 _TIMES: Final = ("monitor", "down-after-milliseconds", "failover-timeout", "parallel-syncs")
 _STATEMENTS: Final = (
@@ -29,10 +29,10 @@ _STATEMENTS: Final = (
     *("known-sentinel", "announce-port", "resolve-hostnames", "announce-hostnames"),
     "master-reboot-down-after-period",
 )
-"""All that ``sentinelHandleConfiguration`` in ``src/sentinel.c`` accepts."""
+"""The statements that ``sentinelHandleConfiguration`` in ``src/sentinel.c`` accepts."""
 
 _NAME: Final = re.compile("[A-Z][A-Z0-9_]+")
-"""Of a variable that a script replaces."""
+"""The name of a variable that a script substitutes."""
 
 _DIGITS: Final = re.compile(r"\s*[+-]?(\d*)")
 
@@ -45,39 +45,45 @@ def _lines(deployment: Deployment) -> Iterator[Directive]:
 
 @rule(
     "error",
-    "Redis does not start: it refuses this line",
-    happens="It ends with an error at an unknown option, or a wrong number of values. A comment "
-    "needs a line of its own: # behind a value counts as further values.",
+    "Redis refuses this line and does not start",
+    happens="It exits on an unknown option or a wrong number of arguments. A comment needs its own "
+    "line: a # after a value counts as more arguments.",
     source=f"{_SOURCE}/config.c",
 )
 def refused_line(deployment: Deployment) -> Iterator[Breach]:
-    """A word behind the value begins with #, ``monitor`` lacks a word, or a name is misspelt."""
+    """Find trailing comments, an incomplete ``monitor``, and misspelled statements."""
     for line in _lines(deployment):
-        is_open = any(map(is_placeholder, line.words))  # one may stand for several words
-        if line.words[:2] == ("sentinel", "monitor") and len(line.words) < 6 and not is_open:
-            wanted = "a name, an address, a port and a quorum"
-            yield Breach(line.mark, f"sentinel monitor: {len(line.words) - 2} of 4 values", wanted)
+        has_placeholder = any(map(is_placeholder, line.words))  # one may stand for several words
+        if (
+            line.words[:2] == ("sentinel", "monitor")
+            and len(line.words) < 6
+            and not has_placeholder
+        ):
+            expected = "a name, an address, a port and a quorum"
+            yield Breach(
+                line.mark, f"sentinel monitor: {len(line.words) - 2} of 4 values", expected
+            )
         words = line.words
         statement = "".join(words[1:2]).replace("primary", "master")  # Valkey's word
         if words[0] == "sentinel" and statement not in _STATEMENTS:
-            for meant in get_close_matches(statement[:80], _STATEMENTS, n=1, cutoff=0.75):
-                yield Breach(line.mark, f"sentinel {words[1]}: unknown", f"sentinel {meant}")
+            for suggestion in get_close_matches(statement[:80], _STATEMENTS, n=1, cutoff=0.75):
+                yield Breach(line.mark, f"sentinel {words[1]}: unknown", f"sentinel {suggestion}")
         name = " ".join(words[: 2 if words[0] == "sentinel" else 1])
-        # `sentinel auth-pass shop #secret` has a value there.
+        # In `sentinel auth-pass shop #secret`, the last word is the value.
         first = {"sentinel": 4 if name.startswith("sentinel auth") else 3}.get(words[0], 2)
         if words[0] not in _ANY_TEXT and any(word[:1] == "#" for word in words[first:]):
-            yield Breach(line.mark, f"{name}: # behind the value", "the comment on a line above")
+            yield Breach(line.mark, f"{name}: # after the value", "the comment on its own line")
 
 
 @rule(
     "error",
-    "Sentinel reads another number than stands there",
-    happens="It takes the digits at the beginning and leaves out the rest: 5s is 5 ms, and 1e4 is "
-    "1 ms. Masters then count as down all the time, or Sentinel does not start.",
+    "Sentinel truncates this number",
+    happens="It reads the leading digits and ignores the rest: 5s is 5 ms, and 1e4 is 1 ms. "
+    "Masters then count as down all the time, or Sentinel does not start.",
     source=f"{_SOURCE}/sentinel.c",
 )
 def number_cut_off(deployment: Deployment) -> Iterator[Breach]:
-    """A number with anything but digits in it (``sentinelHandleConfiguration``: ``atoi``)."""
+    """Find numbers with non-digits, which ``sentinelHandleConfiguration`` parses with ``atoi``."""
     for line in _lines(deployment):
         if line.words[0] != "sentinel" or len(line.words) < 4 or line.words[1] not in _TIMES:
             continue
@@ -86,6 +92,6 @@ def number_cut_off(deployment: Deployment) -> Iterator[Breach]:
             if word.isdecimal() or is_placeholder(word) or _NAME.fullmatch(word):
                 continue
             digits = _DIGITS.match(word)
-            read = (digits and digits[1]) or "0"
-            values = f"{line.words[1]} {word}: Sentinel reads {read}"
-            yield Breach(line.mark, values, "digits alone, without a unit")
+            parsed = (digits and digits[1]) or "0"
+            values = f"{line.words[1]} {word}: Sentinel reads {parsed}"
+            yield Breach(line.mark, values, "digits only, without a unit")

@@ -388,7 +388,7 @@ ADVICE = {
         least_s=0,
     ),
     "equal-priority": Advice(
-        "another priority on each host; and on all of them state BACKUP and nopreempt",
+        "a different priority on each host, and state BACKUP and nopreempt on all",
         {**BEHIND, "one": address(100, ""), "two": address(100, "")},
         {"one": address(101, "", "nopreempt"), "two": address(100, "", "nopreempt")},
         "down proxy2 at 60s for 5min",

@@ -30,7 +30,7 @@ ELSEWHERE |= {kubernetes.__name__}
 def test_a_remedy_ends_what_the_rule_found(name: str) -> None:
     """People would write what changes nothing, or get the next finding for it."""
     rule, trial = name.partition(",")[0], TRIALS[name]
-    before, after = trial.found(trial.files), trial.found(trial.followed)
+    before, after = trial.breaches(trial.files), trial.breaches(trial.followed)
     remedy = before[rule].instead
     written = [line for one in trial.changes if not one.in_words for line in one.added]
     assert [line for line in written if line not in remedy] == [], remedy
@@ -61,7 +61,7 @@ def test_every_remedy_is_tried(monkeypatch: pytest.MonkeyPatch) -> None:
     for name in {rule.look.__module__ for rule in every.RULES}:
         monkeypatch.setattr(sys.modules[name], "Breach", noted)
     for trial in TRIALS.values():
-        trial.found(trial.files)
+        trial.breaches(trial.files)
     assert places() - reached == set(), "add a trial to tests/validation/advice"
 
 
@@ -77,6 +77,6 @@ def test_the_real_programs_took_what_is_said_today() -> None:
     """A remedy would be changed and not tried again."""
     with TABLE.open(encoding="utf-8") as file:
         tried = {row["trial"]: row["remedy"] for row in csv.DictReader(file)}
-    said = {name: trial.found(trial.files) for name, trial in TRIALS.items()}
+    said = {name: trial.breaches(trial.files) for name, trial in TRIALS.items()}
     today = {name: found[name.partition(",")[0]].instead for name, found in said.items()}
     assert {name: tried.get(name) for name in today} == today, "run `sengu validate advice`"

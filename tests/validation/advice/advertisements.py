@@ -1,6 +1,6 @@
-"""keepalived's ``advert_int``, changed in the order that ``sengu tune`` names, and without it.
+"""Change keepalived's ``advert_int`` on a running pair, with and without the order of ``tune``.
 
-Each of the two hosts is a network namespace inside the one of the trials.
+Each of the two hosts is a network namespace nested in that of the trials.
 """
 
 from __future__ import annotations
@@ -13,19 +13,19 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Final
 
-from tests.validation.advice.of_keepalived import address_file
+from tests.validation.advice.keepalived_trials import address_file
 from tests.validation.advice.running import RefusedError, run, until
 
-_WATCHED_S: Final = 10.0
-"""Longer than three advertisements, after which the other host takes the address."""
+_OBSERVE_S: Final = 10.0
+"""Longer than three advertisements, after which the backup takes over."""
 
 
 class _Host:
-    """A host with keepalived, and the file that it reads."""
+    """A host with keepalived and its configuration file."""
 
-    def __init__(self, folder: Path, name: str, space: int, priority: int) -> None:
-        self.file, self.priority = folder / f"{name}.conf", priority
-        self.inside = ("nsenter", f"--target={space}", "--net")
+    def __init__(self, directory: Path, name: str, namespace_pid: int, priority: int) -> None:
+        self.file, self.priority = directory / f"{name}.conf", priority
+        self.nsenter = ("nsenter", f"--target={namespace_pid}", "--net")
         self.process: subprocess.Popen[bytes] | None = None
 
     def write(self, interval_s: int) -> None:
@@ -33,7 +33,15 @@ class _Host:
 
     def start(self) -> None:
         pids = (f"--pid={self.file}.pid", f"--vrrp_pid={self.file}.vrrp")
-        command = (*self.inside, "keepalived", "--dont-fork", "--vrrp", *pids, "-f", str(self.file))
+        command = (
+            *self.nsenter,
+            "keepalived",
+            "--dont-fork",
+            "--vrrp",
+            *pids,
+            "-f",
+            str(self.file),
+        )
         self.process = subprocess.Popen(command, stderr=subprocess.DEVNULL)
 
     def reload(self) -> None:
@@ -48,20 +56,20 @@ class _Host:
 
     @property
     def has_address(self) -> bool:
-        return "192.0.2.100/" in run(*self.inside, "ip", "address", "show", "dev", "eth0")
+        return "192.0.2.100/" in run(*self.nsenter, "ip", "address", "show", "dev", "eth0")
 
 
-def keeps_one_address(folder: Path) -> None:
-    """One host has the address at each look; if only one is reloaded, both have it."""
-    with _two_hosts(folder) as (first, other):
+def keeps_one_address(directory: Path) -> None:
+    """Check that the advised order keeps one holder, while reloading one host gives two."""
+    with _two_hosts(directory) as (first, other):
         for host in (first, other):
             host.write(3)
             host.start()
         until(lambda: first.has_address and not other.has_address, "one host has the address", 30)
         first.write(1)
         first.reload()
-        if (True, True) not in _seen(first, other):
-            raise RefusedError("hosts that differ in advert_int get on with each other")
+        if (True, True) not in _sample_holders(first, other):
+            raise RefusedError("hosts that differ in advert_int did not both take the address")
         other.write(1)
         other.reload()
         until(lambda: first.has_address and not other.has_address, "one host has it again", 30)
@@ -69,38 +77,38 @@ def keeps_one_address(folder: Path) -> None:
         first.write(2)
         other.write(2)
         first.reload()
-        seen = _seen(first, other)
+        holders = _sample_holders(first, other)
         other.start()
-        if (seen := seen | _seen(first, other)) != {(True, False)}:
-            raise RefusedError(f"who had the address: {seen}")
+        if (holders := holders | _sample_holders(first, other)) != {(True, False)}:
+            raise RefusedError(f"who had the address: {holders}")
 
 
-def _seen(first: _Host, other: _Host) -> set[tuple[bool, bool]]:
-    """Who has the address, at each of many looks."""
-    end, seen = time.monotonic() + _WATCHED_S, set()
-    while time.monotonic() < end:
-        seen.add((first.has_address, other.has_address))
+def _sample_holders(first: _Host, other: _Host) -> set[tuple[bool, bool]]:
+    """Poll both hosts, and return the observed combinations of who holds the address."""
+    deadline, holders = time.monotonic() + _OBSERVE_S, set()
+    while time.monotonic() < deadline:
+        holders.add((first.has_address, other.has_address))
         time.sleep(0.1)
-    return seen
+    return holders
 
 
 @contextmanager
-def _two_hosts(folder: Path) -> Iterator[tuple[_Host, _Host]]:
+def _two_hosts(directory: Path) -> Iterator[tuple[_Host, _Host]]:
     with ExitStack() as stack:
-        spaces = []
+        pids = []
         for _ in range(2):
-            space = subprocess.Popen(["unshare", "--net", "sleep", "600"])
-            stack.callback(space.wait)
-            stack.callback(space.terminate)
-            spaces.append(space.pid)
+            namespace = subprocess.Popen(["unshare", "--net", "sleep", "600"])
+            stack.callback(namespace.wait)
+            stack.callback(namespace.terminate)
+            pids.append(namespace.pid)
         time.sleep(0.5)  # until both have left the network of the trials
         run("ip", "link", "add", "end1", "type", "veth", "peer", "name", "end2")
         hosts = []
-        for number, pid in enumerate(spaces, 1):
+        for number, pid in enumerate(pids, 1):
             run("ip", "link", "set", f"end{number}", "netns", str(pid), "name", "eth0")
-            host = _Host(folder, f"host{number}", pid, 102 - number)
-            run(*host.inside, "ip", "address", "add", f"192.0.2.{number}/24", "dev", "eth0")
-            run(*host.inside, "ip", "link", "set", "eth0", "up")
+            host = _Host(directory, f"host{number}", pid, 102 - number)
+            run(*host.nsenter, "ip", "address", "add", f"192.0.2.{number}/24", "dev", "eth0")
+            run(*host.nsenter, "ip", "link", "set", "eth0", "up")
             stack.callback(host.stop)
             hosts.append(host)
         yield hosts[0], hosts[1]

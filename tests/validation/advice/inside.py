@@ -1,4 +1,4 @@
-"""All trials with the real programs, in a network of their own. Prints a row each, as JSON."""
+"""Run all trials inside the network namespace, and print each result as a line of JSON."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from tests.validation.advice.programs import take
+from tests.validation.advice.programs import submit_files
 from tests.validation.advice.proofs import PROOFS
 from tests.validation.advice.running import RefusedError, require_own_network
 from tests.validation.advice.trials import TRIALS
@@ -22,41 +22,41 @@ APART: Final = "tried apart: "
 MISSING: Final = "not tried: the program is missing"
 
 
-def rows(folder: Path) -> Iterator[dict[str, str]]:
-    """What became of each trial."""
+def rows(root: Path) -> Iterator[dict[str, str]]:
+    """Yield the result of each trial."""
     for name, trial in TRIALS.items():
-        remedy = trial.found(trial.files)[name.partition(",")[0]].instead
+        remedy = trial.breaches(trial.files)[name.partition(",")[0]].instead
         files = trial.files, trial.followed
-        yield {"trial": name, "remedy": remedy} | _taken(folder / name, *files, trial.tried)
+        yield {"trial": name, "remedy": remedy} | _submit(root / name, *files, trial.tried)
     for name, tuned in TUNED.items():
-        said = ", ".join(f"{path.split('.')[-1]} {value}" for path, value in tuned.values.items())
+        values = ", ".join(f"{path.split('.')[-1]} {value}" for path, value in tuned.values.items())
         files = tuned.files, tuned.followed
-        row = {"trial": f"tune, {name}", "remedy": said}
-        yield row | _taken(folder / name, *files, tuned.tried)
+        row = {"trial": f"tune, {name}", "remedy": values}
+        yield row | _submit(root / name, *files, tuned.tried)
     for number, (name, proof) in enumerate(PROOFS.items()):
-        own = folder / f"beside{number}"  # HAProxy wants a path without spaces
-        own.mkdir()
-        by, result = _tried(partial(proof, own))
+        directory = root / f"beside{number}"  # HAProxy needs a path without spaces
+        directory.mkdir()
+        by, result = _attempt(partial(proof, directory))
         yield {"trial": "beside", "remedy": name, "by": by, "result": result or HELPS}
     for name, text in REFUSED.items():
-        _, result = _tried(partial(take, folder / "refused", {}, {name: text}))
-        wrong = REFUSES if result.startswith("refused") else "taken, though it is wrong"
-        yield {"trial": "refused", "remedy": name, "by": "", "result": wrong}
+        _, result = _attempt(partial(submit_files, root / "refused", {}, {name: text}))
+        verdict = REFUSES if result.startswith("refused") else "taken, though it is wrong"
+        yield {"trial": "refused", "remedy": name, "by": "", "result": verdict}
 
 
-def _taken(
-    folder: Path, before: Mapping[str, str], after: Mapping[str, str], tried: str
+def _submit(
+    directory: Path, before: Mapping[str, str], after: Mapping[str, str], tried: str
 ) -> dict[str, str]:
     if tried:
         return {"by": "", "result": f"{APART}{tried}"}
-    by, result = _tried(partial(take, folder, before, after))
+    by, result = _attempt(partial(submit_files, directory, before, after))
     return {"by": by, "result": result or (TAKEN if by else MISSING)}
 
 
-def _tried(look: Callable[[], str | None]) -> tuple[str, str]:
-    """Who took it, and what went wrong."""
+def _attempt(action: Callable[[], str | None]) -> tuple[str, str]:
+    """Return the programs that accepted the files, and the error if there was one."""
     try:
-        return look() or "", ""
+        return action() or "", ""
     except FileNotFoundError:
         return "", MISSING
     except RefusedError as error:

@@ -1,4 +1,4 @@
-"""Real programs take files: each says whether it would start with one, and what it objects to."""
+"""Validators that ask each real program whether it accepts a configuration file."""
 
 from __future__ import annotations
 
@@ -28,25 +28,27 @@ _MARIADB: Final = "MariaDB"
 
 
 def _redis(file: Path) -> None:
-    """It starts, and answers other hosts, if only to ask them for a password."""
+    """Start Redis, and check that it answers other hosts, if only with NOAUTH."""
     with redis_server(file):
-        said = run("redis-cli", "-h", B, "ping")
-        if "PONG" not in said and "NOAUTH" not in said:
-            raise RefusedError(said)
+        reply = run("redis-cli", "-h", B, "ping")
+        if "PONG" not in reply and "NOAUTH" not in reply:
+            raise RefusedError(reply)
 
 
-def redis_server(file: Path, *more: str) -> AbstractContextManager[None]:
-    """A Redis that runs with this file, and with more options."""
-    return running("redis-server", str(file), *more, folder=file.parent, ready="Ready to accept")
+def redis_server(file: Path, *options: str) -> AbstractContextManager[None]:
+    """Return a context that runs Redis with this file and additional options."""
+    return running(
+        "redis-server", str(file), *options, directory=file.parent, ready="Ready to accept"
+    )
 
 
 def _sentinel(file: Path) -> None:
-    with running("redis-server", str(file), "--sentinel", folder=file.parent, ready="+monitor"):
+    with running("redis-server", str(file), "--sentinel", directory=file.parent, ready="+monitor"):
         pass
 
 
 def _patroni(file: Path) -> None:
-    """It wants to reach the members of its store."""
+    """Validate the file, with listeners on the DCS ports that Patroni probes."""
     with ExitStack() as stack:
         for host in HOSTS:
             stack.enter_context(socket.create_server((host, 2379)))
@@ -55,69 +57,76 @@ def _patroni(file: Path) -> None:
 
 
 def _systemd(file: Path) -> None:
-    if said := run("systemd-analyze", "verify", "--man=no", str(file)):
-        raise RefusedError(said)
+    if output := run("systemd-analyze", "verify", "--man=no", str(file)):
+        raise RefusedError(output)
 
 
 def _mysql(file: Path) -> None:
-    """It makes an empty server with the file, for which it must know all options, and start."""
+    """Initialize an empty data directory, which fails on any unknown or conflicting option."""
     data = file.parent / "data"
-    found = shutil.which("mysqld") or ""
-    plugins = Path(found).resolve().parents[1] / "lib" / "plugin"  # conda-forge's looks elsewhere
-    made = (f"--datadir={data}", f"--plugin-dir={plugins}", "--user=root", "--initialize-insecure")
-    run("mysqld", f"--defaults-file={file}", *made)
+    executable = shutil.which("mysqld") or ""
+    plugins = (
+        Path(executable).resolve().parents[1] / "lib" / "plugin"
+    )  # conda-forge's default is wrong
+    options = (
+        f"--datadir={data}",
+        f"--plugin-dir={plugins}",
+        "--user=root",
+        "--initialize-insecure",
+    )
+    run("mysqld", f"--defaults-file={file}", *options)
 
 
-class _Real(NamedTuple):
-    """How a program takes a file, and how it tells its version."""
+class _Validator(NamedTuple):
+    """A function that validates a file, and the command that prints the program's version."""
 
-    takes: Callable[[Path], object]
+    validate: Callable[[Path], object]
     version: tuple[str, ...]
 
 
-REAL: Final[Mapping[str, _Real]] = {
-    REDIS_FILES.name: _Real(_redis, ("redis-server", "--version")),
-    SENTINEL_FILES.name: _Real(_sentinel, ("redis-server", "--version")),
-    CLUSTER_NODES.name: _Real(outlives_a_host, ("redis-server", "--version")),
-    PATRONI_FILES.name: _Real(_patroni, ("patroni", "--version")),
-    HAPROXY_FILES.name: _Real(
+VALIDATORS: Final[Mapping[str, _Validator]] = {
+    REDIS_FILES.name: _Validator(_redis, ("redis-server", "--version")),
+    SENTINEL_FILES.name: _Validator(_sentinel, ("redis-server", "--version")),
+    CLUSTER_NODES.name: _Validator(outlives_a_host, ("redis-server", "--version")),
+    PATRONI_FILES.name: _Validator(_patroni, ("patroni", "--version")),
+    HAPROXY_FILES.name: _Validator(
         lambda file: run("haproxy", "-c", "-f", str(file)), ("haproxy", "-v")
     ),
-    KEEPALIVED_FILES.name: _Real(
+    KEEPALIVED_FILES.name: _Validator(
         lambda file: run("keepalived", "--config-test", "-f", str(file)),
         ("keepalived", "--version"),
     ),
-    MYSQL_FILES.name: _Real(_mysql, ("mysqld", "--version")),
-    _MARIADB: _Real(
+    MYSQL_FILES.name: _Validator(_mysql, ("mysqld", "--version")),
+    _MARIADB: _Validator(
         lambda file: run("mariadbd", f"--defaults-file={file}", "--verbose", "--help"),
         ("mariadbd", "--version"),
     ),
-    CONSUL_FILES.name: _Real(
+    CONSUL_FILES.name: _Validator(
         lambda file: run("consul", "validate", str(file)), ("consul", "version")
     ),
-    SYSTEMD.name: _Real(_systemd, ("systemd-analyze", "--version")),
+    SYSTEMD.name: _Validator(_systemd, ("systemd-analyze", "--version")),
 }
-"""Who takes the files of a program."""
+"""The validator of each program."""
 
 
-def take(folder: Path, before: Mapping[str, str], after: Mapping[str, str]) -> str:
-    """Give each changed file to its program; returns who took them."""
-    taken = []
+def submit_files(directory: Path, before: Mapping[str, str], after: Mapping[str, str]) -> str:
+    """Give each changed file to its program, and return the programs with their versions."""
+    programs = []
     for name, text in after.items():
         if text == before.get(name) or not text:
             continue
-        place = folder / name.replace(".", "-")
-        place.mkdir(parents=True)
-        (place / name).write_text(text)
+        workdir = directory / name.replace(".", "-")
+        workdir.mkdir(parents=True)
+        (workdir / name).write_text(text)
         program = _MARIADB if "[mariadb]" in text else read({name: text})[0].program.name
-        if program in REAL:
-            REAL[program].takes(place / name)
-            taken.append(with_version(program))
-    return ", ".join(dict.fromkeys(taken))
+        if program in VALIDATORS:
+            VALIDATORS[program].validate(workdir / name)
+            programs.append(with_version(program))
+    return ", ".join(dict.fromkeys(programs))
 
 
 @cache
 def with_version(program: str) -> str:
-    """Its name, and which one is here."""
-    said = re.search(r"\d+(?:\.\d+)*", run(*REAL[program].version))
-    return f"{program} {said[0]}" if said else program
+    """Return the name of a program with its installed version."""
+    version = re.search(r"\d+(?:\.\d+)*", run(*VALIDATORS[program].version))
+    return f"{program} {version[0]}" if version else program

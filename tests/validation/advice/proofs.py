@@ -1,4 +1,4 @@
-"""What a remedy does with running servers, where it is not enough that the program takes it."""
+"""Behavioural tests of advice on running servers, where accepting the file proves too little."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ from typing import Final
 from sengu.experiments.commands.tune.patch import commands, for_people
 from sengu.models.patroni.system import CONFIG_FILE
 from tests.validation.advice.advertisements import keeps_one_address
-from tests.validation.advice.of_haproxy import LEADER
-from tests.validation.advice.of_redis import WATCH
+from tests.validation.advice.haproxy_trials import LEADER
 from tests.validation.advice.programs import redis_server
+from tests.validation.advice.redis_trials import WATCH
 from tests.validation.advice.running import RefusedError, run, running, until
 from tests.validation.advice.trial import A, B
 from tests.validation.advice.trials import TRIALS
 
 
-def _keeps_its_data(folder: Path) -> None:
-    """``appendonly yes``, first in the running server: the data outlive the next start."""
+def _keeps_its_data(directory: Path) -> None:
+    """Check that data survives a restart if ``appendonly`` is first set at runtime."""
     trial = TRIALS["restart-loses-everything"]
-    file = folder / "redis.conf"
+    file = directory / "redis.conf"
     file.write_text(trial.files["redis.conf"].replace("write 1", "write 0"))
     with redis_server(file):
         run("redis-cli", "set", "a", "1")
@@ -36,51 +36,51 @@ def _keeps_its_data(folder: Path) -> None:
             raise RefusedError("the data are gone")
 
 
-def _finds_the_master(folder: Path) -> None:
-    """HAProxy takes the master of two Redis with a password for up, and the replica for down."""
+def _finds_the_master(directory: Path) -> None:
+    """Check that HAProxy marks a password-protected master up, and its replica down."""
     with ExitStack() as stack:
-        for name, host, more in (("a", A, ()), ("b", B, ("--replicaof", A, "6379"))):
-            own = folder / name
-            own.mkdir()
-            (own / "redis.conf").write_text(
+        for name, host, options in (("a", A, ()), ("b", B, ("--replicaof", A, "6379"))):
+            workdir = directory / name
+            workdir.mkdir()
+            (workdir / "redis.conf").write_text(
                 f"bind {host}\nrequirepass PASSWORD\nmasterauth PASSWORD\n"
             )
-            stack.enter_context(redis_server(own / "redis.conf", *more))
-        file = folder / "haproxy.cfg"
+            stack.enter_context(redis_server(workdir / "redis.conf", *options))
+        file = directory / "haproxy.cfg"
         text = TRIALS["writes-go-to-replicas, of Redis"].followed["haproxy.cfg"]
-        file.write_text(f"global\n  stats socket {folder}/socket\n{text}")
+        file.write_text(f"global\n  stats socket {directory}/socket\n{text}")
         stack.enter_context(
-            running("haproxy", "-f", str(file), folder=folder, ready="Server db/db2 is DOWN")
+            running("haproxy", "-f", str(file), directory=directory, ready="Server db/db2 is DOWN")
         )
         time.sleep(3)
-        if "db/db1 is DOWN" in (folder / "log").read_text():
+        if "db/db1 is DOWN" in (directory / "log").read_text():
             raise RefusedError("the master counts as down")
 
 
-def _hears_of_it(folder: Path) -> None:
-    """A running Sentinel takes what ``sengu tune`` says to type, and writes it down."""
-    file = folder / "sentinel.conf"
+def _reconfigures_sentinel(directory: Path) -> None:
+    """Check that a running Sentinel applies and saves the commands of ``sengu tune``."""
+    file = directory / "sentinel.conf"
     file.write_text(WATCH)
     changed = {"down-after-milliseconds": "7s", "quorum": "3", "parallel-syncs": "2"}
-    with running("redis-server", str(file), "--sentinel", folder=folder, ready="+monitor"):
-        said = _typed("sentinel", changed)
-        if said.split() != ["OK"] * len(changed):
-            raise RefusedError(said)
+    with running("redis-server", str(file), "--sentinel", directory=directory, ready="+monitor"):
+        output = _run_tune_commands("sentinel", changed)
+        if output.split() != ["OK"] * len(changed):
+            raise RefusedError(output)
     text = file.read_text()
     if not all(word in text for word in ("6379 3", "shop 7000", "parallel-syncs shop 2")):
         raise RefusedError("the file has the old values")
 
 
-def _typed(program: str, values: Mapping[str, str]) -> str:
-    """What comes of typing all that ``sengu tune`` shows for new values of a running program."""
-    shown = commands({(program, "shop", key): value for key, value in values.items()})
-    lines = "\n".join(map(for_people, shown)).replace(CONFIG_FILE, '"$PATRONICTL_CONFIG_FILE"')
+def _run_tune_commands(program: str, values: Mapping[str, str]) -> str:
+    """Run the commands that ``sengu tune`` prints for new values, and return their output."""
+    printed = commands({(program, "shop", key): value for key, value in values.items()})
+    lines = "\n".join(map(for_people, printed)).replace(CONFIG_FILE, '"$PATRONICTL_CONFIG_FILE"')
     return run("sh", "-c", lines, typed="y\n")
 
 
 @contextmanager
-def _cluster_config(folder: Path, trial: str) -> Iterator[Callable[[], dict[str, object]]]:
-    """A real etcd with the configuration of Patroni's cluster, and ``patronictl`` beside it."""
+def _cluster_config(directory: Path, trial: str) -> Iterator[Callable[[], dict[str, object]]]:
+    """Run etcd with a Patroni cluster's configuration; yield a function that reads it."""
     url, peer = f"http://{A}:2379", f"http://{A}:2380"
     urls = (
         *("--listen-client-urls", url, "--advertise-client-urls", url, "--data-dir", "data"),
@@ -88,63 +88,65 @@ def _cluster_config(folder: Path, trial: str) -> Iterator[Callable[[], dict[str,
         *("--initial-cluster", f"default={peer}"),
     )
     os.environ["ETCDCTL_API"] = "3"
-    asked = ("etcdctl", "--endpoints", url)
-    (folder / "patroni.yml").write_text(TRIALS[trial].files["patroni.yml"])
-    os.environ["PATRONICTL_CONFIG_FILE"] = str(folder / "patroni.yml")
+    etcdctl = ("etcdctl", "--endpoints", url)
+    (directory / "patroni.yml").write_text(TRIALS[trial].files["patroni.yml"])
+    os.environ["PATRONICTL_CONFIG_FILE"] = str(directory / "patroni.yml")
 
-    def held() -> dict[str, object]:
-        said = run(*asked, "get", "--print-value-only", "/service/shop/config")
-        config: dict[str, object] = json.loads(said)
+    def read_config() -> dict[str, object]:
+        output = run(*etcdctl, "get", "--print-value-only", "/service/shop/config")
+        config: dict[str, object] = json.loads(output)
         return config
 
-    with running("etcd", *urls, folder=folder, ready="ready to serve client requests"):
-        run(*asked, "put", "/service/shop/config", '{"ttl": 30, "loop_wait": 10}')
-        yield held
+    with running("etcd", *urls, directory=directory, ready="ready to serve client requests"):
+        run(*etcdctl, "put", "/service/shop/config", '{"ttl": 30, "loop_wait": 10}')
+        yield read_config
 
 
-def _changes_the_cluster(folder: Path) -> None:
-    """``patronictl edit-config``, as ``sengu tune`` says it, against a real etcd."""
-    with _cluster_config(folder, "lease-shorter-than-loop") as held:
-        _typed("patroni", {"ttl": "20s", "loop-wait": "5s", "retry-timeout": "5s"})
-        if held() != {"ttl": 20, "loop_wait": 5, "retry_timeout": 5}:
-            raise RefusedError(f"the cluster has {held()}")
+def _changes_the_cluster(directory: Path) -> None:
+    """Check the ``patronictl edit-config`` command of ``sengu tune`` against etcd."""
+    with _cluster_config(directory, "lease-shorter-than-loop") as read_config:
+        _run_tune_commands("patroni", {"ttl": "20s", "loop-wait": "5s", "retry-timeout": "5s"})
+        if read_config() != {"ttl": 20, "loop_wait": 5, "retry_timeout": 5}:
+            raise RefusedError(f"the cluster has {read_config()}")
 
 
-def _resumes(folder: Path) -> None:
-    """``patronictl resume`` asks a server of the paused cluster, so a real one runs here."""
+def _resumes(directory: Path) -> None:
+    """Check ``patronictl resume``, which needs a running member of the paused cluster."""
     paused = TRIALS["failover-paused"]
     patroni = ("unshare", "--user", "--map-user=1000", "patroni", "patroni.yml")  # not as root
-    own = folder / "server"
-    own.mkdir()
-    with _cluster_config(folder, "lease-shorter-than-loop") as held:
-        text = (folder / "patroni.yml").read_text()
-        (own / "patroni.yml").write_text(text.replace("  data_dir: data\n", _OPEN))
-        with running(*patroni, folder=own, ready="initialized a new cluster"):
+    workdir = directory / "server"
+    workdir.mkdir()
+    with _cluster_config(directory, "lease-shorter-than-loop") as read_config:
+        text = (directory / "patroni.yml").read_text()
+        (workdir / "patroni.yml").write_text(text.replace("  data_dir: data\n", _TRUST_ALL))
+        with running(*patroni, directory=workdir, ready="initialized a new cluster"):
             run("patronictl", "pause")
-            if not held().get("pause"):
+            if not read_config().get("pause"):
                 raise RefusedError("the cluster is not paused")
-            run("sh", "-c", paused.found(paused.files)["failover-paused"].instead)
-            if "pause" in held():
+            run("sh", "-c", paused.breaches(paused.files)["failover-paused"].instead)
+            if "pause" in read_config():
                 raise RefusedError("the cluster is still paused")
 
 
-_OPEN: Final = """  data_dir: data
+_TRUST_ALL: Final = """  data_dir: data
   parameters: {unix_socket_directories: .}
   pg_hba: [host all all all trust]
 """
 
 
-def _follows_haproxy(folder: Path) -> None:
-    """A host has keepalived's address while HAProxy runs there, and gives it up when that ends."""
-    file, proxy = folder / "keepalived.conf", folder / "haproxy.cfg"
+def _follows_haproxy(directory: Path) -> None:
+    """Check that a host holds keepalived's address only while HAProxy runs on it."""
+    file, proxy = directory / "keepalived.conf", directory / "haproxy.cfg"
     file.write_text(TRIALS["nothing-tracked"].followed["keepalived.conf"])
     proxy.write_text(LEADER)
-    pids = ("--pid", str(folder / "pid"), "--vrrp_pid", str(folder / "vrrp.pid"))
+    pids = ("--pid", str(directory / "pid"), "--vrrp_pid", str(directory / "vrrp.pid"))
     keepalived = ("keepalived", "--dont-fork", "--log-console", "--log-detail", "--vrrp", *pids)
-    with running(*keepalived, "-f", str(file), folder=folder, ready="VRRP_Script(haproxy) failed"):
-        own = folder / "haproxy"
-        own.mkdir()
-        with running("haproxy", "-f", str(proxy), folder=own, ready="is DOWN"):
+    with running(
+        *keepalived, "-f", str(file), directory=directory, ready="VRRP_Script(haproxy) failed"
+    ):
+        workdir = directory / "haproxy"
+        workdir.mkdir()
+        with running("haproxy", "-f", str(proxy), directory=workdir, ready="is DOWN"):
             until(_has_address, "the address where HAProxy runs")
         until(lambda: not _has_address(), "no address where HAProxy has ended")
 
@@ -160,8 +162,8 @@ PROOFS: Final[Mapping[str, Callable[[Path], None]]] = {
         keeps_one_address
     ),
     "track_script: the address is where HAProxy runs, and leaves when that ends": _follows_haproxy,
-    "sentinel set: a running Sentinel has the new values, in its file too": _hears_of_it,
+    "sentinel set: a running Sentinel has the new values, in its file too": _reconfigures_sentinel,
     "patronictl edit-config: the cluster has the new values": _changes_the_cluster,
     "patronictl resume: the cluster is no longer paused": _resumes,
 }
-"""What a remedy does, where it is not enough that the program takes it."""
+"""The behavioural tests, by their description in the table."""

@@ -1,6 +1,6 @@
-"""Commands and servers in a network of their own, where the hosts are addresses of one device.
+"""Run commands and servers in an isolated network namespace.
 
-Nothing leaves it: without such a network, nothing is started.
+The hosts are addresses of its loopback device. Nothing is started outside such a namespace.
 """
 
 from __future__ import annotations
@@ -15,23 +15,23 @@ from typing import Final
 
 from tests.validation.advice.trial import HOSTS
 
-_PATIENCE_S: Final = 10.0
+_TIMEOUT_S: Final = 10.0
 _START_S: Final = 60.0
 
 
 class RefusedError(Exception):
-    """A program does not take a file, or does something else than the remedy says."""
+    """A program rejected a file, or did not behave as the advice says."""
 
 
 def require_own_network() -> None:
-    """Leave nothing to chance: without a network of its own, no program is started."""
+    """Exit unless this is an empty network namespace, then set up the hosts' addresses."""
     names = {name for _, name in socket.if_nameindex()}
     if names - {"lo"}:
         raise SystemExit("this starts servers: run it by `sengu validate advice`")
     run("ip", "link", "set", "lo", "up")
     for host in HOSTS:
         run("ip", "address", "add", f"{host}/32", "dev", "lo")
-    # keepalived wants an interface that is none of the loopback.
+    # keepalived needs an interface other than loopback.
     run("ip", "link", "add", "eth0", "type", "veth", "peer", "name", "eth1")
     run("ip", "address", "add", "192.0.2.101/24", "dev", "eth0")
     for name in ("eth0", "eth1"):
@@ -39,29 +39,29 @@ def require_own_network() -> None:
 
 
 def run(*command: str, typed: str = "") -> str:
-    """What a command prints; raises RefusedError with it if the command fails."""
-    done = subprocess.run(command, input=typed, capture_output=True, text=True, check=False)
-    if done.returncode:
-        said = [line for line in (done.stdout + done.stderr).splitlines() if line.strip()]
-        raise RefusedError(" / ".join(said[-3:]) or f"exit code {done.returncode}")
-    return done.stdout + done.stderr
+    """Return the output of a command; raise RefusedError with its last lines if it fails."""
+    process = subprocess.run(command, input=typed, capture_output=True, text=True, check=False)
+    if process.returncode:
+        lines = [line for line in (process.stdout + process.stderr).splitlines() if line.strip()]
+        raise RefusedError(" / ".join(lines[-3:]) or f"exit code {process.returncode}")
+    return process.stdout + process.stderr
 
 
-def until(so: Callable[[], bool], what: str, patience_s: float = _PATIENCE_S) -> None:
-    """Wait for something; raises RefusedError if it does not come."""
-    end = time.monotonic() + patience_s
-    while not so():
-        if time.monotonic() > end:
-            raise RefusedError(f"not within {patience_s:g} s: {what}")
+def until(condition: Callable[[], bool], description: str, timeout_s: float = _TIMEOUT_S) -> None:
+    """Wait for a condition; raise RefusedError on timeout."""
+    deadline = time.monotonic() + timeout_s
+    while not condition():
+        if time.monotonic() > deadline:
+            raise RefusedError(f"not within {timeout_s:g} s: {description}")
         time.sleep(0.05)
 
 
 @contextmanager
-def running(*command: str, folder: Path, ready: str) -> Iterator[None]:
-    """A server, from the line of its log that says that it is ready."""
-    log = folder / "log"
+def running(*command: str, directory: Path, ready: str) -> Iterator[None]:
+    """Run a server for the duration of the context, once its log contains ``ready``."""
+    log = directory / "log"
     with log.open("w") as out:
-        process = subprocess.Popen(command, cwd=folder, stdout=out, stderr=out)
+        process = subprocess.Popen(command, cwd=directory, stdout=out, stderr=out)
     try:
         until(lambda: ready in log.read_text() or process.poll() is not None, ready, _START_S)
         if process.poll() is not None:
@@ -70,6 +70,6 @@ def running(*command: str, folder: Path, ready: str) -> Iterator[None]:
     finally:
         process.terminate()
         try:
-            process.wait(_PATIENCE_S)
-        except subprocess.TimeoutExpired:  # Patroni may stay when PostgreSQL has ended
+            process.wait(_TIMEOUT_S)
+        except subprocess.TimeoutExpired:  # Patroni may outlive PostgreSQL
             process.kill()

@@ -1,6 +1,6 @@
-"""A Redis Cluster with its nodes where an answer of CLUSTER NODES has them, and a lost host.
+"""Start a Redis Cluster as an output of CLUSTER NODES describes it, then stop one host.
 
-Redis keeps its ``nodes.conf`` in the words of that answer, so each node starts with it.
+``nodes.conf`` has the same format, so each node starts from that output.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _EPOCHS: Final = "vars currentEpoch 6 lastVoteEpoch 0\n"
 
 
 class _Node(NamedTuple):
-    """Its line in the answer."""
+    """A node, as its line of CLUSTER NODES."""
 
     line: str
 
@@ -40,38 +40,43 @@ class _Node(NamedTuple):
     def has_slots(self) -> bool:
         return len(self.line.split()) > 8
 
-    def files(self, folder: Path, answer: str) -> None:
-        """Write its options, and what it knows: the answer that it would give itself."""
-        folder.mkdir()
-        (folder / "redis.conf").write_text(_OPTIONS.format(self))
+    def write_files(self, directory: Path, output: str) -> None:
+        """Write ``redis.conf``, and a ``nodes.conf`` in which this node is ``myself``."""
+        directory.mkdir()
+        (directory / "redis.conf").write_text(_OPTIONS.format(self))
         words = self.line.split(" ")
-        own = " ".join((*words[:2], f"myself,{words[2]}", *words[3:]))
-        (folder / "nodes.conf").write_text(answer.replace(self.line, own) + _EPOCHS)
+        own_line = " ".join((*words[:2], f"myself,{words[2]}", *words[3:]))
+        (directory / "nodes.conf").write_text(output.replace(self.line, own_line) + _EPOCHS)
 
     def ask(self, *command: str) -> str:
         return run("redis-cli", "-h", self.host, "-p", self.port, *command)
 
 
 def outlives_a_host(file: Path) -> None:
-    """All nodes of the first one's host end, and the others serve all slots."""
-    answer = file.read_text().replace("myself,", "")
-    nodes = [_Node(line) for line in answer.splitlines()]
+    """Stop all nodes on the first node's host, and check that the others serve all slots."""
+    output = file.read_text().replace("myself,", "")
+    nodes = [_Node(line) for line in output.splitlines()]
     lost = nodes[0].host
-    asked = next(node for node in nodes if node.host != lost)
-    with ExitStack() as others, ExitStack() as there:
+    observer = next(node for node in nodes if node.host != lost)
+    with ExitStack() as others, ExitStack() as lost_nodes:
         for number, node in enumerate(nodes):
-            own = file.parent / str(number)
-            node.files(own, answer)
-            server = running("redis-server", "redis.conf", folder=own, ready="Ready to accept")
-            (there if node.host == lost else others).enter_context(server)
-        slaves = [node for node in nodes if not node.has_slots]
-        until(lambda: all("status:up" in one.ask("info", "replication") for one in slaves), "data")
-        until(lambda: "state:ok" in asked.ask("cluster", "info"), "a cluster")
-        there.close()
-        until(lambda: _serves_without(lost, asked), f"all shards without {lost}")
+            workdir = file.parent / str(number)
+            node.write_files(workdir, output)
+            server = running(
+                "redis-server", "redis.conf", directory=workdir, ready="Ready to accept"
+            )
+            (lost_nodes if node.host == lost else others).enter_context(server)
+        replicas = [node for node in nodes if not node.has_slots]
+        until(
+            lambda: all("status:up" in replica.ask("info", "replication") for replica in replicas),
+            "data",
+        )
+        until(lambda: "state:ok" in observer.ask("cluster", "info"), "a cluster")
+        lost_nodes.close()
+        until(lambda: _serves_without(lost, observer), f"all shards without {lost}")
 
 
-def _serves_without(lost: str, asked: _Node) -> bool:
-    nodes = [_Node(line) for line in asked.ask("cluster", "nodes").splitlines()]
+def _serves_without(lost: str, observer: _Node) -> bool:
+    nodes = [_Node(line) for line in observer.ask("cluster", "nodes").splitlines()]
     masters = [node.host for node in nodes if node.has_slots]
-    return lost not in masters and "state:ok" in asked.ask("cluster", "info")
+    return lost not in masters and "state:ok" in observer.ask("cluster", "info")

@@ -1,7 +1,7 @@
-"""A trial: files that break a rule, and what becomes of them when somebody follows the remedy.
+"""A trial of a rule's advice: files that break the rule, and the changes that follow the advice.
 
-The files are whole, so that the real programs take them. A change puts the words of the remedy into
-them; ``in_words`` marks those that the remedy only describes, such as another name.
+The files are complete, so that the real programs accept them. A change normally quotes the advice;
+``in_words`` marks those that the advice only describes, such as "another name".
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ _SITES: Final = {A: "east", B: "east", C: "west", D: "north"}
 
 
 class Change(NamedTuple):
-    """``old`` in a file, and what takes its place."""
+    """A replacement of ``old`` with ``new`` in a file."""
 
     file: str
     old: str
@@ -28,19 +28,19 @@ class Change(NamedTuple):
 
     @property
     def added(self) -> list[str]:
-        """The words that were not there, line by line."""
+        """The non-empty lines that the change adds."""
         lines = self.new.replace(self.old, "", 1).split("\n")
         return [line.strip() for line in lines if line.strip()]
 
 
 class Trial(NamedTuple):
-    """Files that break a rule, and what the remedy makes of them.
+    """Files that break a rule, and the changes that fix them.
 
     Attributes:
-        files: by their names.
-        changes: what somebody writes who follows the remedy.
-        versions: of programs, as ``--version`` has them.
-        tried: where it was tried, if not by giving the files to their programs.
+        files: the text of each file, by name.
+        changes: the edits of a user who follows the advice.
+        versions: the versions of programs, as in ``--version``.
+        tried: the data set that tested the advice, if the files are not given to a program.
     """
 
     files: Mapping[str, str]
@@ -50,20 +50,20 @@ class Trial(NamedTuple):
 
     @property
     def followed(self) -> dict[str, str]:
-        """The files once the remedy is written."""
+        """The files with the changes applied."""
         files = dict(self.files)
-        for one in self.changes:
-            text = files.get(one.file, "")
-            assert one.old in text, f"{one.file} has no '{one.old}'"
-            files[one.file] = text.replace(one.old, one.new, 1)
+        for change in self.changes:
+            text = files.get(change.file, "")
+            assert change.old in text, f"{change.file} has no '{change.old}'"
+            files[change.file] = text.replace(change.old, change.new, 1)
         return files
 
-    def found(self, files: Mapping[str, str]) -> dict[str, Breach]:
-        """What the rules find in these files."""
-        found = check_configs(read(files), _SITES, versions=self.versions)
-        return {one.rule.name: one.breach for one in found}
+    def breaches(self, files: Mapping[str, str]) -> dict[str, Breach]:
+        """Return the breaches in these files, by rule."""
+        findings = check_configs(read(files), _SITES, versions=self.versions)
+        return {finding.rule.name: finding.breach for finding in findings}
 
 
 def read(files: Mapping[str, str]) -> list[Config]:
-    """The configurations of files by their names."""
+    """Parse files that are given by name and text."""
     return [config for name, text in files.items() for config in parse_configs(text, name)]

@@ -1,18 +1,24 @@
-"""All trials of remedies: those of a new program's rules are added here."""
+"""The registry of advice trials. Add those of a new program here."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from typing import Final
 
-from tests.validation.advice import of_haproxy, of_keepalived, of_mysql, of_patroni, of_redis
+from tests.validation.advice import (
+    haproxy_trials,
+    keepalived_trials,
+    mysql_trials,
+    patroni_trials,
+    redis_trials,
+)
 from tests.validation.advice.trial import Trial
 
 TRIALS: Final[Mapping[str, Trial]] = {
-    **of_redis.TRIALS,
-    **of_patroni.TRIALS,
-    **of_haproxy.TRIALS,
-    **of_mysql.TRIALS,
-    **of_keepalived.TRIALS,
+    **redis_trials.TRIALS,
+    **patroni_trials.TRIALS,
+    **haproxy_trials.TRIALS,
+    **mysql_trials.TRIALS,
+    **keepalived_trials.TRIALS,
 }
-"""By the rule, and behind a comma what is different."""
+"""Trials by rule name, followed by a comma and the variant if there are several."""

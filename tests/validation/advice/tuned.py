@@ -1,4 +1,4 @@
-"""What ``sengu tune`` writes, and wrong files that the real programs must refuse."""
+"""The edits of ``sengu tune``, and invalid files that the real programs must reject."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.commands.tune.patch import edited, edits_for
 from sengu.models.assembly.configs.deployment import Deployment
-from tests.validation.advice.of_haproxy import LEADER
-from tests.validation.advice.of_keepalived import ALIVE, BARE, TRACKS, WEIGHED, address_file
-from tests.validation.advice.of_mysql import (
+from tests.validation.advice.haproxy_trials import LEADER
+from tests.validation.advice.keepalived_trials import ALIVE, BARE, TRACKS, WEIGHED, address_file
+from tests.validation.advice.mysql_trials import (
     GALERA,
     GROUP,
     GROUPED,
@@ -19,15 +19,15 @@ from tests.validation.advice.of_mysql import (
     ORCHESTRATED,
     WATCHED,
 )
-from tests.validation.advice.of_patroni import SECOND, patroni_file
-from tests.validation.advice.of_redis import CLUSTERED, NODES, WATCH, sentinel_file
+from tests.validation.advice.patroni_trials import SECOND, patroni_file
+from tests.validation.advice.redis_trials import CLUSTERED, NODES, WATCH, sentinel_file
 from tests.validation.advice.trial import A, B, read
 
 
 class Tuned(NamedTuple):
-    """Values that ``sengu tune`` writes into files, by their paths in the design.
+    """Values that ``sengu tune`` writes to files, by their paths in the design.
 
-    ``tried`` is that of a trial.
+    ``tried`` has the same meaning as in a :class:`Trial`.
     """
 
     files: Mapping[str, str]
@@ -36,15 +36,15 @@ class Tuned(NamedTuple):
 
     @property
     def followed(self) -> dict[str, str]:
-        """The files with these values; raises AssertionError if one is left to a person."""
+        """The edited files; raises AssertionError if an edit cannot be made automatically."""
         deployment = Deployment(read(self.files))
         values = {tuple(path.split(".")): value for path, value in self.values.items()}
         edits = [*edits_for(deployment, values)]
         files = {}
         for name, text in self.files.items():
-            own = [edit for edit in edits if edit.mark.source == name]
-            after, left = edited(text.encode(), own)
-            assert not left, f"left to a person: {left}"
+            file_edits = [edit for edit in edits if edit.mark.source == name]
+            after, manual = edited(text.encode(), file_edits)
+            assert not manual, f"needs a manual edit: {manual}"
             files[name] = after.decode()
         return files
 
@@ -131,7 +131,7 @@ TUNED: Final[dict[str, Tuned]] = {
         {"consul.services.web.checks.0.interval": "10s"},
     ),
 }
-"""By the program, as a design names it."""
+"""One case for each program, by its block in a design."""
 
 REFUSED: Final[Mapping[str, str]] = {
     "redis.conf": f"port 6379\nbind 127.0.0.1 {B}\n",
@@ -147,4 +147,4 @@ REFUSED: Final[Mapping[str, str]] = {
     "consul.hcl": CONSUL.replace("1m", "60"),
     "patroni.service": "[Service]\nExecStart=/usr/bin/env patroni\nRestart=on-fail\n",
 }
-"""What each program must refuse, or else nobody could believe that it has taken anything."""
+"""Negative controls: a validator that accepts these proves nothing."""

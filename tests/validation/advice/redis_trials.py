@@ -1,4 +1,4 @@
-"""Remedies for Redis and its Sentinels, in files with which both start."""
+"""Trials of the advice for Redis, Sentinel and Consul."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from typing import Final
 from tests.validation.advice.trial import A, B, C, Change, Trial
 
 
-def _id(sign: str) -> str:
-    return sign * 40
+def _id(digit: str) -> str:
+    return digit * 40
 
 
 def sentinel_file(quorum: int = 2, host: str = A) -> str:
-    """The file of a Sentinel that has never run."""
+    """Return the file of a Sentinel that has never run."""
     return f"""port 26379
 sentinel monitor shop {host} 6379 {quorum}
 sentinel down-after-milliseconds shop 5000
@@ -46,7 +46,7 @@ NODES: Final = """{0}1 192.0.2.11:6379@16379 myself,master - 0 0 1 connected 0-5
 {0}5 192.0.2.13:6380@16380 slave {0}2 0 1 2 connected
 {0}6 192.0.2.11:6380@16380 slave {0}3 0 1 3 connected
 """.format("7" * 39)
-"""The answer of CLUSTER NODES: no shard has both its nodes on one host."""
+"""Output of CLUSTER NODES in which no shard has both nodes on one host."""
 
 CLUSTERED: Final = f"{REDIS}cluster-enabled yes\ncluster-node-timeout 15000\n"
 

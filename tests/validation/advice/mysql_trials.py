@@ -1,4 +1,4 @@
-"""Remedies for MySQL, Galera, and who replaces a master."""
+"""Trials of the advice for MySQL, Galera and their failover managers."""
 
 from __future__ import annotations
 
@@ -58,8 +58,8 @@ WATCHED: Final = {
 }
 
 
-def _watched(file: str, good: str, bad: str, *, in_words: bool = False) -> Trial:
-    """The files of the measured clusters, but for one setting."""
+def _orchestrator_trial(file: str, good: str, bad: str, *, in_words: bool = False) -> Trial:
+    """Return a trial with the files of the measured Orchestrator clusters, and one bad setting."""
     files = {**WATCHED, file: WATCHED[file].replace(good, bad)}
     return Trial(files, (Change(file, bad, good, in_words),), tried=ORCHESTRATED)
 
@@ -67,8 +67,8 @@ def _watched(file: str, good: str, bad: str, *, in_words: bool = False) -> Trial
 _RAFT: Final = '"RaftEnabled": true, "RaftNodes": ["192.0.2.11", "192.0.2.13"]'
 
 TRIALS: Final[Mapping[str, Trial]] = {
-    "no-cluster-is-recovered": _watched("orchestrator.conf.json", '["*"]', "[]"),
-    "promotion-not-applied": _watched(
+    "no-cluster-is-recovered": _orchestrator_trial("orchestrator.conf.json", '["*"]', "[]"),
+    "promotion-not-applied": _orchestrator_trial(
         "orchestrator.conf.json",
         '"Debug": false',
         '"ApplyMySQLPromotionAfterMasterFailover": false',
@@ -79,14 +79,16 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("my.cnf", "start_on_boot = OFF", "start_on_boot = ON"),),
         tried=GROUPED,
     ),
-    "failover-needs-gtids": _watched("my.cnf", "gtid_mode = ON", "gtid_mode = OFF"),
+    "failover-needs-gtids": _orchestrator_trial("my.cnf", "gtid_mode = ON", "gtid_mode = OFF"),
     "replica-cannot-be-a-source": Trial(
         {**WATCHED, "my.cnf": f"{WATCHED['my.cnf']}log_slave_updates = OFF\n"},
         (Change("my.cnf", "log_slave_updates = OFF", "log_slave_updates = ON"),),
         tried=ORCHESTRATED,
     ),
-    "old-source-starts-writable": _watched("my.cnf", "read_only = ON", "read_only = OFF"),
-    "replicas-notice-late": _watched("my.cnf", "timeout = 4", "timeout = 60"),
+    "old-source-starts-writable": _orchestrator_trial(
+        "my.cnf", "read_only = ON", "read_only = OFF"
+    ),
+    "replicas-notice-late": _orchestrator_trial("my.cnf", "timeout = 4", "timeout = 60"),
     "even-number-of-orchestrators": Trial(
         {"orchestrator.conf.json": f'{{"RecoverMasterClusterFilters": ["*"], {_RAFT}}}'},
         (Change("orchestrator.conf.json", '13"', '13", "192.0.2.14"', in_words=True),),

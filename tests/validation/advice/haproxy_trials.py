@@ -1,12 +1,12 @@
-"""Remedies for HAProxy, which stands before two servers of a data store."""
+"""Trials of the advice for HAProxy in front of two database servers."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from typing import Final
 
-from tests.validation.advice.of_patroni import SECOND, patroni_file
-from tests.validation.advice.of_redis import REDIS, WATCH
+from tests.validation.advice.patroni_trials import SECOND, patroni_file
+from tests.validation.advice.redis_trials import REDIS, WATCH
 from tests.validation.advice.trial import A, B, C, Change, Trial
 
 _CHECKED: Final = "option httpchk OPTIONS /primary"
@@ -18,7 +18,7 @@ _MARKED: Final = "default-server on-marked-down shutdown-sessions"
 def proxy_file(
     lines: str, server: str = "check port 8008", port: int = 5432, mode: str = "tcp"
 ) -> str:
-    """A file with a section for the leader: its lines, and the options of both servers."""
+    """Return a file whose backend has these lines, and these options on both servers."""
     return f"""defaults
   mode {mode}
   timeout connect 4s

@@ -1,16 +1,16 @@
-"""Remedies for keepalived, which moves one address between two hosts."""
+"""Trials of the advice for keepalived with one address on two hosts."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from typing import Final
 
-from tests.validation.advice.of_haproxy import LEADER
+from tests.validation.advice.haproxy_trials import LEADER
 from tests.validation.advice.trial import Change, Trial
 
 
 def address_file(priority: int = 100, more: str = "", script: str = "", tracks: str = "") -> str:
-    """The file of a host that may have the address."""
+    """Return the ``keepalived.conf`` of one host."""
     return f"""global_defs {{
   enable_script_security
   script_user root
