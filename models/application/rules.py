@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.config import Connection, connections
-from sengu.models.application.connections.driver import ENDS_SILENCE, KERNEL, OF_KERNEL
+from sengu.models.application.connections.driver import ENDS_SILENCE, KERNEL, KERNEL_DOCS
 from sengu.models.application.connections.drivers import FALL_BACK, MULTI_HOST_MODE
 from sengu.models.base.files.addresses import address_of
 from sengu.models.base.files.errors import Mark
@@ -68,13 +68,13 @@ def _describe(connection: Connection) -> tuple[str, str, str]:
     return f"{connection.name}{unset}: up to {_minutes(connection.hangs_s)}", instead, driver.source
 
 
-@rule("error", _HANGS, happens=_HAPPENS, source=OF_KERNEL)
+@rule("error", _HANGS, happens=_HAPPENS, source=KERNEL_DOCS)
 def no_socket_timeout(deployment: Deployment) -> Iterator[Breach]:
     """Find JDBC drivers without ``socketTimeout``, unless the database is on the same host."""
     return _without_read_timeout(deployment, java=True)
 
 
-@rule("warning", _HANGS, happens=_HAPPENS, source=OF_KERNEL)
+@rule("warning", _HANGS, happens=_HAPPENS, source=KERNEL_DOCS)
 def no_answer_timeout(deployment: Deployment) -> Iterator[Breach]:
     """Find other clients without a read timeout."""
     return _without_read_timeout(deployment, java=False)
@@ -219,7 +219,7 @@ def retries_first_host(deployment: Deployment) -> Iterator[Breach]:
     "Each new connection waits for a silent host first",
     happens="The driver tries the hosts in order. While the first is silent, every new connection "
     "takes a full connect timeout, by when most requests have given up.",
-    source=OF_KERNEL,
+    source=KERNEL_DOCS,
 )
 def no_connect_timeout(deployment: Deployment) -> Iterator[Breach]:
     """Find drivers that try the next host only after minutes, or never."""

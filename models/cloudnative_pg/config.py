@@ -1,4 +1,4 @@
-"""CloudNativePG, from its `Cluster` resource, or from the values of its chart `cluster`.
+"""Read CloudNativePG from its ``Cluster`` resource, or from the values of its ``cluster`` chart.
 
 Source: ``api/v1/cluster_types.go`` of CloudNativePG 1.30.
 """
@@ -40,25 +40,25 @@ UNSIMULATED: Final = (
     "spec.probes.liveness.periodSeconds",
     "spec.nodeMaintenanceWindow.inProgress",
 )
-"""What could change an answer."""
+"""Fields that can affect the result but are not simulated."""
 
-_ELSEWHERE: Final = {
+_NESTED_OPTIONS: Final = {
     "isolation-check": ("probes", "liveness", "isolationCheck", "enabled"),
     "lease-duration": ("primaryLease", "leaseDurationSeconds"),
     "lease-retry-period": ("primaryLease", "retryPeriodSeconds"),
 }
-"""Options that the resource calls otherwise."""
+"""Design options that have another name and path in the resource."""
 
-_SETS: Final = "CloudNativePG sets it"
+_SET_BY_OPERATOR: Final = "CloudNativePG sets it"
 """``CnpgConfigurationSettings`` in ``pkg/postgres/configuration.go``."""
 
-_DEPLOYED: Final = re.compile(r"cnpg-controller-manager|(?:.+-)?cloudnative-pg")
-"""The operator, as its manifest and its chart call it."""
+_OPERATOR_NAME: Final = re.compile(r"cnpg-controller-manager|(?:.+-)?cloudnative-pg")
+"""The name of the operator's Deployment, in its manifest and in its chart."""
 
 
-def dashed(found: Directive | None) -> Iterator[Directive]:
-    """What stands inside, by names as designs have them: ``failoverDelay`` as failover-delay."""
-    for line in found.inside if found is not None else ():
+def dashed(section: Directive | None) -> Iterator[Directive]:
+    """Yield the children of a section with design keys: ``failoverDelay`` as ``failover-delay``."""
+    for line in section.inside if section is not None else ():
         name = re.sub(r"(?<!^)([A-Z])", r"-\1", line.words[0]).lower()
         yield Directive((name, *line.words[1:]), line.mark, line.inside)
 
@@ -77,14 +77,17 @@ def _add(draft: Draft) -> None:
     for config in draft.deployment.of(CLOUDNATIVE_PG_FILES):
         assert config.pod_set is not None
         spec, name = config.root.last("spec") or config.root, config.pod_set.group
-        pods, told = draft.servers_of(name), draft.groups["postgresql", name].listed.origin
+        pods, origin = draft.servers_of(name), draft.groups["postgresql", name].listed.origin
         server = draft.roles(pods, "primary", "replicas")
-        server |= {f"wal-{side}-timeout": Sourced("5s", _SETS) for side in ("sender", "receiver")}
+        server |= {
+            f"wal-{side}-timeout": Sourced("5s", _SET_BY_OPERATOR)
+            for side in ("sender", "receiver")
+        }
         parameters = spec.at("postgresql", "parameters")
         server |= draft.options(SERVER, parameters.inside if parameters else ())
         draft.blocks["postgresql"] = {name: server}
-        found = ((key, spec.at(*path)) for key, path in _ELSEWHERE.items())
-        others = [Directive((key, one.value), one.mark) for key, one in found if one]
+        nested = ((key, spec.at(*path)) for key, path in _NESTED_OPTIONS.items())
+        others = [Directive((key, line.value), line.mark) for key, line in nested if line]
         cluster: dict[str, Any] = {
             **draft.version("cloudnative-pg"),
             **draft.options(OPTIONS, [*dashed(spec), *others]),
@@ -98,50 +101,65 @@ def _add(draft: Draft) -> None:
                 "that this version of CloudNativePG fails over when a status call to a ready "
                 "primary fails (fixed in 1.28.3 and 1.29.1)"
             )
-        add_control_plane(draft, told)
-        add_service(draft, name, told)
+        add_control_plane(draft, origin)
+        add_service(draft, name, origin)
 
 
 def _lacks_readiness_guard(draft: Draft) -> bool:
-    """Whether the stated version is from before ``IsPodReadyAndNotReporting``."""
+    """Return whether the stated version predates ``IsPodReadyAndNotReporting``."""
     older = partial(draft.deployment.older, "cloudnative-pg")
     return bool(older("1.28.3") or (older("1.29.1") and not older("1.29")))
 
 
 def _synchronous(draft: Draft, root: Directive, spec: Directive) -> dict[str, Any]:
-    """Synchronous replication, from ``postgresql.synchronous`` or the older ``maxSyncReplicas``.
+    """Return the ``synchronous`` block, from that section or the older ``maxSyncReplicas``.
 
     Source: ``getSyncReplicasData`` in ``pkg/postgres/replication/legacy.go``.
     """
-    wanted, most = spec.at("postgresql", "synchronous"), spec.last("maxSyncReplicas")
-    if wanted is not None and wanted.inside:
-        # So 1.27 had it.
-        early = root.at("metadata", "annotations", "alpha.cnpg.io/failoverQuorum")
-        quorum = [Directive(("failover-quorum", early.value), early.mark)] if early else []
-        return {"synchronous": draft.options(SYNCHRONOUS, [*quorum, *dashed(wanted)])}
-    if most is None or number(most, 0) < 1:
+    section, maximum = spec.at("postgresql", "synchronous"), spec.last("maxSyncReplicas")
+    if section is not None and section.inside:
+        # In 1.27, this option was an annotation.
+        annotation = root.at("metadata", "annotations", "alpha.cnpg.io/failoverQuorum")
+        quorum = (
+            [Directive(("failover-quorum", annotation.value), annotation.mark)]
+            if annotation
+            else []
+        )
+        return {"synchronous": draft.options(SYNCHRONOUS, [*quorum, *dashed(section)])}
+    if maximum is None or number(maximum, 0) < 1:
         return {}
-    least = number(spec.last("minSyncReplicas"), 0)
-    said = {"number": number(most, 0), "data-durability": "preferred", "min-sync-replicas": least}
-    return {"synchronous": Sourced(said, draft.origin(most))}
+    minimum = number(spec.last("minSyncReplicas"), 0)
+    options = {
+        "number": number(maximum, 0),
+        "data-durability": "preferred",
+        "min-sync-replicas": minimum,
+    }
+    return {"synchronous": Sourced(options, draft.origin(maximum))}
 
 
 def _operator(draft: Draft, name: str, pods: list[str]) -> dict[str, Sourced]:
-    """The operator's pods that kubectl lists; one beside a database shares that host."""
+    """Return the operator's pods that kubectl lists; one on a database's node shares its host."""
     listed = running_pods(draft.deployment)
-    beside = {pod.node: pod.name for pod in reversed(listed) if pod.name in pods}
-    own = [server for server in listed if _DEPLOYED.fullmatch(server.name.rsplit("-", 2)[0])]
-    if own and beside:
-        told = draft.origin(*(Directive((), pod.mark) for pod in own))
-        hosts = [*dict.fromkeys(draft.host(beside.get(pod.node, pod.name), told) for pod in own)]
+    database_on_node = {pod.node: pod.name for pod in reversed(listed) if pod.name in pods}
+    operator_pods = [
+        server for server in listed if _OPERATOR_NAME.fullmatch(server.name.rsplit("-", 2)[0])
+    ]
+    if operator_pods and database_on_node:
+        origin = draft.origin(*(Directive((), pod.mark) for pod in operator_pods))
+        hosts = [
+            *dict.fromkeys(
+                draft.host(database_on_node.get(pod.node, pod.name), origin)
+                for pod in operator_pods
+            )
+        ]
         draft.pods |= {host: "" for host in hosts if host not in pods}
-        return {"operator": Sourced(hosts, told)}
+        return {"operator": Sourced(hosts, origin)}
     roots = (config.root for config in draft.deployment.of(MANIFESTS))
-    sets = [root for root in roots if _DEPLOYED.fullmatch(root.text("metadata", "name"))]
+    sets = [root for root in roots if _OPERATOR_NAME.fullmatch(root.text("metadata", "name"))]
     if len(pods) > 1 and not any(number(pod_set.at("spec", "replicas"), 1) > 1 for pod_set in sets):
         draft.omitted.append(
             "where the operator's pod is: here it is never lost. If it is lost with the primary, "
-            "nobody takes over for 6 min with the default tolerations. "
+            "there is no failover for 6 min with the default tolerations. "
             f"Try it: --set cloudnative-pg.{name}.operator=[{pods[0]}]"
         )
     return {}
@@ -150,7 +168,7 @@ def _operator(draft: Draft, name: str, pods: list[str]) -> dict[str, Sourced]:
 CLOUDNATIVE_PG_FILES: Final = ConfiguredProgram(
     "CloudNativePG",
     read_yaml,
-    # Its resource is told by its kind, among others in a file.
+    # The resource is detected by its kind, since a file may hold several.
     re.compile("(?!)"),
     versions=("cloudnative-pg",),
     block="cloudnative-pg",

@@ -1,4 +1,4 @@
-"""Consul, from the configuration of its agents, and the services that they register."""
+"""Read the configuration of Consul agents, and the scripts that call their HTTP API."""
 
 from __future__ import annotations
 
@@ -31,14 +31,14 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.inventory import Inventory
 
 AGENT: Final = Options("consul.ConsulSpec", sign="_", but=("era", "commit_time"))
-"""Of the agent, and of its section ``performance``."""
+"""The options of the agent and of its ``performance`` section."""
 
 GOSSIP: Final = Options("consul.GossipSpec", sign="_")
 DNS: Final = Options("consul.DnsConfigSpec", sign="_")
 
 
 def _add(draft: Draft) -> None:
-    """Add the cluster, and the applications that its services stand for."""
+    """Add the cluster and its services."""
     if ("consul", "") not in draft.groups:
         return
     agents = [config.root for config in draft.deployment.of(CONSUL_FILES)]
@@ -51,10 +51,10 @@ def _add(draft: Draft) -> None:
             ("gossip_lan", GOSSIP, "gossip"),
             ("dns_config", DNS, "dns-config"),
         ):
-            within = agent.last(section)
-            found = draft.options(options, within.inside) if within else {}
-            if found:
-                block |= {key: found} if key else found
+            subsection = agent.last(section)
+            values = draft.options(options, subsection.inside) if subsection else {}
+            if values:
+                block |= {key: values} if key else values
     bootstraps = [line for agent in agents if (line := agent.last("bootstrap")) and on(line)]
     if len(bootstraps) == 1:  # several would each start a cluster, and are reported
         draft.origin(*bootstraps)
@@ -64,37 +64,37 @@ def _add(draft: Draft) -> None:
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the servers: themselves, those that they join, and others up to the expected number.
+    """Add the servers: those with a file, those that agents join, and assumed ones.
 
-    A server that says no more than its name may be one that the others join at an address.
+    A server whose file has only its name may be one that the others join by address.
     """
     configs = inventory.deployment.of(CONSUL_FILES)
     if not configs:
         return
     hosts: dict[str, Directive] = {}
-    named: dict[str, Directive] = {}
+    name_only: dict[str, Directive] = {}
     declared: dict[str, Directive] = {}
     expected = files = 0
     for config in configs:
         agent = config.root
         inventory.origin(*agent.each("server"), *agent.each("bootstrap_expect"))
         for line in (*agent.each("retry_join"), *agent.each("start_join")):
-            # Cloud providers' auto-join has words such as "provider=aws tag_key=..." here.
+            # Cloud auto-join has values such as "provider=aws tag_key=..." here.
             if (name := inventory.machine(host_aliases(line.words[1:]))) and "=" not in line.value:
                 hosts.setdefault(name, line)
         expected = max(expected, number(agent.last("bootstrap_expect"), 0))
         if on(agent.last("server")):
             expected = max(expected, int(on(agent.last("bootstrap"))))
             files += 1
-            own = next(calls(config))
+            aliases = next(calls(config))
             lines = map(agent.last, ("advertise_addr", "bind_addr", "node_name"))
             if config.instance and config.hosts:
                 declared[config.hosts[0]] = Directive((), config.instance.mark)
-            elif name := inventory.machine(own):
-                known = named if all(map(is_placeholder, own.addresses)) else hosts
-                known.setdefault(name, next(filter(None, lines), agent))
-    for name in [name for name in named if name not in hosts][: max(0, files - len(hosts))]:
-        hosts[name] = named[name]
+            elif name := inventory.machine(aliases):
+                target = name_only if all(map(is_placeholder, aliases.addresses)) else hosts
+                target.setdefault(name, next(filter(None, lines), agent))
+    for name in [name for name in name_only if name not in hosts][: max(0, files - len(hosts))]:
+        hosts[name] = name_only[name]
     if len(declared) >= max(expected, 1):  # clients may be among those that an agent joins
         hosts, expected, files = declared, len(declared), 0
     members = [
@@ -110,7 +110,7 @@ def _locate(inventory: Inventory) -> None:
     members += map(Member, assumed)
     inventory.add(Group("consul", members, "", size, [*voters, *assumed], "Consul", origin))
     for config in configs if inventory.deployment.copies else ():
-        for name in inventory.deployment.host_in(config.name):  # also a host with only a client
+        for name in inventory.deployment.host_in(config.name):  # including hosts with only a client
             inventory.host(name, inventory.label(config.name))
 
 
@@ -128,15 +128,15 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
                 yield Edit(line.mark, change, f"{path[-1]} {text}")
 
 
-def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """The file that all servers have."""
-    if not store and of.design.consul is not None:
-        servers = of.design.consul.servers
+def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+    """Yield the file that all servers share."""
+    if not store and writer.design.consul is not None:
+        servers = writer.design.consul.servers
         path = ["consul", "servers"]
-        lines = [of.line(path, "bootstrap_expect", len(servers))]
-        lines += [of.line(path, "retry_join", host) for host in servers]
-        yield of.config(CONSUL_FILES, ["consul"], lines)
-        yield of.unit("consul", of.design.consul, ["consul"])
+        lines = [writer.line(path, "bootstrap_expect", len(servers))]
+        lines += [writer.line(path, "retry_join", host) for host in servers]
+        yield writer.config(CONSUL_FILES, ["consul"], lines)
+        yield writer.unit("consul", writer.design.consul, ["consul"])
 
 
 _KV_CALL: Final = re.compile(r"^[^#\n]*(?:/v1/kv/|\bconsul kv put +)[\"']?([\w./-]+)", re.MULTILINE)
@@ -167,7 +167,7 @@ _FLAG: Final = re.compile(
 
 
 def _from_command(container: Container) -> Iterator[Directive]:
-    """``CONSUL_LOCAL_CONFIG`` and the flags of an agent; the image's default is ``agent -dev``."""
+    """Yield ``CONSUL_LOCAL_CONFIG`` and the agent's flags; the image defaults to ``-dev``."""
     is_image = container.image.rpartition("/")[2] == "consul"
     commands = [*container.started("consul"), *(container.commands if is_image else ())]
     texts = [" ".join(span.text for span in command.spans) for command in commands]
@@ -212,5 +212,5 @@ CONSUL_FILES: Final = ConfiguredProgram(
     tuned=("interval", "timeout"),
     scripts=script_commands,
     edits=_edits,
-    written=_written,
+    written=_to_configs,
 )

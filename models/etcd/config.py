@@ -1,4 +1,4 @@
-"""etcd, from its YAML or environment file, its systemd unit, or its command line."""
+"""Read etcd from its YAML or environment file, its systemd unit, or its command line."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 _SETTING: Final = re.compile(
     r"(?m)^[ \t]*(?:export )?([A-Za-z][\w-]*) *[:=] *(?:[>|]-?\s+)?((?:,[ \\]*\n(?=.*=http)|.)*)"
 )
-"""An option in YAML or an environment file; a list of members may go on after a comma."""
+"""An option in YAML or an environment file; a member list may continue after a comma."""
 
 _FLAG: Final = re.compile(r"(?:(?<!\S)--?|\bETCD_)(\w[\w-]*)[= ]+((?:,[ \\]*\n *|\S)+)")
 
@@ -32,14 +32,17 @@ _FLAG: Final = re.compile(r"(?:(?<!\S)--?|\bETCD_)(\w[\w-]*)[= ]+((?:,[ \\]*\n *
 def read_etcd(text: str, name: str) -> Directive:
     """Parse YAML, an environment file, or the flags and variables in a systemd unit."""
     lines = (
-        _setting(found[1], found[2], Mark(name, text.count("\n", 0, found.start()) + 1, 1))
-        for found in (_FLAG if "[Service]" in text else _SETTING).finditer(text)
+        _setting(match[1], match[2], Mark(name, text.count("\n", 0, match.start()) + 1, 1))
+        for match in (_FLAG if "[Service]" in text else _SETTING).finditer(text)
     )
     return Directive((), Mark(name, 1, 1), tuple(lines))
 
 
 def _setting(name: str, value: str, mark: Mark) -> Directive:
-    """``ETCD_INITIAL_CLUSTER`` is ``initial-cluster`` (etcd's manual, "Configuration options")."""
+    """Build a directive, normalising ``ETCD_INITIAL_CLUSTER`` to ``initial-cluster``.
+
+    Source: etcd's manual, "Configuration options".
+    """
     words = (word.strip(" \t\r\n\\'\"") for word in value.partition(" #")[0].split(","))
     key = name.removeprefix("ETCD_").lower().replace("_", "-")
     return Directive((key, *filter(None, words)), mark)
@@ -54,9 +57,13 @@ def locate_etcd(inventory: Inventory) -> None:
     lines = _member_lists(configs)
     peers = {word for line in lines for word in line.words[1:] if not is_placeholder(word)}
     lists = ((config, {*config.root.values("initial-cluster")}) for config in configs)
-    # One whose list has none of these members belongs to another cluster, such as a standby's.
-    ours = (config for config, own in lists if not (peers and own and peers.isdisjoint(own)))
-    placed = ((config.hosts, config.instance) for config in ours if config.hosts)
+    # A file that lists none of these members belongs to another cluster, such as a standby's.
+    in_cluster = (
+        config
+        for config, own_peers in lists
+        if not (peers and own_peers and peers.isdisjoint(own_peers))
+    )
+    placed = ((config.hosts, config.instance) for config in in_cluster if config.hosts)
     declared = [*{hosts[0]: instance.mark for hosts, instance in placed if instance}.values()]
     entries = (word.partition("=") for line in lines for word in line.words[1:])
     names = [*{url: _host(inventory, name, url) for name, _, url in entries}.values()]
@@ -74,10 +81,10 @@ def locate_etcd(inventory: Inventory) -> None:
 
 
 def _member_lists(configs: Sequence[Config]) -> list[Directive]:
-    """The ``initial-cluster`` lines of the largest cluster; of templates, only one."""
-    every = [line for config in configs if (line := config.root.last("initial-cluster"))]
-    filled = [line for line in every if not is_placeholder("".join(line.words))]
-    lines = filled or sorted(every, key=lambda line: -len(line.words))[:1]
+    """Return the ``initial-cluster`` lines of the largest cluster; of templates, only one."""
+    all_lines = [line for config in configs if (line := config.root.last("initial-cluster"))]
+    filled = [line for line in all_lines if not is_placeholder("".join(line.words))]
+    lines = filled or sorted(all_lines, key=lambda line: -len(line.words))[:1]
     longest = max((line.words[1:] for line in lines), key=len, default=())
     if len(longest) == 1 and len({line.words for line in lines}) > 1:
         return []  # each names only itself; Patroni's files show which belong together
@@ -85,15 +92,15 @@ def _member_lists(configs: Sequence[Config]) -> list[Directive]:
 
 
 def _host(inventory: Inventory, name: str, url: str) -> str:
-    """The host of a member's peer URL; the member's name if that is a placeholder."""
-    is_open = is_placeholder(host_of(url)) and not is_placeholder(name)
-    return inventory.machine(host_aliases([url])) or name * is_open
+    """Return the host of a member's peer URL, or the member's name if that is a placeholder."""
+    is_template = is_placeholder(host_of(url)) and not is_placeholder(name)
+    return inventory.machine(host_aliases([url])) or name * is_template
 
 
 def _in_container(container: Container) -> Iterator[Directive]:
     variables = (line for name, line in container.variables.items() if name.startswith("ETCD_"))
-    given = (*variables, *container.flags("etcd"))
-    if lines := tuple(_setting(line.words[0], line.value, line.mark) for line in given):
+    settings = (*variables, *container.flags("etcd"))
+    if lines := tuple(_setting(line.words[0], line.value, line.mark) for line in settings):
         yield Directive((), container.mark, lines)
 
 

@@ -1,7 +1,7 @@
-"""Galera, from the ``my.cnf`` of its nodes and the file that starts ``garbd``.
+"""Read a Galera cluster from the ``my.cnf`` of its nodes and the environment file of ``garbd``.
 
-Sources: Galera's documentation, "Galera Parameters" (``wsrep_provider_options``, periods such as
-``PT5S``); ``garb/files/garb.cnf`` of codership/galera.
+Sources: "Galera Parameters" (``wsrep_provider_options``, periods such as ``PT5S``), and
+``garb/files/garb.cnf`` of codership/galera.
 """
 
 from __future__ import annotations
@@ -48,22 +48,22 @@ _PERIOD: Final = re.compile(r"P(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d*\.?\d+)S)?)?", r
 
 
 def nodes(deployment: Deployment) -> Iterator[Directive]:
-    """The servers that are nodes of a cluster."""
+    """Yield the servers that are Galera nodes."""
     return (server for server in mysql_servers(deployment) if is_galera(server))
 
 
 def provider_options(server: Directive) -> Iterator[Directive]:
-    """What stands in ``wsrep_provider_options``, each with signs for its dots."""
+    """Yield the entries of ``wsrep_provider_options``, with dashes in their names."""
     for line in server.each(_OPTIONS):
         for part in line.value.split(";"):
             name, equals, value = part.partition("=")
             key = re.sub("[._]", "-", name.strip().lower())
             if equals:
-                yield Directive((key, _plain(value.strip())), line.mark)
+                yield Directive((key, _period_to_seconds(value.strip())), line.mark)
 
 
 def provider_name(key: str) -> str:
-    """What Galera calls an option of a design: ``evs.suspect_timeout``."""
+    """Convert a design key to Galera's name, such as ``evs.suspect_timeout``."""
     return key.replace("-", ".", 1).replace("-", "_")
 
 
@@ -71,37 +71,37 @@ def _option(key: str, value: str) -> str:
     return f"{provider_name(key)}=PT{in_style(value, '1s', 's').upper()}"
 
 
-def _plain(value: str) -> str:
-    """A period such as ``PT1M30S`` as ``90s``."""
-    found = _PERIOD.fullmatch(value)
-    if found is None or not any(found.groups()):
+def _period_to_seconds(value: str) -> str:
+    """Convert an ISO 8601 period such as ``PT1M30S`` to ``90s``; return other values as is."""
+    match = _PERIOD.fullmatch(value)
+    if match is None or not any(match.groups()):
         return value
-    hours, minutes, seconds = (float(part or 0) for part in found.groups())
+    hours, minutes, seconds = (float(part or 0) for part in match.groups())
     return f"{3600 * hours + 60 * minutes + seconds:g}s"
 
 
 def listed(address: Directive) -> list[str]:
-    """The members that ``wsrep_cluster_address`` names: none begin a cluster."""
+    """Return the hosts in ``wsrep_cluster_address``; an empty list bootstraps a cluster."""
     words = address.value.partition("://")[2].partition("?")[0].split(",")
     return [host_of(word) for word in words if word.strip()]
 
 
 def bootstrap_line(node: Directive) -> Directive | None:
-    """The option by which a node begins a new cluster at each start, if it has one."""
+    """Return the option that makes a node bootstrap a cluster at every start, if any."""
     address = node.last(ADDRESS)
     is_empty = address is not None and address.value.startswith("gcomm:") and not listed(address)
     return node.last("wsrep-new-cluster") or (address if is_empty else None)
 
 
-def _longest(deployment: Deployment) -> Directive | None:
-    """The line that names most members."""
+def _longest_address(deployment: Deployment) -> Directive | None:
+    """Return the ``wsrep_cluster_address`` with the most members."""
     lines = [line for node in nodes(deployment) if (line := node.last(ADDRESS))]
     return max(lines, key=lambda line: len(listed(line)), default=None)
 
 
 def _arbitrators(deployment: Deployment) -> Iterator[tuple[Directive, Sequence[str]]]:
-    """The line of each ``garbd``, and its names: its host's, or the members that have no data."""
-    members = listed(line) if (line := _longest(deployment)) else []
+    """Yield the line of each ``garbd`` with its host, or else the members without data."""
+    members = listed(line) if (line := _longest_address(deployment)) else []
     for config in deployment.of(GARBD_FILES):
         for child in config.root.everywhere():
             if child.words[:1] == ("galera-nodes",):
@@ -110,7 +110,7 @@ def _arbitrators(deployment: Deployment) -> Iterator[tuple[Directive, Sequence[s
 
 
 def _in_container(container: Container) -> Iterator[Directive]:
-    """A container that runs ``garbd`` is an arbitrator, wherever it gets its options."""
+    """Yield an arbitrator for a ``garbd`` container, regardless of its options."""
     yield Directive((), container.mark, (Directive(("galera-nodes",), container.mark),))
 
 
@@ -135,17 +135,19 @@ def _add(draft: Draft) -> None:
     )
     if len(names) > 1:
         draft.uncertain.append(f"that {' and '.join(names)} are one cluster (give each alone)")
-    own = {host: server for host, _, server in group.members if server}
+    settings = {host: server for host, _, server in group.members if server}
     weights = {
         host: Sourced(int(option.value), draft.origin(option))
-        for host, server in own.items()
+        for host, server in settings.items()
         for option in provider_options(server)
         if option.words[0] == "pc-weight" and option.value.isdecimal()
     }
     if weights:
         cluster["weights"] = weights
-    if alone := {host: line for host, server in own.items() if (line := bootstrap_line(server))}:
-        cluster["begins-alone"] = Sourced([*alone], draft.origin(*alone.values()))
+    if bootstraps := {
+        host: line for host, server in settings.items() if (line := bootstrap_line(server))
+    }:
+        cluster["begins-alone"] = Sourced([*bootstraps], draft.origin(*bootstraps.values()))
     if arbitrators := [host for host in group.voters if host not in group.hosts]:
         cluster["garbd"] = Sourced(arbitrators, draft.hosts[arbitrators[0]])
     draft.blocks["galera"] = {STORE: {**cluster, **draft.restart("mysqld")}}
@@ -153,28 +155,28 @@ def _add(draft: Draft) -> None:
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the nodes with data, the first one of a proxy before all; arbitrators only vote."""
+    """Add the data nodes, a proxy's first backend first. Arbitrators only vote."""
     deployment = inventory.deployment
     servers = [*nodes(deployment)]
     if not servers:
         return
     arbitrators = [*_arbitrators(deployment)]
     without_data = {name for _, names in arbitrators for name in names}
-    longest = _longest(deployment)
+    longest = _longest_address(deployment)
     size = len(listed(longest)) if longest else 0
-    own = (
+    servers_with_files = (
         Server(aliases, [*server.each("wsrep-node-address")][-1:], settings=server)
         for config, server, aliases in own_servers(deployment)
         # A Compose file for one host often has variants, so it counts only by its address.
         if is_galera(server)
         and (size < 2 or config.hosts or not config.instance or inventory.machine(aliases))
     )
-    roster = Roster(inventory, own)
+    roster = Roster(inventory, servers_with_files)
     lists = [line for server in servers if (line := server.last(ADDRESS))]
     for line in lists:
         words = (word for word in listed(line) if word not in without_data)
         roster.add(Server(host_aliases([word]), [line]) for word in words)
-    backends = [found for servers in inventory.before(STORE) if (found := [*servers])]
+    backends = [entries for servers in inventory.before(STORE) if (entries := [*servers])]
     for backend in backends:
         roster.add(backend)
     writer = as_name(inventory.machine(backends[0][0].called)) if backends else ""
@@ -194,20 +196,20 @@ def _locate(inventory: Inventory) -> None:
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    """The value among the provider's options of each node, or a new line below its address."""
+    """Yield an edit of each node's provider options, or a new line below its address."""
     name, wanted = provider_name(path[-1]), _option(path[-1], value)
     for node in nodes(deployment):
         line = node.last(_OPTIONS)
         if line is not None:
-            yield Edit(line.mark, _among(name, wanted), wanted)
+            yield Edit(line.mark, _set_provider_option(name, wanted), wanted)
         else:
             above = node.last(ADDRESS) or node.inside[0]
             text = f'wsrep_provider_options = "{wanted}"'
             yield Edit(above.mark, line_after(text), text)
 
 
-def _among(name: str, wanted: str) -> LineEdit:
-    """Put an option in the place of its old value, or before the others."""
+def _set_provider_option(name: str, wanted: str) -> LineEdit:
+    """Return an edit that replaces a provider option, or inserts it first."""
     old = re.compile(rf"{re.escape(name)}\s*=\s*[^;\"']+", re.IGNORECASE)
 
     def change(line: str) -> str | None:
@@ -220,26 +222,26 @@ def _among(name: str, wanted: str) -> LineEdit:
 
 
 def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Each node takes it at once, and forgets it at its next start."""
+    """Yield ``SET GLOBAL``, which takes effect at once and lasts until the next restart."""
     for path, value in values.items():
         if path[0] == "galera":
             option = _option(path[-1], value)
             yield f"mysql -e \"SET GLOBAL wsrep_provider_options = '{option}'\"   # on each node"
 
 
-def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """The file that all nodes have."""
-    if store not in of.design.galera:
+def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+    """Yield the file that all nodes share."""
+    if store not in writer.design.galera:
         return
-    spec, path = of.design.galera[store], ("galera", store)
+    spec, path = writer.design.galera[store], ("galera", store)
     members = ",".join((*spec.members, *spec.garbd))
-    options = ";".join("=".join(line.words) for line in of.options(spec, path, PROVIDER))
+    options = ";".join("=".join(line.words) for line in writer.options(spec, path, PROVIDER))
     lines = [
-        of.line([*path, "members"], ADDRESS, f"gcomm://{members}"),
-        of.line(path, _OPTIONS, options),
+        writer.line([*path, "members"], ADDRESS, f"gcomm://{members}"),
+        writer.line(path, _OPTIONS, options),
     ]
-    yield of.config(MYSQL_FILES, path, [of.line(path, "mysqld", inside=lines)])
-    yield of.unit("mysqld", spec, path)
+    yield writer.config(MYSQL_FILES, path, [writer.line(path, "mysqld", inside=lines)])
+    yield writer.unit("mysqld", spec, path)
 
 
 GALERA_FILES: Final = ConfiguredProgram(
@@ -250,7 +252,7 @@ GALERA_FILES: Final = ConfiguredProgram(
     tuned=("evs-suspect-timeout", "evs-keepalive-period"),
     edits=_edits,
     commands=_commands,
-    written=_written,
+    written=_to_configs,
 )
 
 GARBD_FILES: Final = ConfiguredProgram(

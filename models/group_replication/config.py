@@ -1,4 +1,4 @@
-"""Group Replication, from the ``my.cnf`` of its members."""
+"""Read a Group Replication cluster from the ``my.cnf`` of its members."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from sengu.models.mysql.config import (
     is_on,
     own_servers,
     routed_groups,
-    time_out_edit,
+    timeout_edit,
 )
 from sengu.models.mysql.drafting import is_complete, locate_equals, release_origin
 from sengu.models.mysql.listed import lines_of
@@ -51,10 +51,10 @@ def _locate(inventory: Inventory) -> None:
     servers, routed = group_servers(inventory.deployment), routed_groups(inventory.deployment)
     if not servers and not implies_group(inventory.deployment):
         return
-    roster = Roster(inventory, _own(inventory))
+    roster = Roster(inventory, _servers_with_files(inventory))
     seeds = [line for server in servers if (line := server.last(SEEDS))]
     for line in seeds:
-        roster.add(Server(host_aliases([word]), [line]) for word in _listed(line))
+        roster.add(Server(host_aliases([word]), [line]) for word in _seed_addresses(line))
     for listed in inventory.before(STORE):
         roster.add(listed)
     if not seeds:
@@ -67,7 +67,7 @@ def _locate(inventory: Inventory) -> None:
     is_partial = lines_of(inventory.deployment, "unnamed") or len(added) == len(group.hosts)
     if is_partial and not (roster.closed or seeds or servers[1:]):
         inventory.uncertain.append("the number of servers (the script does not name all members)")
-    addresses = [host for line in seeds for host in host_aliases(_listed(line)).addresses]
+    addresses = [host for line in seeds for host in host_aliases(_seed_addresses(line)).addresses]
     if servers and is_complete(inventory, group, addresses):
         line = (*seeds, *servers)[0]
         inventory.add(replace(group, line=line, voters=group.hosts, title="Group Replication"))
@@ -100,10 +100,10 @@ def _add(draft: Draft) -> None:
     for server in servers:
         group |= draft.options(SERVER, server.inside)
     modes = (server.last("group-replication-single-primary-mode") for server in servers)
-    if multi := next(
+    if multi_primary := next(
         (line for line in modes if line and line.value.lower() in ("off", "0", "false")), None
     ):
-        place = draft.origin(multi)
+        place = draft.origin(multi_primary)
         draft.uncertain.append(
             f"how multi-primary mode fails (simulated with one primary, {place})"
         )
@@ -122,59 +122,61 @@ def _add(draft: Draft) -> None:
 
 
 def has_old_defaults(deployment: Deployment) -> bool:
-    """Whether MySQL is known to be older than 8.0.21, and so by default never rejoins."""
+    """Return whether MySQL is known to be older than 8.0.21, which enabled auto-rejoin."""
     return bool(deployment.older("mysql", "8.0.21"))
 
 
-def _listed(seeds: Directive) -> Iterator[str]:
+def _seed_addresses(seeds: Directive) -> Iterator[str]:
     return filter(None, (word.strip() for word in ",".join(seeds.words[1:]).split(",")))
 
 
 def _version(draft: Draft) -> dict[str, Sourced]:
-    """8.0 for releases before 8.4; of all others, 8.4 is the nearest."""
+    """Return the nearest simulated version: 8.0 before 8.4, and otherwise 8.4."""
     nearest = "8.0" if draft.deployment.older("mysql", "8.4") else "8.4"
     if draft.deployment.older("mysql", "8"):
         draft.guesses.append("that Group Replication 5.7 acts as 8.0")
     return {"version": Sourced(nearest, release_origin(draft) or ASSUMED)}
 
 
-def _own(inventory: Inventory) -> Iterator[Server]:
-    """The server of each file. The one that bootstraps the group is its first primary."""
+def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
+    """Yield the server of each file. The one that bootstraps the group is the first primary."""
     grouped = group_servers(inventory.deployment)
     for _, server, aliases in own_servers(inventory.deployment):
         if server not in grouped:
             continue
-        named = [server.last(name) for name in ("report-host", "group-replication-local-address")]
-        boots = server.last("group-replication-bootstrap-group")
-        first = True if boots is not None and is_on(boots) else None
-        yield Server(aliases, [*filter(None, named)][:1], first=first, settings=server)
+        address_lines = [
+            server.last(name) for name in ("report-host", "group-replication-local-address")
+        ]
+        bootstrap = server.last("group-replication-bootstrap-group")
+        first = True if bootstrap is not None and is_on(bootstrap) else None
+        yield Server(aliases, [*filter(None, address_lines)][:1], first=first, settings=server)
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    """The line of each member, or a new one below the first that is about its group."""
+    """Yield an edit of each member's option, or a new line after its first group option."""
     key, written = path[-1], in_style(value, "", "s")
     for server in group_members(deployment):
         first = next((line for line in server.inside if "group" in line.words[0]), server.inside[0])
-        yield time_out_edit(server.last(key), first, key.replace("-", "_"), written)
+        yield timeout_edit(server.last(key), first, key.replace("-", "_"), written)
 
 
 def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Each member has a value of its own, and keeps it over a restart."""
+    """Yield ``SET PERSIST``, which must be run on each member."""
     for path, value in values.items():
         if path[0] == "group-replication":
             option = f"{path[-1].replace('-', '_')} = {in_style(value, '', 's')}"
             yield f'mysql -e "SET PERSIST {option}"   # on each member'
 
 
-def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """The file that all members have."""
-    if store not in of.design.group_replication:
+def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+    """Yield the file that all members share."""
+    if store not in writer.design.group_replication:
         return
-    spec, path = of.design.group_replication[store], ("group-replication", store)
+    spec, path = writer.design.group_replication[store], ("group-replication", store)
     seeds = ",".join(f"{host}:{_PORT}" for host in spec.members)
-    lines = [of.line([*path, "members"], SEEDS, seeds), *of.options(spec, path, SERVER)]
-    yield of.config(MYSQL_FILES, path, [of.line(path, "mysqld", inside=lines)])
-    yield of.unit("mysqld", spec, path)
+    lines = [writer.line([*path, "members"], SEEDS, seeds), *writer.options(spec, path, SERVER)]
+    yield writer.config(MYSQL_FILES, path, [writer.line(path, "mysqld", inside=lines)])
+    yield writer.unit("mysqld", spec, path)
 
 
 GROUP_FILES: Final = ConfiguredProgram(
@@ -186,5 +188,5 @@ GROUP_FILES: Final = ConfiguredProgram(
     tuned=("group-replication-member-expel-timeout",),
     edits=_edits,
     commands=_commands,
-    written=_written,
+    written=_to_configs,
 )

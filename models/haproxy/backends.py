@@ -1,7 +1,7 @@
-"""The sections of HAProxy that have servers: whose these are, and which of them a check lets pass.
+"""Interpret HAProxy's backends: which data store they route to, and which servers pass the check.
 
-A port says little: PostgreSQL, a pooler and a script of Galera can all stand behind any number. So
-a section belongs to the data store that its check speaks to, or to that whose servers it lists.
+A port proves little: PostgreSQL, a pooler or a Galera check script can listen on any port. A
+backend therefore belongs to the store whose protocol its check speaks, or whose servers it lists.
 """
 
 from __future__ import annotations
@@ -21,8 +21,9 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
 
 Passes = Literal["leader", "readers", "anyone", "unknown"]
-"""Which servers a check finds up: the leader alone, those that may be read from, each that runs; or
-what a script decides."""
+"""The servers that pass a check: the leader, readable replicas, any running server, or those that a
+script chooses.
+"""
 
 _KINDS: Final = (
     "httpchk",
@@ -36,13 +37,13 @@ _KINDS: Final = (
     "spop-check",
     "ssl-hello-chk",
 )
-_SPEAKS: Final[dict[str, str]] = {
+_PROTOCOL_CHECKS: Final[dict[str, str]] = {
     "redis-check": "redis",
     "mysql-check": "mysql",
     "pgsql-check": "postgresql",
 }
-_OPTIONS: Final = {"server": 3, "server-template": 4, "default-server": 1}
-"""Where the options begin in such a line."""
+_FIRST_OPTION: Final = {"server": 3, "server-template": 4, "default-server": 1}
+"""The index of the first option in each kind of line."""
 
 _WITH_VALUE: Final = (
     *("port", "inter", "fastinter", "downinter", "rise", "fall", "on-marked-down", "on-error"),
@@ -50,10 +51,10 @@ _WITH_VALUE: Final = (
     *("init-addr", "init-state", "resolvers", "ca-file", "crt", "verify", "verifyhost", "sni"),
     "check-sni",
 )
-"""Options with a value behind them."""
+"""Server options that take a value."""
 
-_MOST: Final = 1000
-"""Servers of one template: what a slip of the finger adds would fill the memory."""
+_MAX_TEMPLATE_SERVERS: Final = 1000
+"""The limit for one ``server-template``, so that a typo cannot exhaust the memory."""
 
 _ROLE: Final = re.compile(r"role:([\w-]+)")
 _REQUEST: Final = re.compile(r"(?:GET|HEAD|OPTIONS) (/\S*)")
@@ -63,22 +64,22 @@ _READERS: Final = re.compile("replica|read-only|sync|quorum|standby.leader")
 _ANYONE: Final = re.compile(
     "health|/(patroni|liveness|readiness|cluster|history|config|metrics|failsafe)"
 )
-_OF_PATRONI: Final = re.compile(
+_PATRONI_PATH: Final = re.compile(
     "[A-Z]*/(master|primary|read-write|leader|standby[_-]leader|replica|read-only(-sync|-quorum)?"
     "|a?sync(hronous)?|quorum)/?"
 )
-"""Patroni looks for such words anywhere in the path (``patroni/api.py``, ``do_GET``)."""
+"""Patroni matches these words anywhere in the path (``patroni/api.py``, ``do_GET``)."""
 
 
 @dataclass(frozen=True)
 class ServerLine:
-    """A ``server`` or ``server-template``, and the ``default-server`` lines that hold for it.
+    """A ``server`` or ``server-template``, with the ``default-server`` lines that apply.
 
-    These add up: each changes what the lines above it have set, for the servers below it
-    (``src/server.c``: a new server copies the settings that its section has by then).
+    These accumulate: a new server copies the settings that its section has at that point
+    (``src/server.c``).
 
     Attributes:
-        line: where it stands.
+        line: the directive.
         above: the ``default-server`` lines, the nearest first.
     """
 
@@ -93,60 +94,60 @@ class ServerLine:
     @property
     def address(self) -> Address:
         """The address of the server."""
-        return address_of((*self.line.words, "", "", "")[_OPTIONS[self.line.words[0]] - 1])
+        return address_of((*self.line.words, "", "", "")[_FIRST_OPTION[self.line.words[0]] - 1])
 
     @property
     def count(self) -> int:
-        """How many servers the line stands for: a template has a number or a range, ``1-3``."""
+        """The number of servers; a template has a count or a range such as ``1-3``."""
         if self.line.words[0] == "server":
             return 1
         first, dash, last = (*self.line.words, "")[2].partition("-")
         if not (first.isdecimal() and (last.isdecimal() or not dash)):
             return 1
         count = int(last) - int(first) + 1 if dash else int(first)
-        return min(max(count, 0), _MOST)
+        return min(max(count, 0), _MAX_TEMPLATE_SERVERS)
 
     def option(self, *names: str) -> Directive | None:
-        """The first of these options that holds, with its value and the line that sets it."""
+        """Return the effective one of these options, with its value and position."""
         for line in (self.line, *self.above):
             words = line.words
-            for place in reversed(range(_OPTIONS[words[0]], len(words))):
-                if words[place] in names:
-                    return Directive(words[place : place + 2], line.mark)
+            for index in reversed(range(_FIRST_OPTION[words[0]], len(words))):
+                if words[index] in names:
+                    return Directive(words[index : index + 2], line.mark)
         return None
 
     @property
     def checked(self) -> bool:
-        """Whether HAProxy looks if it lives."""
-        found = self.option("check", "no-check")
-        return found is not None and found.words[0] == "check"
+        """Whether HAProxy checks its health."""
+        option = self.option("check", "no-check")
+        return option is not None and option.words[0] == "check"
 
     @property
     def is_disabled(self) -> bool:
         """Whether it starts in maintenance, as a slot that the runtime API fills later."""
-        found = self.option("disabled", "enabled")
-        return found is not None and found.words[0] == "disabled"
+        option = self.option("disabled", "enabled")
+        return option is not None and option.words[0] == "disabled"
 
     @property
     def has_all(self) -> bool:
-        """Whether all its options are there; a placeholder may stand for further ones."""
+        """Whether all its options are known; a placeholder may expand to more."""
         return not any(
-            is_placeholder(word) and line.words[place - 1] not in _WITH_VALUE
+            is_placeholder(word) and line.words[index - 1] not in _WITH_VALUE
             for line in (self.line, *self.above)
-            for place, word in enumerate(line.words)
-            if place >= _OPTIONS[line.words[0]]
+            for index, word in enumerate(line.words)
+            if index >= _FIRST_OPTION[line.words[0]]
         )
 
 
 @dataclass(frozen=True)
 class Check:
-    """The health check of a backend section.
+    """The health check of a backend.
 
     Attributes:
-        line: that says it.
+        line: the directive that defines it.
         kind: the option, such as ``httpchk``; ``connect`` if there is none.
-        asks: the path of a page, or the role that Redis must have; else empty.
-        passes: who answers as wanted.
+        asks: the HTTP path, or the role that Redis must have; otherwise empty.
+        passes: the servers that pass it.
     """
 
     line: Directive
@@ -157,11 +158,11 @@ class Check:
 
 @dataclass(frozen=True)
 class Backend:
-    """A ``backend`` or ``listen`` section, with the ``defaults`` that hold for it.
+    """A ``backend`` or ``listen`` section, with the ``defaults`` that apply.
 
     Attributes:
-        store: the data store whose servers are behind it; None if it is of something else.
-        proxy: the proxy or pooler whose instances are behind it instead.
+        store: the kind of data store behind it, if any.
+        proxy: the proxy or pooler behind it instead.
     """
 
     section: Directive
@@ -171,104 +172,106 @@ class Backend:
 
     @property
     def name(self) -> str:
-        """As the file says it: ``backend db``."""
+        """The section header, such as ``backend db``."""
         return " ".join(self.section.words[:2])
 
     def setting(self, *words: str) -> Directive | None:
-        """The setting that begins with these words, of the section or its defaults."""
-        own = self.section.last(*words)
-        return own or (self.defaults.last(*words) if self.defaults else None)
+        """Return the directive that starts with these words, from the section or its defaults."""
+        line = self.section.last(*words)
+        return line or (self.defaults.last(*words) if self.defaults else None)
 
     @property
     def mode(self) -> str:
-        """Its protocol: ``http``, or anything (``tcp``, the default)."""
-        found = self.setting("mode")
-        return found.value if found else "tcp"
+        """The protocol: ``http``, or by default ``tcp``."""
+        line = self.setting("mode")
+        return line.value if line else "tcp"
 
     @cached_property
     def servers(self) -> tuple[ServerLine, ...]:
-        """All servers, in their order."""
-        found = []
-        above = tuple(self.defaults.each("default-server")) if self.defaults else ()
+        """The servers, in file order."""
+        servers = []
+        defaults = tuple(self.defaults.each("default-server")) if self.defaults else ()
         for line in self.section.inside:
             if line.words[0] == "default-server":
-                above = (*above, line)
+                defaults = (*defaults, line)
             elif len(line.words) > 2 and line.words[0] in ("server", "server-template"):
-                found.append(ServerLine(line, above[::-1]))
-        return tuple(found)
+                servers.append(ServerLine(line, defaults[::-1]))
+        return tuple(servers)
 
     @property
     def checked(self) -> tuple[ServerLine, ...]:
-        """The servers that HAProxy looks at."""
+        """The servers with a health check."""
         return tuple(server for server in self.servers if server.checked)
 
     @property
     def count(self) -> int:
-        """How many servers there are."""
+        """The number of servers."""
         return sum(server.count for server in self.servers)
 
     @cached_property
     def check(self) -> Check:
-        """Its health check. Of several options for this, the last one counts."""
-        for above in (self.section, self.defaults):
-            for line in reversed(above.inside if above else ()):
+        """The health check; the last of several options wins."""
+        for section in (self.section, self.defaults):
+            for line in reversed(section.inside if section else ()):
                 if line.words[0] == "option" and line.words[1:2] and line.words[1] in _KINDS:
-                    return self._asked(line, line.words[1])
+                    return self._parse_check(line, line.words[1])
                 if line.words[0] == "option" and is_placeholder(line.value):
                     return Check(line, "connect", "", "unknown")
         return Check(self.section, "connect", "", "anyone")
 
-    def _asked(self, option: Directive, kind: str) -> Check:
+    def _parse_check(self, option: Directive, kind: str) -> Check:
         if kind == "httpchk":
-            return self._page(option)
+            return self._http_check(option)
         if kind == "tcp-check":
-            return self._dialogue(option)
+            return self._tcp_check(option)
         return Check(option, kind, "", "unknown" if kind == "external-check" else "anyone")
 
-    def _page(self, option: Directive) -> Check:
-        """``option httpchk``, or the page of ``http-check send``."""
+    def _http_check(self, option: Directive) -> Check:
+        """Parse ``option httpchk``, or the URI of ``http-check send``."""
         # `httpchk URI` or `httpchk METHOD URI VERSION`
         line, path = option, (*option.words[2:4], "/")[len(option.words) > 3]
         sent = self.setting("http-check", "send")
         if sent is not None and "uri" in sent.words[:-1]:
             line, path = sent, sent.words[sent.words.index("uri") + 1]
-        wanted = [entry.words[2:] for entry in self._lines("http-check", "expect")]
+        expectations = [entry.words[2:] for entry in self._lines("http-check", "expect")]
         refused = any(
-            ("!" in words) != words[-1].startswith("5") for words in wanted if "status" in words
+            ("!" in words) != words[-1].startswith("5")
+            for words in expectations
+            if "status" in words
         )
         if is_placeholder(path):
             return Check(line, "httpchk", "", "unknown")
-        for words in wanted:
-            # A script of one's own, or the role that Patroni reports at `/patroni`.
+        for words in expectations:
+            # A custom script, or the role that Patroni reports at `/patroni`.
             if "string" in words and "!" not in words and (role := _LEADER.search(words[-1])):
                 return Check(line, "httpchk", f"{path} with '{role[0]}'", "leader")
         if path == "/" and self.store != "postgresql":
             return Check(line, "httpchk", path, "unknown")
         return Check(line, "httpchk", path, _passes(path, refused=refused))
 
-    def _dialogue(self, option: Directive) -> Check:
-        """``option tcp-check``: it may ask a Redis for its role, or Patroni for a page."""
+    def _tcp_check(self, option: Directive) -> Check:
+        """Parse ``option tcp-check``, which may query the role of Redis or a path of Patroni."""
         for line in self._lines("tcp-check"):
             if line.words[1] == "expect" and (role := _ROLE.search(line.value)):
-                leads = (role[1] == "master") != ("!" in line.words)
-                return Check(line, "tcp-check", role[0], "leader" if leads else "readers")
+                is_leader = (role[1] == "master") != ("!" in line.words)
+                return Check(line, "tcp-check", role[0], "leader" if is_leader else "readers")
             if line.words[1] == "send" and (page := _REQUEST.match(line.value)):
                 return Check(line, "tcp-check", page[1], _passes(page[1]))
         return Check(option, "tcp-check", "", "anyone")
 
     def _lines(self, *words: str) -> list[Directive]:
-        """All lines that begin so; those of ``defaults`` count if the section has none."""
-        own = [line for line in self.section.each(*words) if len(line.words) > len(words)]
-        return own or ([*self.defaults.each(*words)] if self.defaults else [])
+        """Return the lines that start with these words; those of ``defaults`` if there are none."""
+        lines = [line for line in self.section.each(*words) if len(line.words) > len(words)]
+        return lines or ([*self.defaults.each(*words)] if self.defaults else [])
 
     def port(self, server: ServerLine) -> str:
-        """At which port a server is checked."""
-        given = None if self._port else server.option("port")
-        return self._port or (given.value if given else server.address.port)
+        """Return the port on which a server is checked."""
+        option = None if self._port else server.option("port")
+        return self._port or (option.value if option else server.address.port)
 
     @cached_property
     def _port(self) -> str:
-        """That of a line about all servers, if there is one."""
+        """The check port that a ``connect`` line sets for all servers, if any."""
         word = "http-check" if self.check.kind == "httpchk" else "tcp-check"
         for line in reversed(self._lines(word, "connect")):
             if "port" in line.words[:-1]:
@@ -277,13 +280,13 @@ class Backend:
 
     @property
     def asked_elsewhere(self) -> set[str]:
-        """The ports of its checks, where these are not those of the servers."""
+        """The check ports that differ from the servers' own ports."""
         ports = ((self.port(server), server.address.port) for server in self.servers)
-        return {asked for asked, own in ports if asked != own}
+        return {check_port for check_port, server_port in ports if check_port != server_port}
 
 
 def _passes(path: str, *, refused: bool = False) -> Passes:
-    """The roles that pass a check of Patroni's REST API, by the expected status."""
+    """Return the roles that pass a check of Patroni's REST API, given the expected status."""
     word = path.partition("?")[0]
     if word == "/" or _LEADER.search(word):
         return "readers" if refused else "leader"
@@ -293,8 +296,8 @@ def _passes(path: str, *, refused: bool = False) -> Passes:
 
 
 def sections_of(config: Config) -> Iterator[Backend]:
-    """Each with the ``defaults`` above it, or those that it names."""
-    above: Directive | None = None
+    """Yield each reachable backend with its ``defaults``: the named ones, or the last above."""
+    last_defaults: Directive | None = None
     named = {
         defaults.words[1]: defaults
         for defaults in config.root.each("defaults")
@@ -308,21 +311,25 @@ def sections_of(config: Config) -> Iterator[Backend]:
     }
     for section in config.root.inside:
         if section.words[0] == "defaults":
-            above = section
+            last_defaults = section
         elif (
             section.words[0] == "listen"
             or (
                 section.words[0] == "backend"
                 # Without any frontend, the file is a part of the configuration.
-                and (not reached or section.words[1:2] == () or _leads(reached, section.words[1]))
+                and (
+                    not reached
+                    or section.words[1:2] == ()
+                    or _is_reachable(reached, section.words[1])
+                )
             )
         ):
-            wanted = section.words[3] if section.words[2:3] == ("from",) else ""
-            yield Backend(section, named.get(wanted, above))
+            defaults_name = section.words[3] if section.words[2:3] == ("from",) else ""
+            yield Backend(section, named.get(defaults_name, last_defaults))
 
 
-def _leads(reached: set[str], name: str) -> bool:
-    """Whether a frontend names this backend, or one that it finds out when a client comes."""
+def _is_reachable(reached: set[str], name: str) -> bool:
+    """Return whether a frontend names this backend, or chooses one dynamically."""
     return name in reached or any("%[" in rule for rule in reached)
 
 
@@ -337,11 +344,13 @@ _PROXIES: Final = {
 
 
 def proxy_of(backend: Backend, deployment: Deployment) -> str:
-    """Return the proxy that all servers are; not one that leads to the database on its own host."""
-    own = (address for addresses in deployment.listening.values() for address in addresses)
+    """Return the proxy that all servers run, except a pooler beside each database."""
+    database_addresses = (
+        address for addresses in deployment.listening.values() for address in addresses
+    )
     is_local = any(
         server.address.is_host_of(address, deployment.machines)
-        for address in own
+        for address in database_addresses
         for server in backend.servers
     )
     words = [" ".join(server.line.words[1:3]).lower() for server in backend.servers]
@@ -353,19 +362,22 @@ def proxy_of(backend: Backend, deployment: Deployment) -> str:
 
 
 def store_of(backend: Backend, apis: set[str], deployment: Deployment) -> str | None:
-    """By the check, then by the servers; ``apis`` are the ports of Patroni's REST API."""
+    """Return a backend's kind of store, by its check and then by its servers.
+
+    ``apis`` are the ports of Patroni's REST API.
+    """
     check, servers = backend.check, backend.servers
-    if check.kind in _SPEAKS:
-        return _SPEAKS[check.kind]
-    elsewhere = backend.asked_elsewhere
-    if backend.mode == "http" and not elsewhere:
+    if check.kind in _PROTOCOL_CHECKS:
+        return _PROTOCOL_CHECKS[check.kind]
+    check_ports = backend.asked_elsewhere
+    if backend.mode == "http" and not check_ports:
         return None  # a web service
     if role := _ROLE.fullmatch(check.asks):
-        # KeyDB has others, such as `active-replica`: there each server takes writes.
+        # KeyDB has more roles, such as `active-replica`, in which every server accepts writes.
         return "redis" if role[1] in ("master", "slave") else None
-    if _OF_PATRONI.fullmatch(check.asks.partition("?")[0]):
+    if _PATRONI_PATH.fullmatch(check.asks.partition("?")[0]):
         return "postgresql"
-    if check.asks and elsewhere & apis:
+    if check.asks and check_ports & apis:
         return "postgresql"
     for store, addresses in deployment.listening.items():
         if any(

@@ -1,4 +1,4 @@
-"""HAProxy, from ``haproxy.cfg``: the sections that lead to a data store of the design.
+"""Read ``haproxy.cfg``, and draft the sections that route to a data store.
 
 ``backends.py`` interprets the sections, and ``config_sections.py`` translates them to a design.
 """
@@ -57,23 +57,23 @@ _SECTIONS: Final = re.compile(
     "global|defaults|frontend|backend|listen|peers|resolvers|mailers|userlist|program|cache|ring"
     "|http-errors|fcgi-app|log-forward|log-profile|crt-store|traces|acme"
 )
-"""The words that begin a section; anything else belongs to the section above."""
+"""The keywords that start a section; any other line belongs to the section above."""
 
 
 def _read(text: str, name: str) -> Directive:
-    """The file as sections such as ``backend db``, with their lines inside."""
-    found: list[tuple[Directive, list[Directive]]] = []
+    """Parse the file into sections such as ``backend db``."""
+    sections: list[tuple[Directive, list[Directive]]] = []
     for mark, line in numbered(text, name):
         words = tuple(words_of(line, mark, comments=True))
         if _SECTIONS.fullmatch(words[0]):
-            found.append((Directive(words, mark), []))
-        elif words[0] and found:
-            found[-1][1].append(Directive(words, mark))
-    return build_sections(found, name)
+            sections.append((Directive(words, mark), []))
+        elif words[0] and sections:
+            sections[-1][1].append(Directive(words, mark))
+    return build_sections(sections, name)
 
 
-def _listed(root: Directive) -> Iterator[HostAliases]:
-    """The name and address of each server."""
+def _server_aliases(root: Directive) -> Iterator[HostAliases]:
+    """Yield the name and address of each server."""
     for section in root.inside:
         for server in section.each("server"):
             if not names_nobody(host_of("".join(server.words[2:3]))):
@@ -82,9 +82,9 @@ def _listed(root: Directive) -> Iterator[HostAliases]:
 
 @lru_cache(maxsize=2)
 def backends(deployment: Deployment) -> tuple[Backend, ...]:
-    """The sections with servers to which a port leads, each with its data store.
+    """Return the reachable sections that have servers, each with its data store.
 
-    Most rules on HAProxy ask for them.
+    The result is cached, because most HAProxy rules need it.
     """
     return tuple(_backends(deployment))
 
@@ -94,24 +94,24 @@ def _backends(deployment: Deployment) -> Iterator[Backend]:
         return
     apis = rest_apis(deployment, filled_in=False)
     for config in deployment.of(HAPROXY_FILES):
-        found = [
+        candidates = [
             backend
             for backend in sections_of(config)
-            if backend.servers and len(backend.section.words) > 1  # HAProxy wants a name
+            if backend.servers and len(backend.section.words) > 1  # a name is required
         ]
-        asked = {port for backend in found for port in backend.asked_elsewhere}
+        check_ports = {port for backend in candidates for port in backend.asked_elsewhere}
         if deployment.of(PATRONI_FILES):
-            apis |= {port for port in asked if is_placeholder(port)}
-        for backend in found:
+            apis |= {port for port in check_ports if is_placeholder(port)}
+        for backend in candidates:
             ports = {server.address.port for server in backend.servers}
-            is_interface = backend.check.kind == "httpchk" and ports <= apis | asked
+            is_interface = backend.check.kind == "httpchk" and ports <= apis | check_ports
             proxy = proxy_of(backend, deployment)
             store = None if is_interface or proxy else store_of(backend, apis, deployment)
             yield replace(backend, store=store, proxy=proxy)
 
 
-def _before(deployment: Deployment, store: str) -> Iterator[Iterator[Server]]:
-    """The servers of each section that leads to this kind of store, without spare slots."""
+def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterator[Server]]:
+    """Yield the servers of each section for this kind of store, without disabled slots."""
     for backend in backends(deployment):
         if backend.store == store and not _is_floating(deployment, backend):
             spare = [server.line for server in backend.servers if server.is_disabled]
@@ -119,9 +119,9 @@ def _before(deployment: Deployment, store: str) -> Iterator[Iterator[Server]]:
 
 
 def _is_floating(deployment: Deployment, backend: Backend) -> bool:
-    """Whether a failover manager of MySQL must steer this section: it has one server, or none.
+    """Return whether a MySQL failover manager must steer this section.
 
-    That server is an address that moves, or a slot that a script fills.
+    Such a section has at most one server: a floating address, or a slot that a script fills.
     """
     active = [server for server in backend.servers if not server.is_disabled]
     is_single = sum(server.count for server in active) < 2
@@ -130,24 +130,28 @@ def _is_floating(deployment: Deployment, backend: Backend) -> bool:
 
 
 _BLOCKS: Final = {"mysql": ("mysql", "group-replication", "galera")}
-"""The blocks of a design whose servers are of one program, where there are several."""
+"""The design blocks of each kind of store that has several."""
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the instances that lead to a data store, or else all."""
+    """Add the instances that route to a data store, or else all instances."""
     deployment = inventory.deployment
     files = deployment.of(HAPROXY_FILES)
     if not files:
         return
-    wanted = [backend.section for backend in backends(deployment) if backend.store or backend.proxy]
-    leading = [file for file in files if any(section in file.root.inside for section in wanted)]
-    bound = {address.host for address in _listens(deployment) if is_address(address.host)}
+    store_sections = [
+        backend.section for backend in backends(deployment) if backend.store or backend.proxy
+    ]
+    store_files = [
+        file for file in files if any(section in file.root.inside for section in store_sections)
+    ]
+    bound = {address.host for address in _listen_addresses(deployment) if is_address(address.host)}
     assumed = sorted(bound) if len(bound) == len(files) else ()
-    inventory.locate_copies(HAPROXY_FILES, "proxy", assumed, leading)
+    inventory.locate_copies(HAPROXY_FILES, "proxy", assumed, store_files)
 
 
 def _add(draft: Draft) -> None:
-    """Add the sections that lead to a data store; without any, those of applications."""
+    """Add the sections that route to a data store; without any, those of applications."""
     listen: dict[str, Any] = {}
     limits: dict[str, Sourced] = {}
     sections = _store_sections(draft)
@@ -166,7 +170,7 @@ def _add(draft: Draft) -> None:
                 limits = limits or timeouts(draft, backend)
     files = draft.deployment.of(HAPROXY_FILES)
     if files and draft.stores and not any("haproxy" in use for use in draft.stores.values()):
-        draft.guesses.append(f"that clients bypass HAProxy ({_why_bypassed(draft, files)})")
+        draft.guesses.append(f"that clients bypass HAProxy ({_bypass_reason(draft, files)})")
     if listen:
         proxy = {"hosts": draft.groups["haproxy", "proxy"].listed, **limits, "listen": listen}
         draft.blocks["haproxy"] = {"proxy": {**proxy, **draft.restart("haproxy")}}
@@ -174,7 +178,7 @@ def _add(draft: Draft) -> None:
 
 def _store_sections(draft: Draft) -> Iterable[Section]:
     """Return the sections of data stores; all instances get the first one of each name."""
-    found: dict[str, Section] = {}
+    sections: dict[str, Section] = {}
     for backend in backends(draft.deployment):
         kind = backend.store or ""
         blocks = (draft.blocks.get(key, {}) for key in _BLOCKS.get(kind, (kind,)))
@@ -188,20 +192,20 @@ def _store_sections(draft: Draft) -> Iterable[Section]:
             continue
         name = as_name(backend.section.words[1])
         section = Section(name, store, backend, store_section(draft, backend, store))
-        first = found.setdefault(name, section)
+        first = sections.setdefault(name, section)
         if first.check != section.check:
             simulated = draft.place(first.backend.section)
             draft.guesses.append(f"that each HAProxy checks as in {simulated} ({place} differs)")
-    return found.values()
+    return sections.values()
 
 
 def _is_internal(deployment: Deployment, backend: Backend) -> bool:
-    """Whether a section leads to a data store or another proxy, and not to an application."""
+    """Return whether a section routes to a data store or a proxy, not to an application."""
     ports = {server.address.port for server in backend.servers}
     return bool(backend.store or backend.proxy) or ports <= _proxy_ports(deployment)
 
 
-def _why_bypassed(draft: Draft, files: Sequence[Config]) -> str:
+def _bypass_reason(draft: Draft, files: Sequence[Config]) -> str:
     if proxy := max((backend.proxy for backend in backends(draft.deployment)), default=""):
         return f"it is not simulated in front of {proxy}"
     if draft.has_co_primaries:
@@ -213,26 +217,26 @@ def _why_bypassed(draft: Draft, files: Sequence[Config]) -> str:
 
 
 def _proxy_ports(deployment: Deployment) -> set[str]:
-    """The ports of the other proxies, such as ProxySQL."""
+    """Return the ports of other proxies, such as ProxySQL."""
     others = {config.program for config in deployment.configs if not config.program.store}
     others -= {HAPROXY_FILES}
     return {address.port for proxy in others for address in proxy.listens(deployment)}
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    """Edits of an option of each server, or of a ``default-server`` in its section."""
+    """Yield edits of an option on each server, or on the section's ``default-server``."""
     for backend in backends(deployment):
         if as_name(backend.section.words[1]) == path[-2]:
-            found = (_server_edit(backend, server, path[-1], value) for server in backend.servers)
-            yield from {(edit.mark, edit.wanted): edit for edit in found}.values()
+            edits = (_server_edit(backend, server, path[-1], value) for server in backend.servers)
+            yield from {(edit.mark, edit.wanted): edit for edit in edits}.values()
 
 
 def _server_edit(backend: Backend, server: ServerLine, key: str, value: str) -> Edit:
     defaults = [line for line in server.above if line in backend.section.inside]
-    found = server.option(key)
-    if found is not None and found.mark in (server.line.mark, *(line.mark for line in defaults)):
-        written = in_style(value, found.value, "ms")
-        return Edit(found.mark, other_value(found.words, written), f"{key} {written}")
+    option = server.option(key)
+    if option is not None and option.mark in (server.line.mark, *(line.mark for line in defaults)):
+        written = in_style(value, option.value, "ms")
+        return Edit(option.mark, other_value(option.words, written), f"{key} {written}")
     # Leave the `defaults` section alone: it applies to other sections, too.
     wanted = f"{key} {in_style(value, '1s', 'ms')}"
     if defaults:
@@ -244,53 +248,60 @@ def _server_edit(backend: Backend, server: ServerLine, key: str, value: str) -> 
 _PORTS: Final = {"redis": "6379", "postgresql": "5432", "mysql": "3306"}
 
 
-def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """The files that a design implies, with the sections that lead to this data store."""
-    block = next((key for key in _PORTS if store in getattr(of.design, key)), "")
+def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+    """Yield the files that a design implies, with the sections for this data store."""
+    block = next((key for key in _PORTS if store in getattr(writer.design, key)), "")
     if store and not block:
         return
-    for name, proxy in of.design.haproxy.items():
+    for name, proxy in writer.design.haproxy.items():
         path = ("haproxy", name)
         lines = [
-            of.line([*path, f"timeout_{kind}"], "timeout", kind, f"{to_seconds(timeout):g}s")
+            writer.line([*path, f"timeout_{kind}"], "timeout", kind, f"{to_seconds(timeout):g}s")
             for kind in ("connect", "check")
             if (timeout := getattr(proxy, f"timeout_{kind}")) is not None
         ]
-        sections = [of.line(path, "defaults", inside=lines)]
+        sections = [writer.line(path, "defaults", inside=lines)]
         for port, listen in proxy.listen.items():
             if store and listen.of == store:
-                servers = getattr(of.design, block)[store]
+                servers = getattr(writer.design, block)[store]
                 first, others = servers.short_form
                 hosts = (getattr(servers, first), *getattr(servers, others))
-                at = [*path, "listen", port]
-                sections.append(_section_written(of, at, port, listen, hosts, block))
+                listen_path = [*path, "listen", port]
+                sections.append(_listen_section(writer, listen_path, port, listen, hosts, block))
         if len(sections) > 1 or not block:
-            yield of.config(HAPROXY_FILES, path, sections)
-            yield of.unit("haproxy", proxy, path)
+            yield writer.config(HAPROXY_FILES, path, sections)
+            yield writer.unit("haproxy", proxy, path)
 
 
-def _section_written(
-    of: FilesOfDesign, path: Sequence[str], name: str, listen: Any, hosts: Sequence[str], block: str
+def _listen_section(
+    writer: FilesOfDesign,
+    path: Sequence[str],
+    name: str,
+    listen: Any,
+    hosts: Sequence[str],
+    block: str,
 ) -> Directive:
-    options = [word for line in of.options(listen, path, SERVER) for word in line.words]
+    options = [word for line in writer.options(listen, path, SERVER) for word in line.words]
     port = ("port", "8008") if block == "postgresql" and listen.check == "httpchk" else ()
     lines = []
     if listen.check != "connect":
-        lines.append(of.line([*path, "check"], "option", listen.check, *filter(None, [listen.uri])))
+        lines.append(
+            writer.line([*path, "check"], "option", listen.check, *filter(None, [listen.uri]))
+        )
     if listen.expect:
-        lines.append(of.line([*path, "expect"], "tcp-check", "expect", "string", listen.expect))
-    lines.append(of.line(path, "default-server", "check", *port, *options))
-    lines += [of.line(path, "server", host, f"{host}:{_PORTS[block]}") for host in hosts]
-    return of.line(path, "listen", name, inside=lines)
+        lines.append(writer.line([*path, "expect"], "tcp-check", "expect", "string", listen.expect))
+    lines.append(writer.line(path, "default-server", "check", *port, *options))
+    lines += [writer.line(path, "server", host, f"{host}:{_PORTS[block]}") for host in hosts]
+    return writer.line(path, "listen", name, inside=lines)
 
 
-def _listens(deployment: Deployment) -> Iterator[Address]:
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
     for config in deployment.of(HAPROXY_FILES):
         for section in config.root.inside:
             yield from (address_of(line.words[1]) for line in section.each("bind") if line.value)
 
 
-_OF_PATRONI_IMAGE: Final = """defaults
+_PATRONI_IMAGE_CONFIG: Final = """defaults
 timeout connect 4s
 timeout server 30m
 timeout check 5s
@@ -304,7 +315,7 @@ server <member> <address>:5432 check port 8008"""
 
 def _in_container(container: Container) -> Iterator[Directive]:
     if "PATRONI_SCOPE" in container.variables:
-        yield placed(_read(_OF_PATRONI_IMAGE, ""), container.mark)
+        yield placed(_read(_PATRONI_IMAGE_CONFIG, ""), container.mark)
 
 
 HAPROXY_FILES: Final = ConfiguredProgram(
@@ -316,14 +327,14 @@ HAPROXY_FILES: Final = ConfiguredProgram(
     started_as=("haproxy",),
     log=r"haproxy\[|Server \S+/\S+ is (?:UP|DOWN)",
     known_options=KnownOptions("haproxy"),
-    lists=_listed,
+    lists=_server_aliases,
     block="haproxy",
     locate=_locate,
     add=_add,
     in_container=_in_container,
-    before=_before,
+    before=_server_lists,
     tuned=("inter", "fastinter", "downinter", "fall", "rise"),
     edits=_edits,
-    written=_written,
-    listens=_listens,
+    written=_to_configs,
+    listens=_listen_addresses,
 )

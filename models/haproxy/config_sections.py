@@ -28,7 +28,7 @@ SERVER: Final = Options("haproxy.ListenSpec", but=("of", "check", "expect", "uri
 
 
 class Section(NamedTuple):
-    """A section that leads to a data store, with its name and options in the design."""
+    """A section that routes to a data store, with its name and options in the design."""
 
     name: str
     store: str
@@ -42,11 +42,11 @@ class Section(NamedTuple):
 
 
 def servers_of(backend: Backend) -> Iterator[Server]:
-    """The servers in a section of HAProxy, with the names and the addresses that it gives them."""
+    """Yield the servers of a section, with their names and addresses."""
     for server in backend.servers:
         _, name, *rest = server.line.words
         if server.line.words[0] == "server":
-            # A name for this very host, as 127.0.0.1, is that of a port.
+            # The label of a loopback server names a port, not a host.
             names = [] if names_nobody(host_of("".join(rest[:1]))) else [name]
             yield Server(host_aliases(rest[:1], names), [server.line], server.address.port)
         else:  # a template: HAProxy numbers its servers, and DNS gives their addresses
@@ -57,26 +57,26 @@ def servers_of(backend: Backend) -> Iterator[Server]:
 
 
 def store_section(draft: Draft, backend: Backend, store: str) -> dict[str, Any]:
-    """The ``listen`` block of a data store: its health check and backup servers."""
+    """Return the ``listen`` block of a data store: its health check and backup servers."""
     check, servers = backend.check, backend.servers
-    found: dict[str, Any] = {
+    block: dict[str, Any] = {
         "of": Sourced(store, draft.origin(*(server.line for server in servers)))
     }
     if check.kind in _CHECKS:
-        found["check"] = Sourced(check.kind, draft.origin(check.line))
+        block["check"] = Sourced(check.kind, draft.origin(check.line))
     elif check.kind == "tcp-check" and check.asks.startswith("role:"):
-        found["check"] = Sourced("tcp-check", draft.origin(check.line))
-        found["expect"] = Sourced(check.asks, draft.origin(check.line))
+        block["check"] = Sourced("tcp-check", draft.origin(check.line))
+        block["expect"] = Sourced(check.asks, draft.origin(check.line))
     elif check.asks:
-        found["check"] = Sourced("httpchk", draft.origin(check.line))
+        block["check"] = Sourced("httpchk", draft.origin(check.line))
         # Patroni looks for a word such as "master" in it, even if the slash before it is missing.
-        asked, _, answer = check.asks.partition(" ")
-        page, separator, query = asked.partition("?")
+        request, _, expected_body = check.asks.partition(" ")
+        page, separator, query = request.partition("?")
         uri = page if page.startswith("/") else f"/{page.rpartition('/')[2]}"
-        if answer:  # the body of the response decides
+        if expected_body:  # the body of the response decides
             uri = "/primary" if check.passes == "leader" else "/replica"
-        found["uri"] = Sourced(uri + separator + query, draft.origin(check.line))
-    return found | _checks(draft, backend) | _backup(draft, backend, draft.servers_of(store))
+        block["uri"] = Sourced(uri + separator + query, draft.origin(check.line))
+    return block | _checks(draft, backend) | _backup(draft, backend, draft.servers_of(store))
 
 
 def route_clients(draft: Draft, sections: Iterable[Section]) -> None:
@@ -99,7 +99,7 @@ def route_clients(draft: Draft, sections: Iterable[Section]) -> None:
 
 
 def _takes_writes(draft: Draft, section: Section) -> bool:
-    """Whether a section is checked and can lead to the primary; one of only replicas cannot."""
+    """Return whether a section is checked and can route to the primary."""
     _, store, backend, _ = section
     if not backend.checked or backend.check.passes == "readers":
         return False
@@ -110,25 +110,25 @@ def _takes_writes(draft: Draft, section: Section) -> bool:
 
 
 def _unlisted(draft: Draft, backend: Backend, store: str) -> list[str]:
-    """The servers of a data store that a section lacks; none if it lists an unknown one."""
+    """Return the servers of a store that a section lacks; none if it lists an unknown one."""
     listed = {as_name(draft.machine(server.called)) for server in servers_of(backend)}
     servers = draft.servers_of(store)
-    known = {host for host in servers if listed & {*map(as_name, draft.aliases(host))}}
-    if len(known) < len(listed) or "" in listed:
+    matched = {host for host in servers if listed & {*map(as_name, draft.aliases(host))}}
+    if len(matched) < len(listed) or "" in listed:
         return []
-    return [host for host in servers if host not in known and host not in draft.assumed_hosts]
+    return [host for host in servers if host not in matched and host not in draft.assumed_hosts]
 
 
 def application_section(draft: Draft, backend: Backend, listen: str) -> dict[str, Any]:
-    """A ``listen`` block whose servers become an application behind HAProxy.
+    """Return a ``listen`` block whose servers become an application behind HAProxy.
 
-    They have no files here, so their hosts count as assumed.
+    They have no files, so their hosts count as assumed.
     """
     name = listen
     while name in (*draft.called, *draft.stores, "app"):
         name += "-servers"
-    found = (draft.machine(server.called) for server in servers_of(backend))
-    named = (host or f"{name}{number}" for number, host in enumerate(found, 1))
+    machines = (draft.machine(server.called) for server in servers_of(backend))
+    named = (host or f"{name}{number}" for number, host in enumerate(machines, 1))
     hosts = [*dict.fromkeys(map(draft.host, islice(named, MOST_HOSTS)))]
     if (backend.store or backend.check.passes == "leader") and len(hosts) > 1:
         # Replicas are not interchangeable, as the servers of an application are.
@@ -150,13 +150,13 @@ def application_section(draft: Draft, backend: Backend, listen: str) -> dict[str
 
 
 def _checks(draft: Draft, backend: Backend) -> dict[str, Sourced]:
-    """The intervals and thresholds of the health check."""
-    given = (found for option in SERVER if (found := backend.servers[0].option(option)))
-    return draft.options(SERVER, given)
+    """Return the intervals and thresholds of the health check."""
+    lines = (line for option in SERVER if (line := backend.servers[0].option(option)))
+    return draft.options(SERVER, lines)
 
 
 def _backup(draft: Draft, backend: Backend, servers: Sequence[str]) -> dict[str, Sourced]:
-    """The servers that are used only while all others are down."""
+    """Return the servers that are used only while all others are down."""
     lines = [server.line for server in backend.servers if server.option("backup")]
     machines = [
         draft.machines.find(listed.called)
@@ -168,10 +168,10 @@ def _backup(draft: Draft, backend: Backend, servers: Sequence[str]) -> dict[str,
 
 
 def timeouts(draft: Draft, backend: Backend) -> dict[str, Sourced]:
-    """The timeouts and retries; missing timeouts are assumed, as HAProxy's are infinite."""
+    """Return the timeouts and retries. Missing timeouts are assumed, as HAProxy's are infinite."""
     names = (name for name in PROXY if name.startswith("timeout-") or name == "retries")
     lines = ((name, backend.setting(*name.split("-"))) for name in names)
-    given = (Directive((name, line.value), line.mark) for name, line in lines if line)
-    found = draft.options(PROXY, given)
+    directives = (Directive((name, line.value), line.mark) for name, line in lines if line)
+    values = draft.options(PROXY, directives)
     assumed = {name: Sourced(value, ASSUMED) for name, value in PROXY_TIMEOUTS.items()}
-    return {name: found.pop(name, value) for name, value in assumed.items()} | found
+    return {name: values.pop(name, value) for name, value in assumed.items()} | values

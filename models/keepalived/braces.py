@@ -1,7 +1,7 @@
-"""Lines and blocks in braces: ``keepalived.conf``.
+"""Parser for the lines and brace blocks of ``keepalived.conf``.
 
-Source: keepalived.conf(5): ``!`` and ``#`` begin a comment anywhere, a block's brace may stand on
-the line below its name, and below ``$PRIORITY=100``, ``$PRIORITY`` stands for 100.
+Source: keepalived.conf(5). ``!`` and ``#`` start a comment anywhere, an opening brace may be on the
+line after its keyword, and ``$PRIORITY=100`` defines a variable.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.lines import numbered
 
-_DEEPEST: Final = 50
+_MAX_DEPTH: Final = 50
 _WORD: Final = re.compile(r'"([^"]*)"|([{}])|([!#].*)|((?:\$\{\w*\}|[^\s"{}])+)')
 
 
@@ -22,15 +22,15 @@ _USED: Final = re.compile(r"\$(?:(\w+)|\{(\w+)\})")
 
 
 def read_braces(text: str, name: str) -> Directive:
-    """The file as directives; raises SpecError for a brace without its partner."""
+    """Parse the file into directives; raise SpecError for an unmatched brace."""
     top = Mark(name, 1, 1)
     open_blocks: list[tuple[tuple[str, ...], Mark, list[Directive]]] = [((), top, [])]
     defined: dict[str, str] = {}
-    for mark, given in numbered(text, name):
-        if definition := _DEFINED.fullmatch(given):
+    for mark, raw_line in numbered(text, name):
+        if definition := _DEFINED.fullmatch(raw_line):
             defined[definition[1]] = definition[2]
             continue
-        line = _USED.sub(lambda used: defined.get(used[1] or used[2], used[0]), given)
+        line = _USED.sub(lambda used: defined.get(used[1] or used[2], used[0]), raw_line)
         words: list[str] = []
         for quoted, brace, comment, word in _WORD.findall(line):
             if comment:
@@ -38,21 +38,21 @@ def read_braces(text: str, name: str) -> Directive:
             if brace == "{":
                 inside = open_blocks[-1][2]
                 if not words and inside and not inside[-1].inside:
-                    above = inside.pop()
-                    open_blocks.append((above.words, above.mark, []))
+                    previous = inside.pop()
+                    open_blocks.append((previous.words, previous.mark, []))
                 else:
                     open_blocks.append((tuple(words) or ("",), mark, []))
                 words = []
-                if len(open_blocks) > _DEEPEST:
-                    raise mark.error(f"nested more than {_DEEPEST} deep")
+                if len(open_blocks) > _MAX_DEPTH:
+                    raise mark.error(f"nested more than {_MAX_DEPTH} deep")
             elif brace:
                 if words:
                     open_blocks[-1][2].append(Directive(tuple(words), mark))
                     words = []
                 if len(open_blocks) == 1:
                     raise mark.error("this } closes nothing")
-                head, at, lines = open_blocks.pop()
-                open_blocks[-1][2].append(Directive(head, at, tuple(lines)))
+                head, start, lines = open_blocks.pop()
+                open_blocks[-1][2].append(Directive(head, start, tuple(lines)))
             else:
                 words.append(quoted or word)
         if words:

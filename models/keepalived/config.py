@@ -1,4 +1,4 @@
-"""keepalived, from ``keepalived.conf``: the virtual IP address of a design.
+"""Read ``keepalived.conf``, and draft its virtual IP.
 
 ``config_instance.py`` reads one ``vrrp_instance``, and ``config_hosts.py`` finds the hosts.
 """
@@ -46,16 +46,16 @@ INSTANCE: Final = Options("keepalived.VrrpInstanceSpec", sign="_", but=("nopreem
 SCRIPT: Final = Options("keepalived.TrackScriptSpec", sign="_", but=("of", "asks"))
 _DATABASES: Final = re.compile("postgres|patroni|pg_isready|mysql|mariadb|redis")
 _LEADER: Final = re.compile("primary|master|leader|read-write", re.IGNORECASE)
-"""What a script asks for, or is called, that lets only the primary have the address."""
+"""Words in the name or arguments of a script that passes only on the primary."""
 
 _ASKS_ROLE: Final = re.compile(
     r"/(?:primary|master|leader|read-write)\b|pg_is_in_recovery|read_only|\brole\b", re.IGNORECASE
 )
-"""The same in a script: Patroni's API, PostgreSQL's function, MySQL's variable, Redis' INFO."""
+"""Role queries in a script: Patroni's API, ``pg_is_in_recovery``, ``read_only``, INFO."""
 
 
 def instances(deployment: Deployment) -> list[Instance]:
-    """The instances of all files; each host has its own file."""
+    """Return the instances in all files; each host has its own file."""
     return [
         Instance(line, config.root, config.hosts)
         for config in deployment.of(KEEPALIVED_FILES)
@@ -64,7 +64,7 @@ def instances(deployment: Deployment) -> list[Instance]:
 
 
 def _fronted(deployment: Deployment) -> str:
-    """The target of the virtual IP: a tracked proxy, else any proxy, else ``store``."""
+    """Return the target of the virtual IP: a tracked proxy, any proxy, or else ``store``."""
     roots = [instance.root for instance in one_address(deployment)]
     scripts = [script for root in roots for kind in TRACKED for script in root.each(kind)]
     script_text = str([line.words for script in scripts for line in script.everywhere()]).lower()
@@ -81,7 +81,7 @@ def _locate(inventory: Inventory) -> None:
 
 
 def _add(draft: Draft) -> None:
-    """Add the address that leads to the proxies, or to the servers of the only data store."""
+    """Add the virtual IP of the proxies, or of the servers of the only data store."""
     sharing, fronts = one_address(draft.deployment), _fronted(draft.deployment)
     hosts = [host for group in draft.groups_of("keepalived") for host in group.hosts]
     proxy = fronts == "haproxy" and "haproxy" in draft.blocks
@@ -99,17 +99,21 @@ def _add(draft: Draft) -> None:
     block |= _higher_prio_send_advert(draft, sharing)
     if scripts := dict(_track_scripts(draft, sharing[0], "proxy" if proxy else store)):
         block["track-script"] = scripts
-    asked = {script["asks"].value for script in scripts.values() if "asks" in script}
-    if not proxy and "operator" in draft.blocks and "role:master" not in asked:
+    queries = {script["asks"].value for script in scripts.values() if "asks" in script}
+    if not proxy and "operator" in draft.blocks and "role:master" not in queries:
         draft.doubts.append(
-            "keepalived moves the address to a server that nobody has promoted. Here an operator "
-            "does; if yours takes writes at once, its outages are shorter"
+            "keepalived moves the address to a server that has not been promoted. Here an operator "
+            "promotes it; if yours accepts writes at once, its outages are shorter"
         )
-    further = {word for instance in instances(draft.deployment) for word in instance.addresses}
-    if further := further - {word for instance in sharing for word in instance.addresses}:
+    other_addresses = {
+        word for instance in instances(draft.deployment) for word in instance.addresses
+    }
+    if other_addresses := other_addresses - {
+        word for instance in sharing for word in instance.addresses
+    }:
         draft.doubts.append(
-            f"Only the first vrrp_instance is simulated. Users of {', '.join(sorted(further))} "
-            "notice about as much, when the host that has it stops or comes back"
+            f"Only the first vrrp_instance is simulated. Users of "
+            f"{', '.join(sorted(other_addresses))} see similar outages when its host fails"
         )
     draft.blocks["keepalived"] = {"address": {**block, **draft.restart("keepalived")}}
     for use in (*draft.stores.values(), *draft.ways.values()):
@@ -118,31 +122,33 @@ def _add(draft: Draft) -> None:
 
 
 def one_address(deployment: Deployment) -> list[Instance]:
-    """The instances that share the first address, if possible one beside a database or proxy."""
+    """Return the instances that share the first address, preferring a database's or proxy's."""
     hosts = {
         host
         for config in deployment.configs
         if config.program.store or config.program.block in PROXIES
         for host in config.hosts
     }
-    found: list[Instance] = []
+    sharing: list[Instance] = []
     for instance in sorted(instances(deployment), key=lambda other: hosts.isdisjoint(other.hosts)):
-        is_new = all(instance.root is not old.root or instance.hosts != old.hosts for old in found)
-        if is_new and all(map(instance.shares, found)):
-            found.append(instance)
-    return found
+        is_new = all(
+            instance.root is not old.root or instance.hosts != old.hosts for old in sharing
+        )
+        if is_new and all(map(instance.shares, sharing)):
+            sharing.append(instance)
+    return sharing
 
 
 def _priorities(draft: Draft, sharing: list[Instance], hosts: list[str]) -> Sourced:
-    """The priority of each host; one without a file is assumed to be below the others.
+    """Return the priority of each host; one without a file ranks below the others.
 
-    The highest in a design is 254. Where a file has 255, those below it make room.
+    A design allows at most 254, so a priority of 255 pushes the next ones down.
     """
     lines = [line for instance in sharing if (line := instance.line.last("priority"))]
-    taken: dict[int, int] = {}
+    adjusted: dict[int, int] = {}
     for priority in sorted({instance.priority for instance in sharing}, reverse=True):
-        taken[priority] = min(priority, min(taken.values(), default=255) - 1)
-    priorities = [taken[instance.priority] for instance in sharing]
+        adjusted[priority] = min(priority, min(adjusted.values(), default=255) - 1)
+    priorities = [adjusted[instance.priority] for instance in sharing]
     origin = draft.origin(*lines) if lines else ASSUMED
     for host in hosts[len(sharing) :]:
         priorities.append(max(1, min(priorities) - 1))
@@ -175,12 +181,12 @@ def _is_enabled(line: Directive) -> bool:
 
 
 def _nopreempt(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
-    """Whether the address stays when the host of the highest priority is back."""
+    """Return ``nopreempt`` if it takes effect on the host with the highest priority."""
     lines = [line for instance in sharing if (line := instance.line.last("nopreempt"))]
     if not lines:
         return {}
     origin = draft.origin(*lines)
-    if max(sharing, key=lambda instance: instance.priority).keeps:
+    if max(sharing, key=lambda instance: instance.priority).has_nopreempt:
         return {"nopreempt": Sourced("yes", origin)}
     reason = "nopreempt (it has no effect: the host of the highest priority takes the address back)"
     draft.left_out.setdefault(lines[0].mark.source, []).append(reason)
@@ -188,13 +194,13 @@ def _nopreempt(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
 
 
 def _subject_of(draft: Draft, command: Directive, fronted: str) -> str:
-    """The subject of a script: what the address leads to, unless it names only the database."""
+    """Return what a script checks: the target of the address, or a database that it names."""
     text = " ".join(command.words[1:]).lower()
     if fronted != "proxy" or "proxy" in text or not _DATABASES.search(text):
         return fronted
     hosts = {*draft.groups["keepalived", "address"].hosts}
-    beside = (store for store in draft.stores if hosts <= {*draft.servers_of(store)})
-    if store := next(beside, ""):
+    local_stores = (store for store in draft.stores if hosts <= {*draft.servers_of(store)})
+    if store := next(local_stores, ""):
         return store
     reason = f"{draft.place(command)} names only a database on other hosts"
     draft.guesses.append(f"that keepalived checks HAProxy ({reason})")
@@ -202,7 +208,7 @@ def _subject_of(draft: Draft, command: Directive, fronted: str) -> str:
 
 
 def _track_scripts(draft: Draft, instance: Instance, fronted: str) -> Iterator[tuple[str, Any]]:
-    """The tracked scripts and processes of an instance, as blocks of a design."""
+    """Yield the tracked scripts and processes of an instance, as blocks of a design."""
     tracked = {
         line.words[0]: line for kind in TRACKED.values() for line in instance.line.inside_of(kind)
     }
@@ -210,54 +216,63 @@ def _track_scripts(draft: Draft, instance: Instance, fronted: str) -> Iterator[t
         if script.value not in tracked:
             continue
         command = script.last("script") or script.last("process")
-        of = _subject_of(draft, command, fronted) if command else fronted
-        found = draft.options(SCRIPT, script.inside)
+        subject = _subject_of(draft, command, fronted) if command else fronted
+        options = draft.options(SCRIPT, script.inside)
         if script.words[0] == "vrrp_track_process":
-            # keepalived hears from the kernel at once; a script must ask.
-            found.setdefault("interval", Sourced("100ms", ASSUMED))
+            # keepalived gets process events at once; a fast script approximates that.
+            options.setdefault("interval", Sourced("100ms", ASSUMED))
         asks = {}
-        if of != "proxy" and command is not None:
+        if subject != "proxy" and command is not None:
             path, text = read_local_script(command)
             file = PurePath(path).name
-            leads = _ASKS_ROLE.search(text) if file else _LEADER.search(" ".join(command.words[1:]))
-            asks = {"asks": Sourced("role:master" if leads else "answers", file or ASSUMED)}
+            checks_role = (
+                _ASKS_ROLE.search(text) if file else _LEADER.search(" ".join(command.words[1:]))
+            )
+            asks = {"asks": Sourced("role:master" if checks_role else "answers", file or ASSUMED)}
         origin = draft.origin(command) if command is not None else ASSUMED
-        yield as_name(script.value), {"of": Sourced(of, origin), **asks, **found}
+        yield as_name(script.value), {"of": Sourced(subject, origin), **asks, **options}
 
 
-def _before(deployment: Deployment, store: str) -> Iterator[Iterable[Server]]:
-    """The MySQL servers behind the address: keepalived's hosts, as ``my.cnf`` names none."""
+def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterable[Server]]:
+    """Yield keepalived's hosts as the MySQL servers, since ``my.cnf`` names none."""
     if store == "mysql" and _fronted(deployment) == "store":
         yield (place for place in hosts_of(one_address(deployment)) if place.called.addresses)
 
 
-def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """The files that a design implies, one for each host: rules compare them."""
+def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+    """Yield a file for each host, since the rules compare them."""
     if store:
         return
-    for name, spec in of.design.keepalived.items():
+    for name, spec in writer.design.keepalived.items():
         path = ("keepalived", name)
         scripts = []
         for script, script_spec in spec.track_script.items():
-            at = [*path, "track_script", script]
+            script_path = [*path, "track_script", script]
             scripts.append(
-                of.line(at, "vrrp_script", script, inside=of.options(script_spec, at, SCRIPT))
+                writer.line(
+                    script_path,
+                    "vrrp_script",
+                    script,
+                    inside=writer.options(script_spec, script_path, SCRIPT),
+                )
             )
         common = [
-            of.line(path, "virtual_router_id", "51"),
-            of.line(path, "virtual_ipaddress", inside=[of.line(path, name)]),
-            of.line(path, "track_script", inside=[of.line(path, key) for key in spec.track_script]),
+            writer.line(path, "virtual_router_id", "51"),
+            writer.line(path, "virtual_ipaddress", inside=[writer.line(path, name)]),
+            writer.line(
+                path, "track_script", inside=[writer.line(path, key) for key in spec.track_script]
+            ),
         ]
         if spec.nopreempt:
-            common.append(of.line([*path, "nopreempt"], "nopreempt"))
+            common.append(writer.line([*path, "nopreempt"], "nopreempt"))
         for priority in spec.priority.values():
-            lines = [*common, of.line([*path, "priority"], "priority", priority)]
-            instance = of.line(path, "vrrp_instance", name, inside=lines)
-            yield of.config(KEEPALIVED_FILES, path, [*scripts, instance])
+            lines = [*common, writer.line([*path, "priority"], "priority", priority)]
+            instance = writer.line(path, "vrrp_instance", name, inside=lines)
+            yield writer.config(KEEPALIVED_FILES, path, [*scripts, instance])
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    """Edits of the named script, or of the instances that share the address."""
+    """Yield edits of the named script, or of the instances that share the address."""
     key, written = path[-1].replace("-", "_"), in_style(value, "", "s")
     wanted = f"{key} {written}"
     sections = [instance.line for instance in one_address(deployment)]
@@ -266,8 +281,8 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
         scripts = (script for root in files for script in root.each("vrrp_script"))
         sections = [script for script in scripts if as_name(script.value) == path[-2]]
     for section in sections:
-        if found := section.last(key):
-            yield Edit(found.mark, other_value(found.words, written), wanted)
+        if line := section.last(key):
+            yield Edit(line.mark, other_value(line.words, written), wanted)
         elif section.inside:
             first = section.inside[0].mark
             is_below = first.line > section.mark.line
@@ -284,22 +299,22 @@ _ADVERT_INT: Final = (
 
 
 def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """How to change ``advert_int``.
+    """Yield the steps to change ``advert_int`` safely.
 
-    In VRRP version 2, advertisements of another interval are dropped (``keepalived/vrrp/vrrp.c``,
+    VRRP version 2 drops advertisements with another interval (``keepalived/vrrp/vrrp.c``,
     ``vrrp_check_packet``).
     """
     files = deployment.of(KEEPALIVED_FILES) if deployment else []
     versions = [config.root.at("global_defs", "vrrp_version") for config in files]
-    takes_any = bool(versions) and all(
+    is_version_3 = bool(versions) and all(
         version is not None and version.value == "3" for version in versions
     )
-    if any(path[-1] == "advert-int" for path in values) and not takes_any:
+    if any(path[-1] == "advert-int" for path in values) and not is_version_3:
         yield from _ADVERT_INT
 
 
 def _in_container(container: Container) -> Iterator[Directive]:
-    """The file that osixia/keepalived writes (``assets/keepalived.conf``, ``default.yaml``)."""
+    """Yield the file of osixia/keepalived (``assets/keepalived.conf``, ``default.yaml``)."""
     if container.image == "osixia/keepalived":
         lines = (
             *container.setting("KEEPALIVED_PRIORITY", "priority", default="150"),
@@ -329,8 +344,8 @@ KEEPALIVED_FILES: Final = ConfiguredProgram(
     in_container=_in_container,
     locate=_locate,
     add=_add,
-    before=_before,
-    written=_written,
+    before=_server_lists,
+    written=_to_configs,
     tuned=("advert-int", "interval", "timeout", "fall", "rise", "weight"),
     edits=_edits,
     commands=_commands,

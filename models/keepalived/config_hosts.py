@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.inventory import Inventory
 
 PROXIES: Final = ("haproxy", "proxysql", "mysql-router", "nginx", "maxscale", "pgpool", "envoy")
-"""Proxies that a virtual IP may lead to, by their block in a design if they have one."""
+"""Proxies that can be behind a virtual IP, by their design block if they have one."""
 
 
 def locate(
@@ -30,9 +30,9 @@ def locate(
     proxy = next(iter(inventory.groups_of(fronts)), None)
     stores = inventory.groups_of("redis", "postgresql", "mysql", "galera", "group-replication")
     if proxy and (proxy.hosts[0] in inventory.instances or len(proxy.known) > 1):
-        members = _beside(inventory, configs, sharing, proxy)
+        members = _match_members(inventory, configs, sharing, proxy)
     elif fronts == "store" and len(stores) == 1:
-        members = _beside(inventory, configs, sharing, stores[0])
+        members = _match_members(inventory, configs, sharing, stores[0])
     else:
         members = [*_on_own_hosts(inventory, configs, sharing)]
         if proxy:
@@ -41,39 +41,39 @@ def locate(
 
 
 def hosts_of(sharing: Iterable[Instance]) -> list[Server]:
-    """The hosts of the instances, and the peers that have no file here; at least two."""
-    places: list[Server] = []
+    """Return the hosts of the instances and of their unicast peers; at least two."""
+    servers: list[Server] = []
     peers: dict[str, Directive] = {}
     for instance in sharing:
         sources = [instance.line.last(key) for key in ("unicast_src_ip", "mcast_src_ip")]
         lines = [line for line in sources if line is not None]
         names = instance.hosts or host_in_path(instance.line.mark.source)
         evidence = lines[:1] or ([instance.line] if names else [])
-        places.append(Server(host_aliases((line.value for line in lines), names), evidence))
+        servers.append(Server(host_aliases((line.value for line in lines), names), evidence))
         peers |= {line.words[0]: line for line in instance.line.inside_of("unicast_peer")}
-    known = {address for server in places for address in server.called.addresses}
-    if len(places) in (1, len(known)):
-        places += [
+    addresses = {address for server in servers for address in server.called.addresses}
+    if len(servers) in (1, len(addresses)):
+        servers += [
             Server(host_aliases([peer]), [line])
             for peer, line in peers.items()
-            if peer not in known
+            if peer not in addresses
         ]
-    while len(places) < 2:
-        places.append(Server(host_aliases(())))
-    return places
+    while len(servers) < 2:
+        servers.append(Server(host_aliases(())))
+    return servers
 
 
 def _names(inventory: Inventory, configs: Sequence[Config], sharing: list[Instance]) -> list[str]:
-    """The host of each instance and peer, by its addresses or its path; empty if unknown."""
+    """Return the host of each instance and peer, by address or path; empty if unknown."""
     homes = inventory.hosts_by_path(configs) if len(configs) == len(sharing) else []
-    names = (inventory.machine(place.called) for place in hosts_of(sharing))
+    names = (inventory.machine(server.called) for server in hosts_of(sharing))
     return [name or home or "" for name, home in zip_longest(names, homes)]
 
 
-def _beside(
+def _match_members(
     inventory: Inventory, configs: Sequence[Config], sharing: list[Instance], group: Group
 ) -> list[Member]:
-    """Match each instance with a member of the group; one file is for all proxies."""
+    """Match each instance to a member of the group; a single file applies to all proxies."""
     names = [as_name(name) for name in _names(inventory, configs, sharing)]
     is_proxy = group.block in PROXIES
     if not {*names} <= {*group.hosts} and not is_proxy:
@@ -89,20 +89,20 @@ def _beside(
 def _on_own_hosts(
     inventory: Inventory, configs: Sequence[Config], sharing: list[Instance]
 ) -> Iterator[Member]:
-    """A host for each instance and peer, even if its file does not name one."""
-    names, places = _names(inventory, configs, sharing), hosts_of(sharing)
-    rows = zip_longest(names, _folders(sharing), places, sharing)
-    for position, (name, folder, place, instance) in enumerate(rows, 1):
-        lines = place.lines or ([instance.line] if instance and len(sharing) > 1 else [])
+    """Yield a host for each instance and peer, even if its file names none."""
+    names, servers = _names(inventory, configs, sharing), hosts_of(sharing)
+    rows = zip_longest(names, _directory_names(sharing), servers, sharing)
+    for position, (name, directory, server, instance) in enumerate(rows, 1):
+        lines = server.lines or ([instance.line] if instance and len(sharing) > 1 else [])
         origin = inventory.origin(*lines) or ASSUMED
-        host = name or folder or inventory.further("proxy", names, 1, position)[0]
+        host = name or directory or inventory.further("proxy", names, 1, position)[0]
         if instance:
             inventory.files[as_name(host)] = instance.line.mark.source
         yield Member(inventory.host(host, origin), origin)
 
 
-def _folders(sharing: Sequence[Instance]) -> list[str]:
-    """The names of the folders, if each file has its own: ``lb1/keepalived.conf``."""
+def _directory_names(sharing: Sequence[Instance]) -> list[str]:
+    """Return the directory names, if each file has its own: ``lb1/keepalived.conf``."""
     names = [PurePath(instance.line.mark.source).parent.name for instance in sharing]
     if len({*names}) < max(2, len(names)) or any(not word or names_site(word) for word in names):
         return []

@@ -21,7 +21,7 @@ _OWNER: Final = 255
 
 @dataclass(frozen=True)
 class Instance:
-    """A ``vrrp_instance``, its file, and the names of the container or host that reads this."""
+    """A ``vrrp_instance``, its file, and the names of the container or host that reads it."""
 
     line: Directive
     root: Directive
@@ -35,12 +35,12 @@ class Instance:
     @property
     def router(self) -> str:
         """Its ``virtual_router_id``."""
-        found = self.line.last("virtual_router_id")
-        return found.value if found else ""
+        line = self.line.last("virtual_router_id")
+        return line.value if line else ""
 
     @property
     def begins_as_master(self) -> bool:
-        """``state MASTER``."""
+        """Whether it has ``state MASTER``."""
         state = self.line.last("state")
         return state is not None and state.value == "MASTER"
 
@@ -50,7 +50,7 @@ class Instance:
         return number(self.line.last("priority"), 100)
 
     @property
-    def keeps(self) -> bool:
+    def has_nopreempt(self) -> bool:
         """Whether ``nopreempt`` takes effect (``vrrp.c``, ``vrrp_complete_instance``)."""
         return (
             self.line.last("nopreempt") is not None
@@ -67,14 +67,14 @@ class Instance:
 
     @cached_property
     def addresses(self) -> frozenset[str]:
-        """The addresses that move."""
+        """The virtual IP addresses."""
         block = self.line.last("virtual_ipaddress")
         return frozenset(
             entry.words[0].partition("/")[0] for entry in (block.inside if block else ())
         )
 
     def shares(self, other: Instance) -> bool:
-        """Whether both can have the same address."""
+        """Return whether both instances manage the same address."""
         if self.addresses and other.addresses:
             return not self.addresses.isdisjoint(other.addresses)
         return self.router == other.router
@@ -83,20 +83,20 @@ class Instance:
     def weights(self) -> dict[str, Directive]:
         """The weight that each tracked script or process adds to the priority.
 
-        A weight beside the name in the instance counts before that of the script.
+        A weight in the instance overrides that of the script.
         """
-        found: dict[str, Directive] = {}
+        weights: dict[str, Directive] = {}
         for tracks in self.line.inside:
             for entry in tracks.inside if tracks.words[0] in TRACKS else ():
-                given = None
+                weight = None
                 if "weight" in entry.words[:-1]:
-                    given = Directive(entry.words[1:3], entry.mark)
+                    weight = Directive(entry.words[1:3], entry.mark)
                 for kind in TRACKED:
                     script = self.root.last(kind, entry.words[0])
-                    given = given or (script.last("weight") if script else None)
-                if given and (number(given, 0) or not is_filled_in(given)):
-                    found[entry.words[0]] = given
-        return found
+                    weight = weight or (script.last("weight") if script else None)
+                if weight and (number(weight, 0) or not is_filled_in(weight)):
+                    weights[entry.words[0]] = weight
+        return weights
 
     @property
     def highest(self) -> int:

@@ -41,7 +41,7 @@ def nopreempt_without_effect(deployment: Deployment) -> Iterator[Breach]:
     """Find ``nopreempt`` together with ``state MASTER`` or ``priority 255``."""
     for instance in instances(deployment):
         state, priority = instance.line.last("state"), instance.line.last("priority")
-        if instance.line.last("nopreempt") and not instance.keeps:
+        if instance.line.last("nopreempt") and not instance.has_nopreempt:
             if instance.begins_as_master and state:
                 yield Breach(
                     state.mark, f"{instance.name}: nopreempt, state MASTER", "state BACKUP"
@@ -95,9 +95,9 @@ def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
         for name, line in instance.weights.items():
             lowest = instance.highest - abs(number(line, 0))
             weight = f"{name} has weight {line.value}"
-            if all(other.keeps for other in others or [instance]):
+            if all(other.has_nopreempt for other in others or [instance]):
                 values = f"{instance.name}: nopreempt, and {weight}"
-            elif others and all(other.keeps or other.highest <= lowest for other in others):
+            elif others and all(other.has_nopreempt or other.highest <= lowest for other in others):
                 highest = max(other.highest for other in others)
                 values = (
                     f"{instance.name}: {weight}: {lowest} is left, and the others have {highest}"

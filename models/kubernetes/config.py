@@ -1,4 +1,4 @@
-"""The control plane of a draft, and where its pods stand: as kubectl tells, or the manifests."""
+"""Draft the Kubernetes control plane, and place pods in zones by kubectl output or manifests."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ TABLES: Final = f"kubectl get pods -A -o wide and kubectl get nodes -L {ZONE}"
 
 
 class ListedPod(NamedTuple):
-    """A line of ``kubectl get pods -o wide``; ``leads``: a label calls it the primary."""
+    """A line of ``kubectl get pods -o wide``; ``leads``: a label marks it as the primary."""
 
     name: str
     address: str
@@ -34,19 +34,19 @@ class ListedPod(NamedTuple):
 
 
 def listed_pods(root: Directive) -> Iterator[ListedPod]:
-    """The pods in a table that kubectl has printed."""
+    """Yield the pods in a kubectl table."""
     for line in root.each("pod"):
         _, name, address, node, role = line.words
         yield ListedPod(name, address, node, role in ("primary", "master"), line.mark)
 
 
 def running_pods(deployment: Deployment) -> list[ListedPod]:
-    """The pods in all tables."""
+    """Return the pods in all kubectl tables."""
     return [pod for config in deployment.of(KUBECTL) for pod in listed_pods(config.root)]
 
 
 def pod_sets(deployment: Deployment) -> list[PodSet]:
-    """All sets of pods that the files make."""
+    """Return all pod sets that the files create."""
     return [
         *dict.fromkeys(
             config.pod_set for config in deployment.configs if config.pod_set is not None
@@ -55,23 +55,23 @@ def pod_sets(deployment: Deployment) -> list[PodSet]:
 
 
 def of_kind(deployment: Deployment, kind: str) -> list[Directive]:
-    """The manifests of a kind."""
+    """Return the manifests of one kind."""
     return [
         config.root for config in deployment.of(MANIFESTS) if config.root.values("kind") == (kind,)
     ]
 
 
-def add_control_plane(draft: Draft, told: str) -> None:
-    """Add three API servers, as no manifest names them; ``told``: what wants them."""
+def add_control_plane(draft: Draft, origin: str) -> None:
+    """Add three assumed API servers; ``origin`` is the setting that requires them."""
     servers = Sourced(
-        draft.further("control-plane-", (), 3, first=1), f"{told}; the hosts are {ASSUMED}"
+        draft.further("control-plane-", (), 3, first=1), f"{origin}; the hosts are {ASSUMED}"
     )
     restart = {"restart": Sourced(RESTART, ASSUMED)}
     draft.blocks["kubernetes"] = {"control-plane": servers, **restart, **_grace_period(draft)}
 
 
 def _grace_period(draft: Draft) -> dict[str, Sourced]:
-    """The shorter default before Kubernetes 1.32, if kubectl lists only nodes that old."""
+    """Return the shorter default of Kubernetes before 1.32, if all listed nodes are that old."""
     nodes = [node for config in draft.deployment.of(KUBECTL) for node in config.root.each("node")]
     versions = [re.match(r"v1\.(\d{1,3})\b", node.words[3]) for node in nodes]
     if nodes and all(version and int(version[1]) < 32 for version in versions):
@@ -79,16 +79,17 @@ def _grace_period(draft: Draft) -> dict[str, Sourced]:
     return {}
 
 
-def add_service(draft: Draft, store: str, told: str) -> None:
-    """Let applications write through the Service that leads to the primary."""
-    draft.blocks.setdefault("endpoint", {})[store] = {"provider": Sourced("kubernetes", told)}
+def add_service(draft: Draft, store: str, origin: str) -> None:
+    """Route applications through the Service of the primary."""
+    draft.blocks.setdefault("endpoint", {})[store] = {"provider": Sourced("kubernetes", origin)}
     draft.stores[store] = {"resolver": "endpoint"}
 
 
-def _place(draft: Draft) -> None:
-    """Say in which zones the pods stand, as far as the files tell it.
+def _place_pods(draft: Draft) -> None:
+    """Assign pods to zones, as far as the files show them.
 
-    Each pod is a host here. Those of one node are at a site of its name, which is lost as a whole.
+    Each pod is a host in the design. Pods on one node share a site named after it, which fails as a
+    whole.
     """
     sets = pod_sets(draft.deployment)
     for pod_set in sets:
@@ -113,8 +114,8 @@ def _place(draft: Draft) -> None:
     servers = [host for host in draft.hosts if host.startswith("control-plane-")]
     if all(zones) and len({*zone_of.values()}) > 1:
         draft.zones |= dict(zip(pods, map(as_name, zones), strict=True))
-        every = dict.fromkeys(map(as_name, (*zones, *zone_of.values())))
-        draft.zones |= dict(zip(servers, cycle(every), strict=False))
+        all_zones = dict.fromkeys(map(as_name, (*zones, *zone_of.values())))
+        draft.zones |= dict(zip(servers, cycle(all_zones), strict=False))
     elif all(nodes) and len({*nodes}) < len(nodes):
         draft.zones |= dict(zip(pods, map(as_name, nodes), strict=True))
         draft.zones |= dict.fromkeys(servers, "control-plane")
@@ -123,7 +124,7 @@ def _place(draft: Draft) -> None:
 
 
 def _assume_zones(draft: Draft, sets: list[PodSet], pods: list[str], servers: list[str]) -> None:
-    """Spread those that are kept in zones. All others may be in the same one, and so they are."""
+    """Spread the pods that have a zone constraint, and put all others in one zone."""
     pinned = [as_name(zone.value) for pod_set in sets for zone in pod_set.zones]
     zones = [*dict.fromkeys((*pinned, *_ASSUMED_ZONES[len({*pinned}) :]))]
     spread = [pod_set.pods for pod_set in sets if pod_set.in_zones or len(pod_set.zones) == 1]
@@ -132,8 +133,8 @@ def _assume_zones(draft: Draft, sets: list[PodSet], pods: list[str], servers: li
             zip(servers, cycle(zones), strict=False)
         )
     for members in (pod_set for pod_set in sets if pod_set.pods in spread):
-        own = [as_name(zone.value) for zone in members.zones] or zones
-        draft.zones |= dict(zip(members.pods, cycle(own), strict=False))
+        allowed = [as_name(zone.value) for zone in members.zones] or zones
+        draft.zones |= dict(zip(members.pods, cycle(allowed), strict=False))
     together = [pod for pod in pods if not any(pod in members for members in spread)]
     reason = f"For the true places give what {TABLES} print"
     if len(together) > 1:
@@ -146,8 +147,8 @@ def _assume_zones(draft: Draft, sets: list[PodSet], pods: list[str], servers: li
 
 
 def _read_kubectl(text: str, name: str) -> Directive:
-    """The pods with their nodes, and the nodes with their zones, of tables that kubectl prints."""
-    found: list[Directive] = []
+    """Parse kubectl tables into pods with their nodes, and nodes with their zones."""
+    rows: list[Directive] = []
     columns: list[str] = []
     for number, line in enumerate(text.splitlines(), 1):
         words = re.split(r"\s{2,}|\t", line.strip())
@@ -155,13 +156,13 @@ def _read_kubectl(text: str, name: str) -> Directive:
             columns = words
             continue
         row = dict(zip(columns, words, strict=False))
-        mark, called = Mark(name, number, 1), row.get("NAME", "").rpartition("/")[2]
+        mark, short_name = Mark(name, number, 1), row.get("NAME", "").rpartition("/")[2]
         if row.get("NODE", "<none>") != "<none>" and row.get("STATUS") != "Completed":
             role = next((word for column, word in row.items() if column.endswith("ROLE")), "")
-            found.append(Directive(("pod", called, row.get("IP", ""), row["NODE"], role), mark))
+            rows.append(Directive(("pod", short_name, row.get("IP", ""), row["NODE"], role), mark))
         elif row.get("ZONE"):
-            found.append(Directive(("node", called, row["ZONE"], row.get("VERSION", "")), mark))
-    return Directive((), Mark(name, 1, 1), tuple(found))
+            rows.append(Directive(("node", short_name, row["ZONE"], row.get("VERSION", "")), mark))
+    return Directive((), Mark(name, 1, 1), tuple(rows))
 
 
 KUBECTL: Final = ConfiguredProgram(
@@ -172,6 +173,6 @@ KUBECTL: Final = ConfiguredProgram(
 """Tables of ``kubectl get pods -o wide``, and of nodes ``-L topology.kubernetes.io/zone``."""
 
 MANIFESTS: Final = ConfiguredProgram(
-    "Kubernetes", read_yaml, re.compile("(?!)"), block="kubernetes", add=_place
+    "Kubernetes", read_yaml, re.compile("(?!)"), block="kubernetes", add=_place_pods
 )
-"""What says something of the pods of other files: StatefulSets, budgets, an operator's settings."""
+"""Manifests about the pods of other files: StatefulSets, budgets, an operator's settings."""

@@ -1,4 +1,4 @@
-"""``my.cnf``: its detection, and the options that each server ends up with.
+"""Read ``my.cnf``, and compute the effective options of each server.
 
 Sources: MySQL's manual, "Using Option Files" (``[mysqld]``, ``[mysqld-8.0]``, ``[server]``) and
 "mysqld_multi" (``[mysqld2]``); MariaDB's, "Configuring MariaDB with Option Files" (``[mariadb]``,
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.from_design import FilesOfDesign
 
 STORE: Final = "mysql"
-"""What a draft calls its servers, of whichever kind."""
+"""The name of the data store in a draft, for every kind of MySQL cluster."""
 
 SERVER: Final = Options(
     "mysql.MySqlSpec",
@@ -44,11 +44,11 @@ SERVER: Final = Options(
         "infinite" if re.fullmatch(r"\d{13,}", line.value) else duration(line.value, "ms")
     ),
 )
-"""Names of MySQL 5.6 to 8."""
+"""The option names of MySQL 5.6 to 8."""
 
 _SERVER: Final = re.compile(r"(?:mysqld|mariadbd?|server|galera)(?:-[\d.]+)?|mysqld(?P<number>\d+)")
 
-_OF_MEMBERS: Final = re.compile(r"group-replication-(?:group-(?:name|seeds)|local-address)")
+_MEMBERSHIP: Final = re.compile(r"group-replication-(?:group-(?:name|seeds)|local-address)")
 
 _PER_SERVER: Final = (
     *("server-id", "report-host", "read-only", "super-read-only"),
@@ -58,12 +58,12 @@ _PER_SERVER: Final = (
 
 
 def mysql_servers(deployment: Deployment) -> Iterator[Directive]:
-    """The servers of all option files."""
+    """Yield the effective options of each server."""
     return (server for config in server_files(deployment) for server in servers_of(config.root))
 
 
 def own_servers(deployment: Deployment) -> Iterator[tuple[Config, Directive, HostAliases]]:
-    """Yield each server with its file, and the names of its machine."""
+    """Yield each server with its file and the aliases of its machine."""
     for config in server_files(deployment):
         for server, aliases in zip(servers_of(config.root), calls(config), strict=True):
             # The wsrep_node_name in a copied file may be that of another declared host.
@@ -71,26 +71,28 @@ def own_servers(deployment: Deployment) -> Iterator[tuple[Config, Directive, Hos
 
 
 def server_files(deployment: Deployment) -> list[Config]:
-    """The option files, each with the ``mysqld-auto.cnf`` that lies nearest to it, read last."""
+    """Return the option files, each followed by the nearest ``mysqld-auto.cnf``."""
     settings, files = lines_of(deployment, "set"), deployment.of(MYSQL_FILES)
     hosts = {ALL, *(host for config in files for host in config.hosts)} if settings else set()
-    found = [_completed(config, settings, hosts) for config in files]
-    persisted = [config for config in found if _is_persisted(config.name)]
-    whole = [config for config in found if not _is_persisted(config.name)]
-    if len(whole) < len(persisted):
-        return found
+    configs = [_with_script_options(config, settings, hosts) for config in files]
+    persisted = [config for config in configs if _is_persisted(config.name)]
+    option_files = [config for config in configs if not _is_persisted(config.name)]
+    if len(option_files) < len(persisted):
+        return configs
     for auto in persisted:
-        folders = PurePath(auto.name).parents
-        near = [len({*folders} & {*PurePath(other.name).parents}) for other in whole]
-        if near.count(max(near)) > 1:
-            return found
-        place = near.index(max(near))
-        whole[place] = _extended(whole[place], *auto.root.inside)
-    return whole
+        directories = PurePath(auto.name).parents
+        closeness = [
+            len({*directories} & {*PurePath(other.name).parents}) for other in option_files
+        ]
+        if closeness.count(max(closeness)) > 1:
+            return configs
+        index = closeness.index(max(closeness))
+        option_files[index] = _extended(option_files[index], *auto.root.inside)
+    return option_files
 
 
-def _completed(config: Config, settings: Sequence[Directive], hosts: set[str]) -> Config:
-    """Add what scripts set on a server; a declared instance is a server without any option."""
+def _with_script_options(config: Config, settings: Sequence[Directive], hosts: set[str]) -> Config:
+    """Add the options that scripts set. A declared instance counts as a server without any."""
     options = tuple(
         option
         for line in settings
@@ -111,10 +113,10 @@ def _is_persisted(file: str) -> bool:
     return "mysqld-auto" in PurePath(file).name
 
 
-def time_out_edit(line: Directive | None, above: Directive, name: str, written: str) -> Edit:
-    """Another value in the line of a time-out, or a new line below another one.
+def timeout_edit(line: Directive | None, above: Directive, name: str, written: str) -> Edit:
+    """Return an edit that changes a timeout, or adds it below the line ``above``.
 
-    A placeholder is left to an operator, and so is ``mysqld-auto.cnf``, which only MySQL may write.
+    Placeholders are left to the user, and so is ``mysqld-auto.cnf``, which only MySQL may write.
     """
     wanted, mark = f"{name} = {written}", (line or above).mark
     if _is_persisted(mark.source):
@@ -128,53 +130,56 @@ def time_out_edit(line: Directive | None, above: Directive, name: str, written: 
 
 
 def servers_of(root: Directive) -> list[Directive]:
-    """The server of an option file, with all sections that it reads as one; none for a client.
+    """Return the servers of an option file, each with its sections merged.
 
-    Where ``mysqld_multi`` starts several, each has a section of its own beside those for all.
+    A client's file has none. With ``mysqld_multi``, each server has a numbered section in addition
+    to the shared ones.
     """
     sections = [
-        (line, found["number"] if found else None)
+        (line, match["number"] if match else None)
         for line in root.inside
-        if (found := _SERVER.fullmatch(line.words[0])) or _is_of_galera(line)
+        if (match := _SERVER.fullmatch(line.words[0])) or _is_galera_section(line)
     ]
     numbers = dict.fromkeys(number for _, number in sections if number)
     return [
-        _as_one([line for line, own in sections if own in (None, number)])
+        _merge_sections(
+            [line for line, section_number in sections if section_number in (None, number)]
+        )
         for number in numbers or ([None] if sections else [])
     ]
 
 
-def _is_of_galera(section: Directive) -> bool:
-    """Whether a section says which cluster this is, whatever people have called it."""
+def _is_galera_section(section: Directive) -> bool:
+    """Return whether a section names a Galera cluster, regardless of the section's name."""
     return any(line.words[0].startswith("wsrep-cluster") for line in section.inside)
 
 
-def _as_one(sections: list[Directive]) -> Directive:
+def _merge_sections(sections: list[Directive]) -> Directive:
     inside = tuple(option for section in sections for option in section.inside)
     name = min(section.words[0] for section in sections)
     return Directive((name,), sections[0].mark, inside)
 
 
 def is_galera(server: Directive) -> bool:
-    """Whether the server is one of a Galera cluster: ``wsrep_on`` may switch all of it off."""
-    off = server.last("wsrep-on")
-    if off is not None and is_filled_in(off) and not is_on(off):
+    """Return whether a server belongs to a Galera cluster, and ``wsrep_on`` is not off."""
+    wsrep_on = server.last("wsrep-on")
+    if wsrep_on is not None and is_filled_in(wsrep_on) and not is_on(wsrep_on):
         return False
-    return off is not None or _is_of_galera(server)
+    return wsrep_on is not None or _is_galera_section(server)
 
 
 def is_mariadb(deployment: Deployment, server: Directive) -> bool:
-    """Whether the user, an image or the name of a section says that it is MariaDB."""
+    """Return whether ``--version``, an image or a section name identifies MariaDB."""
     return deployment.release("mariadb") is not None or server.words[0].startswith("mariadb")
 
 
 def _read(text: str, name: str) -> Directive:
-    """An option file, or ``mysqld-auto.cnf``: what ``SET PERSIST`` has set."""
+    """Parse an option file, or the ``mysqld-auto.cnf`` that ``SET PERSIST`` writes."""
     return read_persisted(text, name) if text.lstrip().startswith("{") else read_ini(text, name)
 
 
 def group_servers(deployment: Deployment) -> list[Directive]:
-    """The members of a group: by their options, or else all servers if one is implied."""
+    """Return the members of a group: by their options, or all servers if a group is implied."""
     members = group_members(deployment)
     return (
         [*mysql_servers(deployment)] if len(members) < 2 and implies_group(deployment) else members
@@ -182,20 +187,24 @@ def group_servers(deployment: Deployment) -> list[Directive]:
 
 
 def implies_group(deployment: Deployment) -> bool:
-    """Whether a script creates a group, or a Router leads to one."""
+    """Return whether a script creates a group, or a Router routes to one."""
     return bool(routed_groups(deployment) or lines_of(deployment, "creates", "cluster"))
 
 
 def routed_groups(deployment: Deployment) -> list[Directive]:
-    """The ``[metadata_cache]`` sections of MySQL Router, unless they are for a ReplicaSet."""
+    """Return the ``[metadata_cache]`` sections of MySQL Router, except for a ReplicaSet."""
     files = [config.root for config in deployment.configs if config.program.block == "mysql-router"]
-    caches = [own for root in files for own in root.inside if "metadata_cache" in own.words[0]]
-    is_set = caches and lines_of(deployment, "creates", "replicaset")
-    return [cache for cache in caches if cache.text("cluster-type") in ("", "gr") and not is_set]
+    caches = [
+        section for root in files for section in root.inside if "metadata_cache" in section.words[0]
+    ]
+    is_replica_set = caches and lines_of(deployment, "creates", "replicaset")
+    return [
+        cache for cache in caches if cache.text("cluster-type") in ("", "gr") and not is_replica_set
+    ]
 
 
 def is_managed(deployment: Deployment) -> bool:
-    """Whether mysqlfailover or Orchestrator is there; one without settings needs a MySQL."""
+    """Return whether mysqlfailover or Orchestrator runs; one without settings needs a server."""
     managers = [
         c for c in deployment.configs if c.program.block in ("mysqlfailover", "orchestrator")
     ]
@@ -203,10 +212,10 @@ def is_managed(deployment: Deployment) -> bool:
 
 
 def group_members(deployment: Deployment) -> list[Directive]:
-    """The servers whose options say that they are in a group (Group Replication).
+    """Return the servers whose options put them in a Group Replication cluster.
 
-    Beside a failover manager or ``CHANGE MASTER``, a server is in a group only if it names one.
-    If a script sets a source and none starts the group, it must also start at boot.
+    Beside a failover manager or ``CHANGE MASTER``, a server must name its group. If a script sets a
+    source and none starts the group, the server must also start it at boot.
     """
     has_source = bool(lines_of(deployment, "creates", "replica"))
     is_started = bool(lines_of(deployment, "creates", "cluster"))
@@ -216,7 +225,7 @@ def group_members(deployment: Deployment) -> list[Directive]:
         name = line.words[0]
         loads = name.startswith("plugin-load") and "group_replication" in line.value
         mentions = loads or name.startswith("group-replication")
-        return bool(_OF_MEMBERS.match(name)) if is_dormant else mentions
+        return bool(_MEMBERSHIP.match(name)) if is_dormant else mentions
 
     members = [server for server in mysql_servers(deployment) if any(map(joins, server.inside))]
     boots = (server.last("group-replication-start-on-boot") for server in members)
@@ -224,27 +233,27 @@ def group_members(deployment: Deployment) -> list[Directive]:
     return [] if has_source and never_starts and not is_started else members
 
 
-def _listens(deployment: Deployment) -> Iterator[Address]:
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
     for server in mysql_servers(deployment):
         host = server.text("report-host") or server.text("wsrep-node-address")
         yield Address(host, server.text("port") or "3306")
 
 
-def is_on(found: Directive) -> bool:
-    """Whether a line switches its option on, if only by naming it."""
-    return len(found.words) == 1 or on(found)
+def is_on(line: Directive) -> bool:
+    """Return whether a line enables its option; a bare name does."""
+    return len(line.words) == 1 or on(line)
 
 
-OTHER_WORD: Final = {"master": "source", "source": "master", "slave": "replica", "replica": "slave"}
+SYNONYM: Final = {"master": "source", "source": "master", "slave": "replica", "replica": "slave"}
 
 
 def lacks_plugin(server: Directive, side: str) -> bool:
-    """Whether it loads only the semi-sync plugin that has the other word for a side.
+    """Return whether a server loads this side's semi-sync plugin only under its other name.
 
-    Since 8.0.26 each side has two plugins, and each of them knows only its own names.
+    Since 8.0.26 each side has two plugins, and each knows only its own option names.
     """
     loaded = " ".join(line.value for line in server.inside if "plugin-load" in line.words[0])
-    return f"semisync_{OTHER_WORD[side]}." in loaded and f"semisync_{side}." not in loaded
+    return f"semisync_{SYNONYM[side]}." in loaded and f"semisync_{side}." not in loaded
 
 
 class NeededOption(NamedTuple):
@@ -256,16 +265,16 @@ class NeededOption(NamedTuple):
 
     @property
     def option(self) -> str:
-        """Its name as the manual has it."""
+        """The name as the manual spells it."""
         return self.name.replace("-", "_")
 
-    def is_set(self, found: Directive | None) -> bool:
-        """Whether a line sets it so; one with a placeholder may."""
-        if found is None or not is_filled_in(found):
-            return found is not None
+    def is_set(self, line: Directive | None) -> bool:
+        """Return whether a line has the required value, or a placeholder."""
+        if line is None or not is_filled_in(line):
+            return line is not None
         if self.value == "ON":
-            return is_on(found)
-        return self.default == "OFF" or found.value.upper() == self.value
+            return is_on(line)
+        return self.default == "OFF" or line.value.upper() == self.value
 
 
 WITH_GTIDS: Final = (
@@ -275,19 +284,20 @@ WITH_GTIDS: Final = (
     NeededOption("log-slave-updates", "ON", "OFF"),
     NeededOption("master-info-repository", "TABLE", "FILE"),
 )
-"""MySQL does not start with the first and without the next two (its manual, "Setting Up Replication
-Using GTIDs"); the last is a wish of mysqlfailover."""
+"""MySQL does not start with the first option unless the next two are set ("Setting Up Replication
+Using GTIDs"). Only mysqlfailover requires the last.
+"""
 
 
-def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """The file that all servers have."""
-    if store not in of.design.mysql:
+def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+    """Yield the file that all servers share."""
+    if store not in writer.design.mysql:
         return
-    spec, path = of.design.mysql[store], ("mysql", store)
-    options = of.options(spec, path, SERVER)
-    # A design takes for granted what servers need beside GTIDs.
-    options += [of.line(path, option.name, option.value) for option in WITH_GTIDS[1:]]
-    yield of.config(MYSQL_FILES, path, [of.line(path, "mysqld", inside=options)])
+    spec, path = writer.design.mysql[store], ("mysql", store)
+    options = writer.options(spec, path, SERVER)
+    # A design implies the options that GTIDs require.
+    options += [writer.line(path, option.name, option.value) for option in WITH_GTIDS[1:]]
+    yield writer.config(MYSQL_FILES, path, [writer.line(path, "mysqld", inside=options)])
 
 
 MYSQL_FILES: Final = ConfiguredProgram(
@@ -318,6 +328,6 @@ MYSQL_FILES: Final = ConfiguredProgram(
     ),
     names=(("wsrep-node-name",),),
     store="mysql",
-    listens=_listens,
-    written=_written,
+    listens=_listen_addresses,
+    written=_to_configs,
 )

@@ -1,4 +1,4 @@
-"""A source and its replicas in a design, from the ``my.cnf`` of each."""
+"""Draft a MySQL source and its replicas from their ``my.cnf`` files."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Roster, Server
 from sengu.models.base.files.sourced import ASSUMED, Sourced, Values
 from sengu.models.mysql.config import (
-    OTHER_WORD,
     SERVER,
     STORE,
+    SYNONYM,
     group_servers,
     implies_group,
     is_galera,
@@ -28,7 +28,7 @@ from sengu.models.mysql.config import (
     lacks_plugin,
     mysql_servers,
     own_servers,
-    time_out_edit,
+    timeout_edit,
 )
 from sengu.models.mysql.images import replicates
 from sengu.models.mysql.listed import lines_of
@@ -41,23 +41,23 @@ if TYPE_CHECKING:
 
 _READ_ONLY: Final = ("read-only", "super-read-only")
 
-_OWN: Final = ("server-id", "report-host", "log-bin", "relay-log", "read-only", "gtid-mode")
-"""Options of which one server has values of its own; other files are for all servers."""
+_PER_SERVER: Final = ("server-id", "report-host", "log-bin", "relay-log", "read-only", "gtid-mode")
+"""Options that are specific to one server; a file without them is shared by all."""
 
 _SINCE_8_4: Final = "mysql-native-password"
-"""An option that came with 8.4 ("What Is New in MySQL 8.4")."""
+"""An option introduced in 8.4 ("What Is New in MySQL 8.4")."""
 
-_OF_REPLICAS: Final = re.compile(
+_REPLICATION_OPTION: Final = re.compile(
     r"read-only|semi-sync|master-host|replication-mode|^relay-log$|^replicate-|auto-increment-inc"
 )
 _REPLICA: Final = re.compile(r"slave|replica(?!t)")
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the source and its replicas: each file's server, and those that others name.
+    """Add the source and its replicas: the server of each file, and those that others name.
 
-    If no file names the source, it is the first server that is not read-only. A group or a Galera
-    cluster has no source.
+    If no file names the source, it is the first server that is not read-only. Group Replication and
+    Galera have no source, and are located elsewhere.
     """
     deployment = inventory.deployment
     sections = [*mysql_servers(deployment)]
@@ -66,12 +66,14 @@ def _locate(inventory: Inventory) -> None:
     is_set_up = sections or is_managed(deployment) or lines_of(deployment, "creates")
     if not (is_set_up or inventory.assumes("mysql")):
         return
-    own = [*_own(inventory)]
-    if len(own) > 1 and all(server.first is False for server in own):
-        own = [replace(server, first=None) for server in own]  # all are read-only: no hint
-    roster = Roster(inventory, sorted(own, key=lambda server: server.first is False))
-    followed = (server.last("master-host") for server in sections)
-    sources = [Server(host_aliases([line.value]), [line], first=True) for line in followed if line]
+    servers = [*_servers_with_files(inventory)]
+    if len(servers) > 1 and all(server.first is False for server in servers):
+        servers = [replace(server, first=None) for server in servers]  # all are read-only: no hint
+    roster = Roster(inventory, sorted(servers, key=lambda server: server.first is False))
+    source_lines = (server.last("master-host") for server in sections)
+    sources = [
+        Server(host_aliases([line.value]), [line], first=True) for line in source_lines if line
+    ]
     for listed in (sources[:1], *inventory.before("mysql")):
         roster.add(listed)
     _drop_strays(roster)
@@ -90,7 +92,10 @@ def _report_sources(roster: Roster, source: str) -> None:
     sources = [server for server in roster.servers if server.first]
     tops = [top for top in sources if all("replica" not in line.words for line in top.lines)]
     unknown = sum(server.first is None for server in roster.servers)
-    steps = (own.text("auto-increment-increment") for own in mysql_servers(inventory.deployment))
+    steps = (
+        server_options.text("auto-increment-increment")
+        for server_options in mysql_servers(inventory.deployment)
+    )
     interleaves = any(step.isdecimal() and step != "1" for step in steps)
     if len(sources) > 1 and len(tops) == 1:
         inventory.guesses.append(f"that all replicate from {source}, not in a chain")
@@ -103,7 +108,7 @@ def _report_sources(roster: Roster, source: str) -> None:
 
 
 def _drop_strays(roster: Roster) -> None:
-    """Leave out servers that no option and no list ties to the others, such as Orchestrator's."""
+    """Drop servers that no option or list ties to the others, such as Orchestrator's backend."""
     unlisted = (
         server for server in roster.servers if not server.lines[1:] and server.first is None
     )
@@ -125,61 +130,68 @@ def _add(draft: Draft) -> None:
     sections = [*mysql_servers(draft.deployment)]
     group: dict[str, Any] = {"version": _version(draft, sections)}
     group |= draft.roles(members.hosts, "master", "slaves")
-    # A design has one file for all. On semi-sync that of the source decides, and any replica's.
-    for section in sorted(sections, key=lambda own: bool(_semi_sync(own, "master", "source"))):
+    # A design has one set of options. For semi-sync, the source's and any replica's count.
+    for section in sorted(
+        sections, key=lambda options: bool(_semi_sync(options, "master", "source"))
+    ):
         for line in section.inside:
             if line.words[0].startswith("ndbcluster"):
                 raise line.mark.error("NDB Cluster is not simulated")
-        unknown = (
-            *(f"rpl-semi-sync-{side}-" for side in OTHER_WORD if lacks_plugin(section, side)),
-        )
-        known = (line for line in section.inside if not line.words[0].startswith(unknown))
-        group |= _taken_over(draft, known)
-    acknowledging = (line for own in sections for line in _semi_sync(own, "slave", "replica"))
-    group |= _taken_over(draft, (*acknowledging, *lines_of(draft.deployment)))
+        unknown = (*(f"rpl-semi-sync-{side}-" for side in SYNONYM if lacks_plugin(section, side)),)
+        supported = (line for line in section.inside if not line.words[0].startswith(unknown))
+        group |= _server_options(draft, supported)
+    acknowledging = (
+        line for options in sections for line in _semi_sync(options, "slave", "replica")
+    )
+    group |= _server_options(draft, (*acknowledging, *lines_of(draft.deployment)))
     lines = [read_only_lines(section) for section in sections]
     if any(lines):
         writable = any(
-            is_of_one(own) and not found for own, found in zip(sections, lines, strict=True)
+            is_server_specific(options) and not read_only
+            for options, read_only in zip(sections, lines, strict=True)
         )
-        origin = draft.origin(*(line for found in lines for line in found))
+        origin = draft.origin(*(line for read_only in lines for line in read_only))
         group["read-only"] = Sourced("replicas" if writable else "yes", origin)
     group |= draft.restart("mysqld")
     draft.blocks["mysql"] = {STORE: group}
-    # An application that goes on with the first master gains nothing from a failover.
+    # An application that stayed with the first master would gain nothing from a failover.
     draft.stores[STORE] = {"resolver": "hosts"}
     if not is_managed(draft.deployment):
         draft.employ(STORE, "Orchestrator")
         names = (line.words[0] for server in sections for line in server.inside)
         is_named = any(_REPLICA.search(f"{host} {file}") for host, file, _ in members.members[1:])
         is_set_up = any(line.words[0] != "set" for line in lines_of(draft.deployment))
-        if is_named or is_set_up or any(map(_OF_REPLICAS.search, names)):
+        if is_named or is_set_up or any(map(_REPLICATION_OPTION.search, names)):
             draft.guesses.append("that an operator promotes a replica")
         elif sections:
             draft.uncertain.append("the kind of cluster (no file says how MySQL replicates)")
 
 
 def _semi_sync(server: Directive, *sides: str) -> list[Directive]:
-    """The lines that switch a side of it on."""
+    """Return the lines that enable these sides of semi-synchronous replication."""
     loaded = (side for side in sides if not lacks_plugin(server, side))
     lines = (server.last(f"rpl-semi-sync-{side}-enabled") for side in loaded)
     return [line for line in lines if line is not None and is_on(line)]
 
 
 def simulated_version(deployment: Deployment) -> Version:
-    """The simulated version that is nearest to the deployed one; 5.7 stands for MariaDB."""
+    """Return the simulated version nearest to the deployed one; 5.7 stands for MariaDB."""
     sections = [*mysql_servers(deployment)]
     if any(is_mariadb(deployment, server) for server in sections):
         return "5.7"
     if deployment.release("mysql"):
         successors: dict[Version, str] = {"5.6": "5.7", "5.7": "8", "8.0": "8.1"}
-        older = (version for version, then in successors.items() if deployment.older("mysql", then))
+        older = (
+            version
+            for version, successor in successors.items()
+            if deployment.older("mysql", successor)
+        )
         return next(older, "8.4")
     return "8.4" if any(server.last(_SINCE_8_4) for server in sections) else "8.0"
 
 
 def release_origin(draft: Draft) -> str:
-    """The place that states the version of MySQL; empty if none does."""
+    """Return the file and line that state the version of MySQL; empty if none does."""
     release = draft.deployment.release("mysql")
     return "" if release is None else draft.origin(release.line) if release.line else "--version"
 
@@ -197,7 +209,7 @@ def _version(draft: Draft, sections: Sequence[Directive]) -> Sourced:
 
 
 def locate_equals(inventory: Inventory, block: str, members: Sequence[Member]) -> Group:
-    """Add the members of a group or of Galera; beside a single one, two more are assumed."""
+    """Add the members of a group or Galera cluster; a single one is padded to three."""
     if len(members) < 2:
         return inventory.add(Group(block, inventory.pad(members, "db", 3), STORE, origin=ASSUMED))
     origins = dict.fromkeys(inventory.hosts[host].partition("; ")[0] for host, *_ in members)
@@ -205,43 +217,43 @@ def locate_equals(inventory: Inventory, block: str, members: Sequence[Member]) -
 
 
 def is_complete(inventory: Inventory, group: Group, listed: Sequence[str]) -> bool:
-    """Whether the files show all members: each is declared, or a list in ``listed`` names them."""
+    """Return whether the files show all members, by declaration or in ``listed``."""
     has_list = bool(listed) and not any(map(is_placeholder, listed))
     is_declared = all(inventory.instances.keys() & inventory.aliases(host) for host in group.hosts)
     return group.known == group.hosts and (has_list or is_declared)
 
 
-def is_of_one(server: Directive) -> bool:
-    """Whether these are the options of one server, and not of all."""
-    return any(map(server.last, _OWN))
+def is_server_specific(server: Directive) -> bool:
+    """Return whether these options belong to one server, rather than being shared by all."""
+    return any(map(server.last, _PER_SERVER))
 
 
-def _own(inventory: Inventory) -> Iterator[Server]:
-    """The server of each file that is of one server."""
+def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
+    """Yield the server of each server-specific file."""
     for config, server, aliases in own_servers(inventory.deployment):
-        if config.instance or is_of_one(server):
+        if config.instance or is_server_specific(server):
             host = server.last("report-host")
-            follows = read_only_lines(server) or server.last("master-host")
-            first = False if follows else None
+            is_replica = read_only_lines(server) or server.last("master-host")
+            first = False if is_replica else None
             yield Server(aliases, [host] if host else [], server.text("port"), first, server)
 
 
-def _taken_over(draft: Draft, lines: Iterable[Directive]) -> dict[str, Sourced]:
+def _server_options(draft: Draft, lines: Iterable[Directive]) -> dict[str, Sourced]:
     return draft.options(SERVER, (line for line in lines if line.words[0] not in _READ_ONLY))
 
 
 def read_only_lines(server: Directive) -> list[Directive]:
-    """The lines by which a server starts read-only."""
+    """Return the lines that make a server start read-only."""
     return [*filter(is_on, filter(None, map(server.last, _READ_ONLY)))]
 
 
 def net_timeout_line(server: Directive) -> Directive | None:
-    """The line that says how long a replica waits for a silent source, in old words or new."""
+    """Return ``replica_net_timeout``, under its new or its old name."""
     return server.last("replica-net-timeout") or server.last("slave-net-timeout")
 
 
 def net_timeout_name(deployment: Deployment | None) -> str:
-    """The old name is known to all versions, the new one from 8.0.26 on."""
+    """Return the new name from 8.0.26 on, and otherwise the old one, which all versions know."""
     is_new = deployment is not None and deployment.older("mysql", "8.0.26") is False
     return "replica_net_timeout" if is_new else "slave_net_timeout"
 
@@ -250,21 +262,24 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
     name, written = net_timeout_name(deployment), in_style(value, "", "s")
     for server in mysql_servers(deployment):
         if server.inside:
-            yield time_out_edit(net_timeout_line(server), server.inside[0], name, written)
+            yield timeout_edit(net_timeout_line(server), server.inside[0], name, written)
 
 
 def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """The heartbeat stays as it was ("CHANGE REPLICATION SOURCE TO", SOURCE_HEARTBEAT_PERIOD)."""
+    """Yield commands that set the timeout, and the heartbeat, which does not follow it.
+
+    Source: "CHANGE REPLICATION SOURCE TO", SOURCE_HEARTBEAT_PERIOD.
+    """
     for path, value in values.items():
         if path[0] == "mysql":
-            held_s = int(in_style(value, "", "s"))
-            yield "# on each replica; without a shorter heartbeat it would leave an idle source"
-            typed = (
-                f'mysql -e "SET GLOBAL {net_timeout_name(deployment)} = {held_s}; STOP SLAVE; '
-                f'CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = {held_s / 2:g}; START SLAVE"'
+            timeout_s = int(in_style(value, "", "s"))
+            yield "# on each replica; without a shorter heartbeat, it would drop an idle source"
+            command = (
+                f'mysql -e "SET GLOBAL {net_timeout_name(deployment)} = {timeout_s}; STOP SLAVE; '
+                f'CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = {timeout_s / 2:g}; START SLAVE"'
             )
             is_old = deployment is not None and deployment.older("mysql", "8.0.26")
-            yield typed if is_old else in_words_of(typed, "8.0")
+            yield command if is_old else in_words_of(command, "8.0")
 
 
 REPLICATION_FILES: Final = ConfiguredProgram(

@@ -42,7 +42,7 @@ def in_container(container: Container) -> Iterator[Directive]:
 
 
 def replicates(server: Directive) -> bool:
-    """Whether any option of a server is about replication."""
+    """Return whether a server has any replication option."""
     return any(_REPLICATION.search(option.words[0]) for option in server.inside)
 
 
@@ -53,8 +53,8 @@ def _derived(container: Container) -> Iterator[Directive]:
     if is_galera and "MARIADB_GALERA_CLUSTER_ADDRESS" in container.variables:
         yield Directive(("wsrep-sst-method", "mariabackup"), container.mark)
     for name, line in container.variables.items():
-        if (found := _VARIABLE.fullmatch(name)) and line.value not in ("", "gcomm://"):
-            yield Directive((found[1] or f"wsrep_{found[2]}", line.value), line.mark)
+        if (match := _VARIABLE.fullmatch(name)) and line.value not in ("", "gcomm://"):
+            yield Directive((match[1] or f"wsrep_{match[2]}", line.value), line.mark)
         elif name == "CLUSTER_JOIN" and line.value:
             yield Directive(("wsrep-cluster-address", f"gcomm://{line.value}"), line.mark)
         elif re.fullmatch("(?:MYSQL|MARIADB)_EXTRA_FLAGS", name):

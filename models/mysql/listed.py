@@ -1,7 +1,7 @@
-"""The topology that no ``my.cnf`` has: server lists that tools print or save, and set-up SQL.
+"""Read the MySQL topology from tool output and setup SQL, since ``my.cnf`` does not have it.
 
-Read are ``performance_schema.replication_group_members`` as a table, ``cluster.status()`` of MySQL
-Shell, ``state.json`` of MySQL Router, and ``orchestrator-client -c topology``.
+Supported: ``performance_schema.replication_group_members`` as a table, ``cluster.status()`` of
+MySQL Shell, ``state.json`` of MySQL Router, and ``orchestrator-client -c topology``.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _ROW: Final = re.compile(rf"^[^\n]{{0,300}}\b(?:{_STATE})\b[^\n]{{0,300}}$", re.
 _NO_HOST: Final = re.compile(
     rf"{_STATE}|PRIMARY|SECONDARY|XCom|MySQL|group_replication_\w+|[\da-f-]{{36}}|\d+(\.\d+\.[\d-]+)?"
 )
-_OTHERS: Final = {
+_TOOL_OUTPUT: Final = {
     "member": rf'"address": "(?P<host>{HOST}):\d+",\s+"memberRole": "(?P<role>\w+)"',
     "routed": rf'"mysql://(?P<host>{HOST}):\d+"',
     "watched": rf"^(?P<role>[ +-]{{0,40}})(?P<host>{HOST}):\d+\s+\[\w+,\w+,(?P<version>[\d.]+)",
@@ -41,12 +41,12 @@ _DRILL: Final = re.compile(
 
 
 def _read(text: str, name: str) -> Directive:
-    """A line ``server KIND HOST first|other|unknown`` for each, then versions and options."""
+    """Parse into ``server KIND HOST first|other|unknown`` directives, versions and options."""
 
-    def line(at: int, *words: str) -> Directive:
-        return Directive(words, Mark(name, text.count("\n", 0, at) + 1, 1))
+    def line(offset: int, *words: str) -> Directive:
+        return Directive(words, Mark(name, text.count("\n", 0, offset) + 1, 1))
 
-    found = []
+    directives = []
     is_table = "MEMBER_HOST" in text.upper() and not text.startswith("#!")
     for row in _ROW.finditer(text) if is_table else ():
         cells = re.findall(r"[^\s|]+", row[0])
@@ -54,40 +54,42 @@ def _read(text: str, name: str) -> Directive:
         hosts = [
             cell for cell in cells if re.fullmatch(HOST, cell) and not _NO_HOST.fullmatch(cell)
         ]
-        found += [line(row.start(), "server", "member", host, role) for host in hosts[:1]]
+        directives += [line(row.start(), "server", "member", host, role) for host in hosts[:1]]
         versions = (cell for cell in cells if re.fullmatch(r"\d+\.\d+\.\d+", cell))
-        found += [line(row.start(), "version", "mysql", version) for version in versions]
-    for kind, pattern in _OTHERS.items():
+        directives += [line(row.start(), "version", "mysql", version) for version in versions]
+    for kind, pattern in _TOOL_OUTPUT.items():
         for entry in re.finditer(pattern, text, re.MULTILINE):
             parts = entry.groupdict()
             role = "first" if parts.get("role", "") in ("", "PRIMARY") else "other"
             words = kind, entry["host"], "unknown" if kind == "routed" else role
-            found.append(line(entry.start(), "server", *words))
+            directives.append(line(entry.start(), "server", *words))
             if "version" in parts:
                 program = "mariadb" if re.match(r"1\d\.", parts["version"]) else "mysql"
-                found.append(line(entry.start(), "version", program, parts["version"]))
+                directives.append(line(entry.start(), "version", program, parts["version"]))
     mark = Mark(name, 1, 1)
-    return Directive((), mark, (*found, *read_sql(lines_at(text, mark, numbered=True))))
+    return Directive((), mark, (*directives, *read_sql(lines_at(text, mark, numbered=True))))
 
 
 def lines_of(deployment: Deployment, *words: str) -> list[Directive]:
-    """Return the lines that begin with these words, without those of tests and failover scripts.
+    """Return the directives that start with these words, except in test and failover scripts.
 
-    Of a file that a script runs, the evaluated options and members count.
+    For a file that a script runs, the evaluated options and members are used.
     """
     configs = deployment.of(LISTED_FILES)
-    run = {line.mark.source for file in configs if file.instance for line in file.root.inside}
+    evaluated = {line.mark.source for file in configs if file.instance for line in file.root.inside}
     return [
         line
         for config in configs
         for line in config.root.each(*words)
-        if line.words[0] not in ("set", "unnamed") or config.instance or line.mark.source not in run
+        if line.words[0] not in ("set", "unnamed")
+        or config.instance
+        or line.mark.source not in evaluated
         if not (line.mark.source.endswith(".sh") and _DRILL.match(PurePath(line.mark.source).name))
     ]
 
 
-def _before(deployment: Deployment, store: str) -> Iterator[list[Server]]:
-    """Sources come last, as a script may make a source its own replica."""
+def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
+    """Return the server lists, sources last, since a script may make a source its own replica."""
     lists: dict[tuple[bool, str], list[Server]] = {}
     for line in lines_of(deployment, "server") if store == "mysql" else ():
         first = {"first": True, "other": False}.get(line.value)
@@ -110,5 +112,5 @@ LISTED_FILES: Final = ConfiguredProgram(
     in_script=in_script,
     known_options=KnownOptions("mysql", "sql.toml"),
     release=lambda root: next(root.each("version"), None),
-    before=_before,
+    before=_server_lists,
 )

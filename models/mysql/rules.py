@@ -10,7 +10,7 @@ from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import number
 from sengu.models.mysql.config import (
-    OTHER_WORD,
+    SYNONYM,
     is_galera,
     is_mariadb,
     is_on,
@@ -144,7 +144,7 @@ def same_server_id(deployment: Deployment) -> Iterator[Breach]:
 def plugin_has_other_words(deployment: Deployment) -> Iterator[Breach]:
     """Find options of the other plugin. The fix uses the new names; the old are deprecated."""
     for server in _replicated(deployment):
-        for side, other in OTHER_WORD.items():
+        for side, other in SYNONYM.items():
             line = server.last(f"rpl-semi-sync-{side}-enabled")
             if line and is_filled_in(line) and lacks_plugin(server, side):
                 values = f"rpl_semi_sync_{side}_enabled with semisync_{other}.so"

@@ -58,13 +58,13 @@ _CLUSTER_OPTIONS: Final = {
 
 
 def matches(pattern: str, lines: Text) -> Iterator[tuple[re.Match[str], Mark]]:
-    """Yield each match outside of comments, in any case, with its place."""
+    """Yield each case-insensitive match outside comments, with its position."""
     text = _COMMENT.sub("", joined(lines))
     row = start = 0
-    for found in re.finditer(pattern, text, re.IGNORECASE | re.MULTILINE):
-        row += text.count("\n", start, found.start())
-        start = found.start()
-        yield found, replace(lines[row].mark, column=start - text.rfind("\n", 0, start))
+    for match in re.finditer(pattern, text, re.IGNORECASE | re.MULTILINE):
+        row += text.count("\n", start, match.start())
+        start = match.start()
+        yield match, replace(lines[row].mark, column=start - text.rfind("\n", 0, start))
 
 
 def client_input(command: Command) -> Text:
@@ -85,18 +85,18 @@ def in_script(command: Command) -> Iterator[Directive]:
 
 def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
     """Yield ``server``, ``creates`` and ``set`` lines for statements that run on this host."""
-    for found, mark in matches(_SOURCE_HOST, lines):
+    for match, mark in matches(_SOURCE_HOST, lines):
         yield Directive(("creates", "replica"), mark)
         if host:
             yield Directive(("server", "replica", host, "other"), mark)
-        for source in host_aliases([found[1] or ""]).addresses:
+        for source in host_aliases([match[1] or ""]).addresses:
             yield Directive(("server", "source", source, "first"), mark)
-    for found, mark in matches(_SOURCE_OPTION, lines):
-        yield Directive((option_name(f"master_{found[1]}"), found[2]), mark)
+    for match, mark in matches(_SOURCE_OPTION, lines):
+        yield Directive((option_name(f"master_{match[1]}"), match[2]), mark)
     for _, mark in matches(r"(?:^|;)[ \t]*START GROUP_REPLICATION\b", lines):
         yield Directive(("creates", "cluster"), mark)
-    for found, mark in matches(_SET, lines):
-        scope, name, value = found[1].lower(), option_name(found[2]), found[3].strip()
+    for match, mark in matches(_SET, lines):
+        scope, name, value = match[1].lower(), option_name(match[2]), match[3].strip()
         if scope == "persist" or _FOR_FAILOVER.search(name):
             yield _setting(scope, host, name, value, mark)
         elif name.endswith("read-only") and value.lower() in ("1", "on", "true"):
@@ -105,17 +105,17 @@ def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
 
 
 def _admin_api(lines: Text, host: str) -> Iterator[Directive]:
-    """``dba.createCluster`` and ``addInstance`` of MySQL Shell, with the options they persist."""
-    for found, mark in matches(rf"\badd[-_]?instance(?:\(|$)(?:{_ADDED})?", lines):
-        words = ("server", "added", found[1], "unknown") if found[1] else ("unnamed",)
+    """Yield the members and persisted options of ``dba.createCluster`` and ``addInstance``."""
+    for match, mark in matches(rf"\badd[-_]?instance(?:\(|$)(?:{_ADDED})?", lines):
+        words = ("server", "added", match[1], "unknown") if match[1] else ("unnamed",)
         yield Directive(words, mark)
     for _, mark in matches(r"\.create_?cluster_?set\(", lines):
         yield Directive(("creates", "clusterset"), mark)
     creation = next(matches(CREATES, lines), None)
     if creation is None:
         return
-    found, mark = creation
-    is_group = found[1].lower() == "cluster"
+    match, mark = creation
+    is_group = match[1].lower() == "cluster"
     yield Directive(("creates", "cluster" if is_group else "replicaset"), mark)
     connected = [uri[1] for uri, _ in matches(_CONNECTED, lines)]
     if seeds := host_aliases((*connected, host)).addresses:

@@ -1,4 +1,4 @@
-"""MySQL Router, from ``mysqlrouter.conf``."""
+"""Read MySQL Router from ``mysqlrouter.conf``."""
 
 from __future__ import annotations
 
@@ -29,27 +29,31 @@ _FOR_WRITERS: Final = ("first-available", "next-available", "read-write")
 
 
 def fixed_routes(deployment: Deployment) -> Iterator[Directive]:
-    """The lists of servers to whose first a Router leads, if it asks no group for the primary.
+    """Yield the static destination lists for writers, unless a route asks for the primary.
 
-    ``round-robin``, and ``mode = read-only`` of old files, are for readers.
+    ``round-robin``, and ``mode = read-only`` in old files, are for readers.
     """
     for config in deployment.of(ROUTER_FILES):
-        routes = [(own, line) for own in config.root.inside if (line := own.last("destinations"))]
+        routes = [
+            (section, line)
+            for section in config.root.inside
+            if (line := section.last("destinations"))
+        ]
         if any("role=primary" in line.value.lower() for _, line in routes):
             continue
         for route, line in routes:
-            how = route.last("routing-strategy") or route.last("mode")
-            if how and how.value in _FOR_WRITERS and "://" not in line.value:
+            strategy = route.last("routing-strategy") or route.last("mode")
+            if strategy and strategy.value in _FOR_WRITERS and "://" not in line.value:
                 yield line
 
 
-def _before(deployment: Deployment, store: str) -> Iterator[list[Server]]:
+def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
     for line in fixed_routes(deployment) if store == "mysql" else ():
         yield [Server(host_aliases([word]), [line]) for word in re.findall(r"[^\s,]+", line.value)]
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the Routers of a group; one without settings is taken to be bootstrapped against it."""
+    """Add the Routers of a group; one without settings is assumed to be bootstrapped."""
     deployment = inventory.deployment
     roots = [config.root.inside for config in deployment.of(ROUTER_FILES)]
     is_routed = routed_groups(deployment) or not any(roots)
@@ -58,7 +62,7 @@ def _locate(inventory: Inventory) -> None:
 
 
 def _add(draft: Draft) -> None:
-    """Add the Routers before the group, through which applications reach it."""
+    """Add the Routers in front of the group, and route applications through them."""
     files = draft.deployment.of(ROUTER_FILES)
     if not files:
         return
@@ -91,13 +95,13 @@ def _add(draft: Draft) -> None:
 
 
 def _in_container(container: Container) -> Iterator[Directive]:
-    """Oracle's image bootstraps against the group of ``MYSQL_HOST``, and writes its own file."""
+    """Yield a metadata cache, as Oracle's image bootstraps against ``MYSQL_HOST``."""
     hosts = (line for name, line in container.variables.items() if name.endswith("MYSQL_HOST"))
     if host := next(hosts, None) or next(container.flags("mysqlrouter"), None):
         yield Directive((), container.mark, (Directive(("metadata_cache:group",), host.mark),))
 
 
-def _listens(deployment: Deployment) -> Iterator[Address]:
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
     for config in deployment.of(ROUTER_FILES):
         for section in config.root.inside:
             if port := section.last("bind-port"):
@@ -115,7 +119,7 @@ ROUTER_FILES: Final = ConfiguredProgram(
     block="mysql-router",
     locate=_locate,
     add=_add,
-    listens=_listens,
-    before=_before,
+    listens=_listen_addresses,
+    before=_server_lists,
     known_options=KnownOptions("mysql_router"),
 )

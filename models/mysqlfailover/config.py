@@ -1,4 +1,4 @@
-"""mysqlfailover, from the command line that starts it."""
+"""Read the settings of mysqlfailover from the command line that starts it."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ MONITOR: Final = Options(
 )
 
 
-def _before(deployment: Deployment, store: str) -> Iterator[list[Server]]:
+def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
     """Yield the monitored servers. An unresolved login path matches any server with a file."""
     for config in deployment.of(MYSQLFAILOVER_FILES)[:1] if store == "mysql" else ():
         unresolved = _unresolved_login_paths(deployment, config.root)
@@ -75,33 +75,37 @@ def _add(draft: Draft) -> None:
     monitors = draft.deployment.of(MYSQLFAILOVER_FILES)
     if not monitors or "mysql" not in draft.blocks:
         return
-    call, group = monitors[0].root, draft.blocks["mysql"][STORE]
+    command, group = monitors[0].root, draft.blocks["mysql"][STORE]
     home = draft.host_of_file(monitors[0])
     members = draft.members([home], draft.label(monitors[0].name)) if home else None
     draft.add(Group("mysqlfailover", members or draft.members(["admin1"]), "monitor"))
-    if paths := _unresolved_login_paths(draft.deployment, call):
+    if paths := _unresolved_login_paths(draft.deployment, command):
         draft.guesses.append(f"which servers the login paths {', '.join(paths)} stand for")
     group["version"] = _version(draft)
     if group.pop("read-only", None):
-        # A design has no script that switches it off, and one may be there.
-        reason = "read-only (after a failover, writes really fail until somebody switches it off)"
+        # A design cannot express a script that turns read_only off, and the user may have one.
+        reason = "read-only (after a failover, writes really fail until an operator turns it off)"
         for server in mysql_servers(draft.deployment):
             for line in read_only_lines(server)[:1]:
                 draft.left_out.setdefault(line.mark.source, []).append(reason)
     group.setdefault("gtid-mode", Sourced("yes", ASSUMED))
-    draft.blocks["mysqlfailover"] = {"monitor": _monitor(draft, call, group)}
+    draft.blocks["mysqlfailover"] = {"monitor": _monitor(draft, command, group)}
     draft.employ(STORE, "mysqlfailover")
 
 
 def _version(draft: Draft) -> Sourced:
-    """5.6 if the user says so; of later versions, 5.7 is the one that it works with."""
+    """Return 5.6 if that is deployed, and otherwise 5.7, the last that the tool supports."""
     if draft.deployment.older("mysql", "5.7"):
         return Sourced("5.6", release_origin(draft))
-    release, least = draft.deployment.release("mysql"), draft.deployment.needs.get("mysql")
-    runs = release.number if release else None
-    if runs is None and least is not None:
-        runs = f"{least.release} or later ({draft.place(least.line)})"
-    nearest = f"{runs} is simulated as the nearest version that it works with" if runs else ASSUMED
+    release, minimum = draft.deployment.release("mysql"), draft.deployment.needs.get("mysql")
+    deployed = release.number if release else None
+    if deployed is None and minimum is not None:
+        deployed = f"{minimum.release} or later ({draft.place(minimum.line)})"
+    nearest = (
+        f"{deployed} is simulated as the nearest version that it works with"
+        if deployed
+        else ASSUMED
+    )
     return Sourced("5.7", nearest)
 
 
@@ -131,13 +135,13 @@ def _monitor(draft: Draft, call: Directive, group: dict[str, Any]) -> dict[str, 
     }
 
 
-def _is_harmless(option: str) -> bool:
-    """Whether its value is kept; others may hold the password of an account."""
+def _is_safe_to_keep(option: str) -> bool:
+    """Return whether an option's value can be kept; others may contain a password."""
     return option != "discover-slaves-login" and option in map(file_key, MONITOR.spec.model_fields)
 
 
 def _read(text: str, name: str) -> Directive:
-    """The options of the first call of mysqlfailover; ``user:password@`` is left out of servers."""
+    """Parse the options of the first mysqlfailover command, without credentials."""
     call: list[Directive] = []
     joined = re.sub(r"\\\n", lambda _: "  ", text)
     login_paths = dict(_login_paths(joined))
@@ -154,7 +158,7 @@ def _read(text: str, name: str) -> Directive:
             if value.strip() and call and call[-1].words in (("exec-before",), ("exec-after",)):
                 # Only the script is kept: its arguments may hold a password.
                 call[-1] = Directive((*call[-1].words, value.split()[0]), call[-1].mark)
-            elif value and call and _is_harmless(call[-1].words[0]):
+            elif value and call and _is_safe_to_keep(call[-1].words[0]):
                 call[-1] = _with_value(call[-1], value, login_paths)
         if call:
             break
@@ -193,7 +197,7 @@ def _with_value(option: Directive, value: str, login_paths: Mapping[str, str]) -
     return Directive((option.words[0], *words), option.mark, tuple(undefined))
 
 
-def _listens(deployment: Deployment) -> Iterator[Address]:
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
     for config in deployment.of(MYSQLFAILOVER_FILES):
         for name in ("master", "slaves"):
             yield from (address_of(word, "3306") for word in config.root.values(name))
@@ -203,22 +207,22 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
     key, written = path[-1], in_style(value, "", "s")
     for config in deployment.of(MYSQLFAILOVER_FILES)[:1]:
         wanted = f"--{key}={written}"
-        found = config.root.last(key)
-        if found is not None:
-            yield Edit(found.mark, other_value((f"--{key}", found.value), written), wanted)
+        line = config.root.last(key)
+        if line is not None:
+            yield Edit(line.mark, other_value((f"--{key}", line.value), written), wanted)
         elif config.root.inside:
             first = config.root.inside[0].mark
             yield Edit(first, behind("mysqlfailover", wanted), wanted)
 
 
-def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """The call of each monitor of the store."""
-    for name, monitor in of.design.mysqlfailover.items():
+def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+    """Yield the command line of each monitor of a store."""
+    for name, monitor in writer.design.mysqlfailover.items():
         if monitor.of == store:
-            above = ("mysqlfailover", name)
-            master = of.line(above, "master", f"{of.design.mysql[store].master}:3306")
-            yield of.config(MYSQLFAILOVER_FILES, above, [master])
-            yield of.unit("mysqlfailover", monitor, above)
+            path = ("mysqlfailover", name)
+            master = writer.line(path, "master", f"{writer.design.mysql[store].master}:3306")
+            yield writer.config(MYSQLFAILOVER_FILES, path, [master])
+            yield writer.unit("mysqlfailover", monitor, path)
 
 
 MYSQLFAILOVER_FILES: Final = ConfiguredProgram(
@@ -231,10 +235,10 @@ MYSQLFAILOVER_FILES: Final = ConfiguredProgram(
     versions=("mysql", "mariadb"),
     block="mysqlfailover",
     add=_add,
-    before=_before,
+    before=_server_lists,
     store="mysql",
-    listens=_listens,
+    listens=_listen_addresses,
     tuned=("interval", "ping", "timeout"),
     edits=_edits,
-    written=_written,
+    written=_to_configs,
 )

@@ -1,4 +1,4 @@
-"""Orchestrator, from ``orchestrator.conf.json``: ``Configuration`` in ``go/config/config.go``."""
+"""Read ``orchestrator.conf.json`` (``Configuration`` in ``go/config/config.go``)."""
 
 from __future__ import annotations
 
@@ -35,10 +35,10 @@ OPTIONS: Final = Options(
     but=("raft_enabled", "recover_master_cluster_filters"),
     replication_lag_query=lambda line: "no" if line.value in ("", "false") else "yes",
 )
-"""By their names in small letters: Go's reader of JSON takes any case."""
+"""The options by lower-case name, since Go's JSON decoder ignores case."""
 
 _TEXTS: Final = re.compile(r".*(?:filters|processes|nodes|seeds|bind|advertise|pattern|query)")
-"""Texts that are looked at; others may be passwords."""
+"""The string options that are kept; others may be passwords."""
 
 _ONLY_LOGS: Final = re.compile(r"\s*(?:echo|logger)\b[^|;&]*")
 
@@ -60,21 +60,22 @@ def _is_read(key: str, value: str) -> bool:
 
 
 def recovers(root: Directive) -> bool:
-    """Whether a filter may match: the name of the cluster is in no file.
+    """Return whether a recovery filter may match; no file has the cluster's name.
 
-    That of ``conf/orchestrator-sample.conf.json`` matches none. Without a file, one may.
+    The filter of ``conf/orchestrator-sample.conf.json`` matches nothing. Without a file, a match is
+    assumed.
     """
     return not root.inside or any(word != "_master_pattern_" for word in root.values(FILTERS))
 
 
 def runs_scripts(root: Directive) -> bool:
-    """Whether a hook after a failover does more than to write a line."""
+    """Return whether a post-failover hook does more than log a line."""
     return any(
         root.values(name) for name in ("postmasterfailoverprocesses", "postfailoverprocesses")
     )
 
 
-def _before(deployment: Deployment, store: str) -> Iterator[list[Server]]:
+def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
     for config in deployment.of(ORCHESTRATOR_FILES)[:1] if store == "mysql" else ():
         seeds = config.root.each("discoveryseeds")
         yield [Server(host_aliases([line.value]), [line]) for line in seeds]
@@ -106,46 +107,46 @@ def _add(draft: Draft) -> None:
     if "gtid-mode" not in group or group["gtid-mode"].value != "yes":
         group["gtid-mode"] = Sourced("yes", ASSUMED)
     modes = (server.last("gtid-mode") for server in mysql_servers(draft.deployment))
-    if off := next((line for line in modes if line and line.value.upper() == "OFF"), None):
-        draft.guesses.append(f"that GTIDs are on, against {draft.place(off)}")
+    if gtid_off := next((line for line in modes if line and line.value.upper() == "OFF"), None):
+        draft.guesses.append(f"that GTIDs are on, against {draft.place(gtid_off)}")
     if not root.inside:
         draft.guesses.append("that Orchestrator recovers this cluster (its file is not here)")
     nodes = draft.groups["orchestrator", STORE]
-    found: dict[str, Any] = {"hosts": nodes.listed}
+    block: dict[str, Any] = {"hosts": nodes.listed}
     if len(nodes.hosts) > 1 and not nodes.voters:
-        found["raft-enabled"] = Sourced("no", ASSUMED)
+        block["raft-enabled"] = Sourced("no", ASSUMED)
     for config in files:
-        found |= draft.options(OPTIONS, config.root.inside)
+        block |= draft.options(OPTIONS, config.root.inside)
     if (line := root.last("recoveryperiodblockseconds")) and line.value == "0":
-        # ``postReadAdjustments``: then the older option counts.
+        # The older option then applies (``postReadAdjustments``).
         minutes = number(root.last("recoveryperiodblockminutes"), 60)
-        found["recovery-period-block-seconds"] = Sourced(f"{minutes}min", draft.origin(line))
-    if runs_scripts(root):  # which are taken to do it
-        found.pop("apply-mysql-promotion-after-master-failover", None)
-    found |= _banned(draft, root, draft.servers_of(STORE))
+        block["recovery-period-block-seconds"] = Sourced(f"{minutes}min", draft.origin(line))
+    if runs_scripts(root):  # assume that they complete the promotion
+        block.pop("apply-mysql-promotion-after-master-failover", None)
+    block |= _banned(draft, root, draft.servers_of(STORE))
     if not recovers(root):
         origin = draft.origin(*root.each(FILTERS)) or f"{draft.label(files[0].name)} has none"
-        found["recover-master-cluster-filters"] = Sourced("no", origin)
+        block["recover-master-cluster-filters"] = Sourced("no", origin)
     elif not {"*", ".*"} & {*root.values(FILTERS)} and root.inside:
         filters = ", ".join(root.values(FILTERS))
         draft.guesses.append(f"that RecoverMasterClusterFilters ({filters}) matches this cluster")
     if not any(root.values(name) for name in ("datacenterpattern", "detectdatacenterquery")):
-        found.pop("prevent-cross-data-center-master-failover", None)  # all are in the same one
-    draft.blocks["orchestrator"] = {STORE: {**found, **draft.restart("orchestrator")}}
+        block.pop("prevent-cross-data-center-master-failover", None)  # all in one data center
+    draft.blocks["orchestrator"] = {STORE: {**block, **draft.restart("orchestrator")}}
     draft.employ(STORE, "orchestrator" if recovers(root) else "an Orchestrator that promotes")
 
 
 def _banned(draft: Draft, root: Directive, hosts: Sequence[str]) -> dict[str, Sourced]:
-    """The servers in whose names a filter stands, if that is plain text but for ``.*``."""
-    found, lines = {}, [*root.each("promotionignorehostnamefilters")]
+    """Return the servers that a promotion filter excludes; only ``.*`` is read as a pattern."""
+    rules, lines = {}, [*root.each("promotionignorehostnamefilters")]
     for line in lines:
         parts = line.value.replace("\\", "").strip("^$").split(".*")
         for host in hosts:
             words = draft.machines.words(host)
             if line.value and any(all(part in word for part in parts) for word in words):
-                found[host] = "must_not"
+                rules[host] = "must_not"
                 draft.origin(line)
-    return {"promotion-rules": Sourced(found, draft.place(lines[0]))} if found else {}
+    return {"promotion-rules": Sourced(rules, draft.place(lines[0]))} if rules else {}
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
@@ -159,19 +160,19 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
             yield Edit(config.root.inside[0].mark, entry_before(name, written, alone=alone), wanted)
 
 
-def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """The file that all of them have."""
-    if store not in of.design.orchestrator:
+def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+    """Yield the file that all nodes share."""
+    if store not in writer.design.orchestrator:
         return
-    spec, path = of.design.orchestrator[store], ("orchestrator", store)
-    lines = of.options(spec, path, OPTIONS)
+    spec, path = writer.design.orchestrator[store], ("orchestrator", store)
+    lines = writer.options(spec, path, OPTIONS)
     if spec.recover_master_cluster_filters:
-        lines.append(of.line(path, FILTERS, "*"))
+        lines.append(writer.line(path, FILTERS, "*"))
     if spec.raft_enabled:
-        lines.append(of.line(path, "raftenabled", "true"))
-        lines += [of.line([*path, "hosts"], "raftnodes", host) for host in spec.hosts]
-    yield of.config(ORCHESTRATOR_FILES, path, lines)
-    yield of.unit("orchestrator", spec, path)
+        lines.append(writer.line(path, "raftenabled", "true"))
+        lines += [writer.line([*path, "hosts"], "raftnodes", host) for host in spec.hosts]
+    yield writer.config(ORCHESTRATOR_FILES, path, lines)
+    yield writer.unit("orchestrator", spec, path)
 
 
 ORCHESTRATOR_FILES: Final = ConfiguredProgram(
@@ -189,8 +190,8 @@ ORCHESTRATOR_FILES: Final = ConfiguredProgram(
     block="orchestrator",
     locate=_locate,
     add=_add,
-    before=_before,
+    before=_server_lists,
     tuned=("instance-poll-seconds",),
     edits=_edits,
-    written=_written,
+    written=_to_configs,
 )

@@ -1,4 +1,4 @@
-"""PostgreSQL and Patroni, from ``patroni.yml`` or ``patronictl show-config``.
+"""Read PostgreSQL and Patroni from ``patroni.yml`` or ``patronictl show-config``.
 
 ``config_hosts.py`` finds the hosts, and ``config_variables.py`` reads environment variables.
 """
@@ -60,7 +60,7 @@ WATCHDOG: Final = Options("patroni.WatchdogSpec", sign="_")
 TAGS: Final = Options("patroni.TagsSpec", sign="_")
 
 TUNED: Final = ("ttl", "loop-wait", "retry-timeout")
-"""What ``patronictl edit-config`` takes by the name of the design."""
+"""The timers that ``patronictl edit-config`` can set, by their keys in a design."""
 
 _UNSUPPORTED: Final = (
     (("citus",), "Citus"),
@@ -71,17 +71,17 @@ _UNSUPPORTED: Final = (
 
 
 def dynamic(config: Config, name: str) -> Directive | None:
-    """A setting of the whole cluster: of ``patronictl show-config``, or ``bootstrap.dcs``."""
+    """Return a cluster-wide setting, from ``patronictl show-config`` or ``bootstrap.dcs``."""
     return config.root.at(name) or config.root.at("bootstrap", "dcs", name)
 
 
 def timer(config: Config, name: str) -> TimeSetting:
-    """One of the cluster's times, or its default."""
+    """Return a timer of the cluster, or its default."""
     return time(name, dynamic(config, name), DEFAULTS_S[name])
 
 
 def never_leads(config: Config) -> bool:
-    """Whether this server may not be promoted; ``nofailover`` counts before the priority.
+    """Return whether a server cannot be promoted; ``nofailover`` overrides the priority.
 
     Source: ``patroni/tags.py``, ``nofailover``.
     """
@@ -90,7 +90,7 @@ def never_leads(config: Config) -> bool:
 
 
 def setting(config: Config, text: str) -> str:
-    """Advice to change a setting; ``bootstrap.dcs`` applies only to a new cluster."""
+    """Format the advice to change a setting; ``bootstrap.dcs`` applies only to a new cluster."""
     has_bootstrap = config.root.at("bootstrap", "dcs") is not None
     return f"{text} (in a running cluster: patronictl edit-config)" if has_bootstrap else text
 
@@ -100,7 +100,7 @@ def _locate(inventory: Inventory) -> None:
 
 
 def _add(draft: Draft) -> None:
-    """Add the cluster, one Patroni on each of its hosts, and the store with the leader key."""
+    """Add the cluster, a Patroni on each host, and the DCS."""
     group = next((group for group in draft.groups.values() if group.title == "Patroni"), None)
     if group is None:
         return
@@ -119,8 +119,8 @@ def _add(draft: Draft) -> None:
         etcd_lines = [
             line for config in draft.deployment.of(ETCD_FILES) for line in config.root.inside
         ]
-        members, times = draft.groups[store, ""].listed, draft.options(ETCD_MEMBER, etcd_lines)
-        draft.blocks["etcd"] = {"members": members, **times, **draft.restart("etcd")}
+        members, timers = draft.groups[store, ""].listed, draft.options(ETCD_MEMBER, etcd_lines)
+        draft.blocks["etcd"] = {"members": members, **timers, **draft.restart("etcd")}
     elif store == "kubernetes":
         section = next(filter(None, (root.at(store) for root in files)))
         add_control_plane(draft, draft.origin(*section.everywhere()))
@@ -130,31 +130,31 @@ def _add(draft: Draft) -> None:
 
 def _refuse_unsupported(files: Iterable[Directive]) -> None:
     for root in files:
-        for path, what in _UNSUPPORTED:
-            if found := root.at(*path):
-                raise found.mark.error(f"Patroni with {what} is not simulated")
+        for path, mode in _UNSUPPORTED:
+            if section := root.at(*path):
+                raise section.mark.error(f"Patroni with {mode} is not simulated")
 
 
 def _sections(files: Iterable[Directive], name: str) -> Iterator[Directive]:
-    """The ``postgresql`` sections, or their subsection ``name``; local ones come last."""
+    """Yield the ``postgresql`` sections, or their subsection ``name``; local ones last."""
     path = ("postgresql", name) if name else ("postgresql",)
     for root in files:
-        for above in (root.at("bootstrap", "dcs"), root):
-            found = above.at(*path) if above else None
-            if found is not None:
-                yield found
+        for parent in (root.at("bootstrap", "dcs"), root):
+            section = parent.at(*path) if parent else None
+            if section is not None:
+                yield section
 
 
 def _tags(draft: Draft, section: Directive) -> dict[str, Sourced]:
-    """The tags of a member that differ from their defaults."""
-    found = draft.options(TAGS, section.inside)
-    return {name: tag for name, tag in found.items() if tag.value not in ("no", 1)}
+    """Return the tags of a member that differ from their defaults."""
+    tags = draft.options(TAGS, section.inside)
+    return {name: tag for name, tag in tags.items() if tag.value not in ("no", 1)}
 
 
 def _patroni(
     draft: Draft, files: list[Directive], tags: dict[str, dict[str, Sourced]]
 ) -> dict[str, Any]:
-    """Patroni's timers and modes; ``patronictl show-config`` overrides ``bootstrap.dcs``."""
+    """Return Patroni's timers and modes; ``patronictl show-config`` overrides the files."""
     block: dict[str, Any] = {**draft.version("patroni", otherwise="4.1")}
     for root in sorted(files, key=lambda file: file.at("bootstrap") is None):
         block |= draft.options(DYNAMIC, (root.at("bootstrap", "dcs") or root).inside)
@@ -163,7 +163,7 @@ def _patroni(
         rewind |= draft.options(REWIND, section.inside)
     if rewind:
         block["postgresql"] = rewind
-    watchdogs = [found for root in files if (found := root.at("watchdog"))]
+    watchdogs = [watchdog_section for root in files if (watchdog_section := root.at("watchdog"))]
     watchdog = draft.options(WATCHDOG, watchdogs[0].inside) if watchdogs else {}
     if watchdog:
         if "mode" in watchdog and watchdog["mode"].value == "required":
@@ -175,107 +175,110 @@ def _patroni(
 
 
 def rest_apis(deployment: Deployment, *, filled_in: bool = True) -> set[str]:
-    """The ports of Patroni's REST API; also placeholders if not ``filled_in``."""
-    found = _addresses(deployment, "restapi", ("listen", "connect_address"))
-    ports = {address.port for address in found}
+    """Return the ports of Patroni's REST API, including placeholders unless ``filled_in``."""
+    addresses = _addresses(deployment, "restapi", ("listen", "connect_address"))
+    ports = {address.port for address in addresses}
     return {port for port in ports if port.isdecimal() or (port and not filled_in)}
 
 
 def _addresses(deployment: Deployment, section: str, keys: tuple[str, ...]) -> Iterator[Address]:
     for config in deployment.of(PATRONI_FILES):
         for key in keys:
-            if found := config.root.at(section, key):
+            if line := config.root.at(section, key):
                 # Several addresses may share one port: `listen: 127.0.0.1,10.0.0.1:5432`.
-                port = found.value.rpartition(":")[2]
-                yield from (address_of(word, port) for word in found.value.split(","))
+                port = line.value.rpartition(":")[2]
+                yield from (address_of(word, port) for word in line.value.split(","))
 
 
-def _listens(deployment: Deployment) -> Iterator[Address]:
-    """The addresses of PostgreSQL and its pooler: Patroni's, or PgBouncer's usual port."""
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
+    """Yield the addresses of PostgreSQL and its pooler, and PgBouncer's default port."""
     named = _addresses(deployment, "postgresql", ("connect_address", "proxy_address"))
-    known = [address for address in named if address.port.isdecimal()]
-    known = known or [*_addresses(deployment, "postgresql", ("listen",))]
-    if deployment.of(PATRONI_FILES) and not any(address.port.isdecimal() for address in known):
-        known.append(Address("", "5432"))
-    yield from known
+    addresses = [address for address in named if address.port.isdecimal()]
+    addresses = addresses or [*_addresses(deployment, "postgresql", ("listen",))]
+    if deployment.of(PATRONI_FILES) and not any(address.port.isdecimal() for address in addresses):
+        addresses.append(Address("", "5432"))
+    yield from addresses
     if deployment.of(PATRONI_FILES):
         yield Address("", "6432")
 
 
 def _groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
-    """The servers of each cluster that may lead it."""
+    """Yield the promotable servers of each cluster."""
     groups: dict[str, dict[str, Address]] = {}
     for config in deployment.of(PATRONI_FILES):
-        where = config.root.at("postgresql", "connect_address")
+        address = config.root.at("postgresql", "connect_address")
         scope, name = config.root.at("scope"), config.root.at("name")
-        if where is not None and not never_leads(config):
+        if address is not None and not never_leads(config):
             group = groups.setdefault(scope.value if scope else "", {})
-            label = f"{name.value} ({where.value})" if name else where.value
-            group[label] = address_of(where.value)
+            label = f"{name.value} ({address.value})" if name else address.value
+            group[label] = address_of(address.value)
     yield from groups.values()
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    """Edits of ``bootstrap.dcs``, or of the output of ``patronictl show-config``."""
+    """Yield edits of ``bootstrap.dcs``, or of the output of ``patronictl show-config``."""
     key = path[-1].replace("-", "_")
     for config in deployment.of(PATRONI_FILES):
         section = config.root.at("bootstrap", "dcs") or config.root
         if section is config.root and not section.last("ttl"):
             continue
-        found = section.last(key)
-        written = in_style(value, found.value if found else "", "s")
+        line = section.last(key)
+        written = in_style(value, line.value if line else "", "s")
         wanted = f"{key}: {written}"
-        if found is not None:
-            yield Edit(found.mark, other_value(found.words, written), wanted)
+        if line is not None:
+            yield Edit(line.mark, other_value(line.words, written), wanted)
         elif section.inside and section.inside[0].mark.line > section.mark.line:
-            alone = len(section.inside) == 1
-            yield Edit(section.inside[0].mark, entry_before(key, written, alone=alone), wanted)
+            is_only_entry = len(section.inside) == 1
+            yield Edit(
+                section.inside[0].mark, entry_before(key, written, alone=is_only_entry), wanted
+            )
         else:
             name = section.words[0] if section.words else ""
             yield Edit(section.mark, entry_within(name, key, written), wanted)
 
 
-def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """The files that a design implies, one for each server with its address and tags."""
-    if store not in of.design.patroni:
+def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+    """Yield a file for each server, with its address and tags."""
+    if store not in writer.design.patroni:
         return
-    servers = of.design.postgresql[store]
-    spec, path = of.design.patroni[store], ("patroni", store)
-    common = [of.line(path, "scope", store), *of.options(spec, path, DYNAMIC)]
-    rest = of.line(path, "listen", "0.0.0.0:8008")
-    common.append(of.line(path, "restapi", inside=[rest]))
+    servers = writer.design.postgresql[store]
+    spec, path = writer.design.patroni[store], ("patroni", store)
+    common = [writer.line(path, "scope", store), *writer.options(spec, path, DYNAMIC)]
+    rest = writer.line(path, "listen", "0.0.0.0:8008")
+    common.append(writer.line(path, "restapi", inside=[rest]))
     if "watchdog" in spec.model_fields_set:
-        above = [*path, "watchdog"]
-        mode = of.line([*above, "mode"], "mode", spec.watchdog.mode)
-        common.append(of.line(above, "watchdog", inside=[mode]))
-    if of.design.etcd is not None:
+        section_path = [*path, "watchdog"]
+        mode = writer.line([*section_path, "mode"], "mode", spec.watchdog.mode)
+        common.append(writer.line(section_path, "watchdog", inside=[mode]))
+    if writer.design.etcd is not None:
         members = [
-            of.line(["etcd", "members"], "hosts", f"{host}:2379") for host in of.design.etcd.members
+            writer.line(["etcd", "members"], "hosts", f"{host}:2379")
+            for host in writer.design.etcd.members
         ]
-        common.append(of.line(["etcd"], "etcd3", inside=members))
-    elif of.design.kubernetes is not None:
-        common.append(of.line(["kubernetes"], "kubernetes"))
-    elif of.design.consul is not None:
-        common.append(of.line(["consul"], "consul"))
+        common.append(writer.line(["etcd"], "etcd3", inside=members))
+    elif writer.design.kubernetes is not None:
+        common.append(writer.line(["kubernetes"], "kubernetes"))
+    elif writer.design.consul is not None:
+        common.append(writer.line(["consul"], "consul"))
     for host in (servers.primary, *servers.replicas):
         address = f"{host}:5432"
-        where = of.line(["postgresql", store], "connect_address", address)
+        connect_address = writer.line(["postgresql", store], "connect_address", address)
         host_lines = [
-            of.line(path, "name", host),
-            of.line(["postgresql", store], "postgresql", inside=[where]),
+            writer.line(path, "name", host),
+            writer.line(["postgresql", store], "postgresql", inside=[connect_address]),
         ]
         if host in spec.tags:
-            above = [*path, "tags", host]
-            tags = of.options(spec.tags[host], above, TAGS)
-            host_lines.append(of.line(above, "tags", inside=tags))
-        yield of.config(PATRONI_FILES, path, [*common, *host_lines])
-    yield of.unit("patroni", spec, path)
+            section_path = [*path, "tags", host]
+            tags = writer.options(spec.tags[host], section_path, TAGS)
+            host_lines.append(writer.line(section_path, "tags", inside=tags))
+        yield writer.config(PATRONI_FILES, path, [*common, *host_lines])
+    yield writer.unit("patroni", spec, path)
 
 
 def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """The command that changes timeouts: a running cluster reads them from the DCS.
+    """Yield the command that changes timers; a running cluster reads them from the DCS.
 
-    Source: its documentation, "Dynamic Configuration Settings".
+    Source: Patroni's documentation, "Dynamic Configuration Settings".
     """
     options = [
         f"-s {path[-1].replace('-', '_')}={in_style(value, '', 's')}"
@@ -283,7 +286,7 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
         if path[0] == "patroni" and path[-1] in TUNED
     ]
     if options:
-        # Without a file patronictl knows no cluster (``CONFIG_FILE_PATH`` in ``ctl.py``).
+        # patronictl needs a file to find the cluster (``CONFIG_FILE_PATH`` in ``ctl.py``).
         yield "# on a host of Patroni, with the file that it runs with:"
         yield f"{PATRONICTL} edit-config {' '.join(options)}"
 
@@ -312,11 +315,11 @@ PATRONI_FILES: Final = ConfiguredProgram(
     locate=_locate,
     add=_add,
     store="postgresql",
-    listens=_listens,
+    listens=_listen_addresses,
     groups=_groups,
     tuned=TUNED,
     edits=_edits,
-    written=_written,
+    written=_to_configs,
     commands=_commands,
     from_command=from_command,
     in_container=spilo_settings,

@@ -1,4 +1,4 @@
-"""The hosts of a Patroni cluster and of its lease store (DCS), from configuration files."""
+"""Find the hosts of a Patroni cluster and of its DCS in configuration files."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ after ``ttl``; Patroni's loop (``ha.py``) is the same for all stores."""
 
 
 _MEMBER_KEYS: Final = ("hosts", "host", "url", "endpoints", "partner_addrs")
-"""Keys that list members. Patroni does not know ``endpoints``, but it is clear what is meant."""
+"""Keys that list members. Patroni has no ``endpoints``, but the intent is clear."""
 
 
 def locate(inventory: Inventory, all_configs: Sequence[Config]) -> None:
@@ -51,7 +51,7 @@ def locate(inventory: Inventory, all_configs: Sequence[Config]) -> None:
 
 
 def first_cluster(inventory: Inventory, configs: Sequence[Config]) -> list[Config]:
-    """The files of the first cluster, and those that name no cluster.
+    """Return the files of the first cluster, and those that name no cluster.
 
     The scope in a container's variables also applies to the files that it reads.
     """
@@ -62,27 +62,27 @@ def first_cluster(inventory: Inventory, configs: Sequence[Config]) -> list[Confi
         if scope not in (first, ""):
             inventory.origin(*config.root.everywhere())
             inventory.doubts.append(
-                f"{inventory.label(config.name)} is of another cluster, {scope}, and not in this "
-                "design. Make a design of its own from the files of that cluster"
+                f"{inventory.label(config.name)} belongs to another cluster, {scope}, which is "
+                "not in this design. Draft that cluster separately"
             )
     return [file for file, scope in zip(configs, scopes, strict=True) if scope in (first, "")]
 
 
 def _scope(config: Config) -> str:
-    """The name of the cluster; empty if the file does not give it."""
-    found = config.root.at("scope")
-    return found.value if found and not is_placeholder(found.value) else ""
+    """Return the name of the cluster; empty if the file does not set it."""
+    line = config.root.at("scope")
+    return line.value if line and not is_placeholder(line.value) else ""
 
 
 def lease_store(configs: Sequence[Config]) -> str:
-    """The store of the leader key; of several, the first by name (``dcs/__init__.py``)."""
+    """Return the kind of DCS; of several, the first by name (``dcs/__init__.py``)."""
     stores = ("consul", "etcd", "etcd3", "exhibitor", "kubernetes", "raft", "zookeeper")
     named = (store for store in stores for config in configs if config.root.at(store))
     return next(named, "etcd").removesuffix("3").replace("exhibitor", "zookeeper")
 
 
 def _on_each_host(inventory: Inventory, configs: Sequence[Config]) -> list[Member]:
-    """The hosts of etcd, if each runs the same Compose file: one Patroni and one etcd."""
+    """Return the hosts of etcd, if each runs one Compose file with a Patroni and an etcd."""
     instances = [config.instance for config in inventory.deployment.of(ETCD_FILES)]
     files = [instance.mark.source for instance in instances if instance and instance.is_container]
     is_single_pair = len(configs) == len(files) == 1
@@ -100,7 +100,7 @@ def _on_each_host(inventory: Inventory, configs: Sequence[Config]) -> list[Membe
 
 
 def _servers(inventory: Inventory, configs: Sequence[Config]) -> Roster:
-    """The server of each file, and those that HAProxy and applications know."""
+    """Collect the server of each file, and those that HAProxy and applications name."""
     servers = []
     is_bare = not any(config.root.inside for config in configs)
     if configs and is_bare:
@@ -119,10 +119,12 @@ def _servers(inventory: Inventory, configs: Sequence[Config]) -> Roster:
         roster.add(listed)
     has_list = False
     for connection in inventory.connections("postgresql"):
-        found = [Server(host_aliases([host]), [connection.directive]) for host in connection.hosts]
+        targets = [
+            Server(host_aliases([host]), [connection.directive]) for host in connection.hosts
+        ]
         # An unknown single host may be a proxy, and a second list belongs to another cluster.
-        if roster.knows(found) or (len(found) > 1 and not has_list):
-            roster.add(found)
+        if roster.knows(targets) or (len(targets) > 1 and not has_list):
+            roster.add(targets)
             has_list = True
     return roster
 
@@ -141,7 +143,7 @@ def member_lines(root: Directive, store: str) -> list[tuple[Directive, str]]:
 
 
 def _member_hosts(entries: list[tuple[Directive, str]]) -> list[tuple[Directive, str]]:
-    """The host of each entry, with its line; none if one placeholder is the whole list."""
+    """Return the host and line of each entry; none if one placeholder is the whole list."""
     if len(entries) == 1:
         line, word = entries[0]
         if line.words[0] == "hosts" and is_placeholder(word):
@@ -152,11 +154,11 @@ def _member_hosts(entries: list[tuple[Directive, str]]) -> list[tuple[Directive,
 def _locate_members(
     inventory: Inventory, configs: list[Config], hosts: list[str], store: str
 ) -> None:
-    """Add the members that Patroni's files name; without any, one beside each of three servers.
+    """Add the DCS members that Patroni's files name; by default, three beside the servers.
 
-    ``host`` is one member, and ``hosts`` are all of them: a single one is alone, unless it is that
-    beside the only server whose file is here. A placeholder for a whole list names nobody, and
-    other placeholders count only if no file has the names.
+    ``host`` names one member, and ``hosts`` all of them. A single member is taken at face value,
+    unless it is local to the only server with a file. A placeholder for a whole list names no
+    member, and other placeholders count only if no file has real names.
     """
     lists: list[list[tuple[Directive, str]]] = []
     unnamed, is_local = 0, True

@@ -34,7 +34,7 @@ def from_command(container: Container) -> Iterator[Directive]:
             name: Directive((name, value), variables.get(name, command).mark)
             for name, value in command.variables.items()
         }
-    if root := _of_variables(variables, container.service.mark):
+    if root := _variables_to_config(variables, container.service.mark):
         yield root
 
 
@@ -46,7 +46,7 @@ _SPILO_VARIABLE: Final = re.compile("SCOPE|(?:ETCD3?|CONSUL|ZOOKEEPER|EXHIBITOR)
 
 
 def spilo_settings(container: Container) -> Iterator[Directive]:
-    """Spilo's defaults and variables (``TEMPLATE``, ``get_dcs_config`` in configure_spilo.py)."""
+    """Yield Spilo's defaults and variables (configure_spilo.py, ``get_dcs_config``)."""
     names = " ".join((container.image, *container.variables))
     if not re.search("spilo|DCS_ENABLE_KUB", names, re.IGNORECASE):
         return
@@ -56,28 +56,28 @@ def spilo_settings(container: Container) -> Iterator[Directive]:
         for name, line in container.variables.items()
         if _SPILO_VARIABLE.fullmatch(name)
     }
-    if found := container.variables.get("DCS_ENABLE_KUBERNETES_API"):
-        variables["PATRONI_KUBERNETES_USE_ENDPOINTS"] = found
-    if root := _of_variables(variables, container.mark):
+    if use_kubernetes := container.variables.get("DCS_ENABLE_KUBERNETES_API"):
+        variables["PATRONI_KUBERNETES_USE_ENDPOINTS"] = use_kubernetes
+    if root := _variables_to_config(variables, container.mark):
         yield root
 
 
-def _of_variables(variables: Mapping[str, Directive], mark: Mark) -> Directive | None:
-    """``PATRONI_ETCD3_HOSTS`` and others, as ``patroni.yml`` would have them."""
+def _variables_to_config(variables: Mapping[str, Directive], mark: Mark) -> Directive | None:
+    """Convert variables such as ``PATRONI_ETCD3_HOSTS`` to the sections of ``patroni.yml``."""
     sections: dict[str, list[Directive]] = {}
     top: list[Directive] = []
-    for name, found in variables.items():
+    for name, line in variables.items():
         section, _, key = name.removeprefix("PATRONI_").lower().partition("_")
-        if not name.startswith("PATRONI_") or not found.value or "password" in key:
+        if not name.startswith("PATRONI_") or not line.value or "password" in key:
             continue
         if key:
             words = (
-                _LIST_PUNCTUATION.sub("", found.value)
+                _LIST_PUNCTUATION.sub("", line.value)
                 if key in ("hosts", "partner_addrs")
-                else found.value
+                else line.value
             )
-            sections.setdefault(section, []).append(Directive((key, words), found.mark))
+            sections.setdefault(section, []).append(Directive((key, words), line.mark))
         elif section in ("name", "scope", "namespace"):
-            top.append(Directive((section, found.value), found.mark))
+            top.append(Directive((section, line.value), line.mark))
     inside = (Directive((name,), lines[0].mark, tuple(lines)) for name, lines in sections.items())
     return Directive((), mark, (*top, *inside)) if top or sections else None

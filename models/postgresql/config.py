@@ -1,7 +1,7 @@
-"""The parameters of postgresql.conf; PostgreSQL alone, from files that say who copies from whom.
+"""Read ``postgresql.conf``, and draft streaming replication without a failover manager.
 
-Source: "Parameter Interaction via the Configuration File" and "Setting Up a Standby Server" in its
-manual. Where Patroni or an operator runs it, their files count.
+Where Patroni or an operator manages PostgreSQL, their files are used instead. Source: "Parameter
+Interaction via the Configuration File" and "Setting Up a Standby Server" in the manual.
 """
 
 from __future__ import annotations
@@ -40,69 +40,71 @@ _MANAGERS: Final = ("patroni", "cloudnative-pg")
 
 
 def _read(text: str, name: str) -> Directive:
-    found = ((mark, _SETTING.match(line)) for mark, line in numbered(text, name))
+    matches = ((mark, _SETTING.match(line)) for mark, line in numbered(text, name))
     lines = (
         Directive((match[1].lower(), (match[2] or match[3] or "").replace("''", "'")), mark)
-        for mark, match in found
+        for mark, match in matches
         if match
     )
     return Directive((), Mark(name, 1, 1), tuple(lines))
 
 
-def follows(config: Config) -> dict[str, str]:
-    """The keywords of its ``primary_conninfo``; none if its data directory is that of a primary.
+def primary_conninfo(config: Config) -> dict[str, str]:
+    """Return the keywords of ``primary_conninfo``; empty in a primary's data directory.
 
-    The line stays after a promotion, and ``standby.signal`` goes.
+    A promotion leaves the line in place, but removes ``standby.signal``.
     """
     line, file = config.root.last("primary_conninfo"), Path(config.name)
-    is_whole = (file.parent / "PG_VERSION").exists()
-    if line is None or (is_whole and not (file.parent / "standby.signal").exists()):
+    is_data_directory = (file.parent / "PG_VERSION").exists()
+    if line is None or (is_data_directory and not (file.parent / "standby.signal").exists()):
         return {}
     words = re.findall(r"(\w+)\s*=\s*('[^']*'|\S+)", line.value)
     return {key: value.strip("'") for key, value in words}
 
 
-def _alone(deployment: Deployment) -> list[Config]:
+def _unmanaged_files(deployment: Deployment) -> list[Config]:
     managed = any(config.program.block in _MANAGERS for config in deployment.configs)
     return [] if managed else deployment.of(POSTGRESQL_FILES)
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the primary that most replicas name, and these; a delayed one comes last."""
-    files = _alone(inventory.deployment)
+    """Add the primary that most replicas follow, then the replicas, delayed ones last."""
+    files = _unmanaged_files(inventory.deployment)
     if not files:
         return
     signalled = [file for file in files if Path(file.name).with_name("standby.signal").exists()]
-    standbys = [config for config in signalled or files if "host" in follows(config)]
+    standbys = [config for config in signalled or files if "host" in primary_conninfo(config)]
     if not standbys:
-        reason = "this does not say who copies from whom; add a standby's postgresql.auto.conf"
+        reason = (
+            "this file does not show the replication topology; add a standby's postgresql.auto.conf"
+        )
         raise files[0].root.mark.error(reason)
     lines = [line for config in standbys if (line := config.root.last("primary_conninfo"))]
-    named = [follows(config)["host"].partition(",")[0] for config in standbys]
-    primary = Server(host_aliases([max(named, key=named.count)]), lines[:1], first=True)
-    own = (
+    upstreams = [primary_conninfo(config)["host"].partition(",")[0] for config in standbys]
+    primary = Server(host_aliases([max(upstreams, key=upstreams.count)]), lines[:1], first=True)
+    replicas = (
         Server(host_aliases((), _host_of(inventory, file)), [line], first=False)
         for file, line in zip(standbys, lines, strict=True)
     )
-    servers = Roster(inventory, [primary, *own])
+    servers = Roster(inventory, [primary, *replicas])
     for listed in inventory.before("postgresql"):
-        if servers.knows(known := [*listed]):
-            servers.add(known)
+        if servers.knows(backends := [*listed]):
+            servers.add(backends)
     first, *others = servers.members("db")
-    late = {
+    delayed = {
         inventory.machine(host_aliases((), _host_of(inventory, config)))
         for config in files
-        if _is_late(config)
+        if _is_delayed(config)
     }
-    others.sort(key=lambda member: member.host in late)
+    others.sort(key=lambda member: member.host in delayed)
     inventory.add(
         Group("postgresql", [first, *others], "postgresql", origin=inventory.origin(*lines))
     )
 
 
 def _add(draft: Draft) -> None:
-    """Add the servers; an operator promotes."""
-    files = _alone(draft.deployment)
+    """Add the servers, and an operator who promotes a replica."""
+    files = _unmanaged_files(draft.deployment)
     if not files:
         return
     group = draft.groups["postgresql", "postgresql"]
@@ -111,8 +113,8 @@ def _add(draft: Draft) -> None:
     draft.blocks["postgresql"] = {"postgresql": block}
     draft.stores["postgresql"] = {"resolver": "hosts"}
     draft.employ("postgresql", "patroni")
-    waits = (config.root.last("synchronous_standby_names") for config in files)
-    if line := next((found for found in waits if found and found.value), None):
+    sync_lines = (config.root.last("synchronous_standby_names") for config in files)
+    if line := next((candidate for candidate in sync_lines if candidate and candidate.value), None):
         draft.origin(line)
         draft.doubts.append(
             f"{draft.place(line)}: commits wait for a synchronous standby, which is not simulated "
@@ -124,14 +126,14 @@ def _host_of(inventory: Inventory, config: Config) -> tuple[str, ...]:
     return inventory.deployment.host_in(config.name.replace("/var/lib/", "/etc/"))
 
 
-def _is_late(config: Config) -> bool:
+def _is_delayed(config: Config) -> bool:
     line = config.root.last("recovery_min_apply_delay")
     return line is not None and line.value != "0"
 
 
-def _listens(deployment: Deployment) -> Iterator[Address]:
-    for config in _alone(deployment):
-        yield Address("", follows(config).get("port", "5432"))
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
+    for config in _unmanaged_files(deployment):
+        yield Address("", primary_conninfo(config).get("port", "5432"))
 
 
 POSTGRESQL_FILES: Final = ConfiguredProgram(
@@ -147,5 +149,5 @@ POSTGRESQL_FILES: Final = ConfiguredProgram(
     locate=_locate,
     add=_add,
     store="postgresql",
-    listens=_listens,
+    listens=_listen_addresses,
 )

@@ -1,4 +1,4 @@
-"""ProxySQL, from ``proxysql.cnf``: libconfig, which is parsed as HCL; and from SQL."""
+"""Read ProxySQL from ``proxysql.cnf`` (libconfig, parsed as HCL) and from admin SQL."""
 
 from __future__ import annotations
 
@@ -44,15 +44,15 @@ HOSTGROUPS: Final = {
     "group-replication": "mysql_group_replication_hostgroups",
     "mysql": "mysql_replication_hostgroups",
 }
-"""By the block of a store, the table that has ProxySQL follow its writer."""
+"""For each kind of store, the table that makes ProxySQL follow its writer."""
 
-_SIGNS: Final = {"(": "[", ")": "]", ";": ","}
-_PARTS: Final = re.compile(r'"(?:[^"\\]|\\.)*"|\#[^\n]*|//[^\n]*|/\*.*?\*/|[();]', re.DOTALL)
-"""Texts and comments, which stay as they are, and the signs that libconfig has for lists."""
+_TO_HCL: Final = {"(": "[", ")": "]", ";": ","}
+_TOKEN: Final = re.compile(r'"(?:[^"\\]|\\.)*"|\#[^\n]*|//[^\n]*|/\*.*?\*/|[();]', re.DOTALL)
+"""Strings and comments, which are left unchanged, and libconfig's list punctuation."""
 
 
 def _read(text: str, name: str) -> Directive:
-    return read_hcl(_PARTS.sub(lambda found: _SIGNS.get(found[0], found[0]), text), name)
+    return read_hcl(_TOKEN.sub(lambda match: _TO_HCL.get(match[0], match[0]), text), name)
 
 
 def _read_sql(text: str, name: str) -> Directive:
@@ -66,61 +66,61 @@ def configs_of(deployment: Deployment) -> list[Config]:
 
 
 def _hostgroups(config: Config) -> Directive | None:
-    """The first of the hostgroups that a monitor looks after."""
-    found = (line for name in HOSTGROUPS.values() for line in config.root.each(name))
-    return next((row for row in found if row.inside), None)
+    """Return the first row of monitored hostgroups."""
+    rows = (line for name in HOSTGROUPS.values() for line in config.root.each(name))
+    return next((row for row in rows if row.inside), None)
 
 
 def _writers(config: Config) -> list[Directive]:
-    """The servers that may be written to: the writers, the heaviest first, and then the others."""
+    """Return the servers that can become writers: current writers first, by falling weight."""
     groups = _hostgroups(config)
     kinds = ("writer", "backup_writer", "reader")
     numbers = [groups.text(f"{kind}_hostgroup") for kind in kinds] if groups else []
-    found = {
-        (numbers.index(group) if group in numbers else 0, -_weight(row), place): row
-        for place, row in enumerate(config.root.each("mysql_servers"))
+    ranked = {
+        (numbers.index(group) if group in numbers else 0, -_weight(row), index): row
+        for index, row in enumerate(config.root.each("mysql_servers"))
         if (group := row.text("hostgroup") or row.text("hostgroup_id")) in ("", *numbers)
         or not numbers
     }
-    return [row for _, row in sorted(found.items()) if row.inside]
+    return [row for _, row in sorted(ranked.items()) if row.inside]
 
 
 def _weight(server: Directive) -> int:
     return int(weight) if (weight := server.text("weight")).isdecimal() else 1
 
 
-def _called(server: Directive) -> HostAliases:
+def _aliases(server: Directive) -> HostAliases:
     return host_aliases([server.text("address") or server.text("hostname")])
 
 
-def _before(deployment: Deployment, store: str) -> Iterator[list[Server]]:
+def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
     for config in configs_of(deployment) if store == "mysql" else ():
-        yield [Server(_called(row), [row], row.text("port")) for row in _writers(config)]
+        yield [Server(_aliases(row), [row], row.text("port")) for row in _writers(config)]
 
 
-def _listens(deployment: Deployment) -> Iterator[Address]:
-    """The ports of ``interfaces``; 6033 in the file that it ships."""
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
+    """Yield the ports of ``interfaces``; the shipped file has 6033."""
     for config in deployment.of(PROXYSQL_FILES):
         interfaces = config.root.text("mysql_variables", "interfaces") or ":6033"
         yield from (Address("", port) for port in re.findall(r":(\d+)", interfaces))
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the declared hosts or those of the files' folders, else the members of its cluster."""
+    """Add the declared hosts or those in the files' paths, else the members of its cluster."""
     configs = configs_of(inventory.deployment)
     if not configs or not inventory.groups_of(*HOSTGROUPS):
         return
     rows = (row for config in configs for row in config.root.each("proxysql_servers"))
-    peers = [row for row in rows if _called(row).addresses]
+    peers = [row for row in rows if _aliases(row).addresses]
     if not peers or any(config.instance and config.hosts for config in configs):
         inventory.locate_copies(PROXYSQL_FILES, STORE)
     else:
-        hosts = (_called(row).addresses[0] for row in peers)
+        hosts = (_aliases(row).addresses[0] for row in peers)
         inventory.add(Group("proxysql", inventory.members(hosts, inventory.origin(*peers)), STORE))
 
 
 def _add(draft: Draft) -> None:
-    """Add it before the store whose writer it follows."""
+    """Add ProxySQL in front of the store whose writer it follows."""
     if not (configs := configs_of(draft.deployment)):
         return
     block, label = next(filter(draft.blocks.get, HOSTGROUPS), ""), draft.label(configs[0].name)
@@ -136,32 +136,34 @@ def _add(draft: Draft) -> None:
         draft.guesses.append("that the replicas are read-only, which ProxySQL relies on")
     if not any(map(_hostgroups, configs)):
         draft.guesses.append(f"that ProxySQL follows the writer (no file has {HOSTGROUPS[block]})")
-    found: dict[str, Any] = {"hosts": draft.groups["proxysql", STORE].listed}
+    options: dict[str, Any] = {"hosts": draft.groups["proxysql", STORE].listed}
     for config in configs:
         sections = (*config.root.each("mysql_variables"), _hostgroups(config))
-        found |= draft.options(PROXY, (line for own in sections if own for line in own.inside))
-        found |= _weights(draft, config)
-    draft.blocks["proxysql"] = {STORE: {**found, **draft.restart("proxysql")}}
+        options |= draft.options(
+            PROXY, (line for section in sections if section for line in section.inside)
+        )
+        options |= _weights(draft, config)
+    draft.blocks["proxysql"] = {STORE: {**options, **draft.restart("proxysql")}}
     draft.stores[STORE] = {"resolver": "proxysql"}
 
 
 def _weights(draft: Draft, config: Config) -> dict[str, Any]:
-    """How much each node weighs, where a line says it."""
-    found = {}
+    """Return the explicit weights of Galera nodes."""
+    weights = {}
     for server in _writers(config):
-        line, host = server.last("weight"), as_name(draft.machine(_called(server)))
+        line, host = server.last("weight"), as_name(draft.machine(_aliases(server)))
         if line is not None and host in draft.servers_of(STORE):
-            found[host] = Sourced(_weight(server), draft.origin(line))
-    return {"weights": found} if found and "galera" in draft.blocks else {}
+            weights[host] = Sourced(_weight(server), draft.origin(line))
+    return {"weights": weights} if weights and "galera" in draft.blocks else {}
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    """The line among ``mysql_variables``, or a new one where these have a line each."""
+    """Yield an edit in ``mysql_variables``, or a new line if that has one per option."""
     name, written = path[-1].replace("-", "_"), in_style(value, "", "ms")
     wanted = f"{name}={written}"
     for config in deployment.of(PROXYSQL_FILES):
         variables = config.root.inside_of("mysql_variables")
-        if line := next((own for own in variables if own.words[0] == name), None):
+        if line := next((variable for variable in variables if variable.words[0] == name), None):
             yield Edit(line.mark, other_value(line.words, written), wanted)
         elif variables:
             yield Edit(variables[-1].mark, _line_before(wanted), wanted)
@@ -174,13 +176,13 @@ def _line_before(wanted: str) -> LineEdit:
 
 
 def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """It reads its file only at its very first start (``FAQ.md`` of its source)."""
+    """Yield admin commands, as ProxySQL reads its file only at the first start (``FAQ.md``)."""
     for path, value in values.items():
         if path[0] == "proxysql":
-            sets = f"SET mysql-{path[-1].replace('-', '_')} = {in_style(value, '', 'ms')}"
-            keeps = "LOAD MYSQL VARIABLES TO RUNTIME; SAVE MYSQL VARIABLES TO DISK"
-            yield "# at each ProxySQL: it has read its file only at its first start"
-            yield f'mysql -h 127.0.0.1 -P 6032 -u admin -p -e "{sets}; {keeps}"'
+            assignment = f"SET mysql-{path[-1].replace('-', '_')} = {in_style(value, '', 'ms')}"
+            load_and_save = "LOAD MYSQL VARIABLES TO RUNTIME; SAVE MYSQL VARIABLES TO DISK"
+            yield "# on each ProxySQL: it reads its file only at the first start"
+            yield f'mysql -h 127.0.0.1 -P 6032 -u admin -p -e "{assignment}; {load_and_save}"'
 
 
 PROXYSQL_FILES: Final = ConfiguredProgram(
@@ -193,12 +195,12 @@ PROXYSQL_FILES: Final = ConfiguredProgram(
     images="proxysql",
     manages="mysql",
     started_as=("proxysql",),
-    lists=lambda root: map(_called, root.each("mysql_servers")),
+    lists=lambda root: map(_aliases, root.each("mysql_servers")),
     block="proxysql",
     locate=_locate,
     add=_add,
-    before=_before,
-    listens=_listens,
+    before=_server_lists,
+    listens=_listen_addresses,
     tuned=tuple(INTERVALS.values()),
     edits=_edits,
     commands=_commands,

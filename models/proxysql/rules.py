@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.mysql.config import mysql_servers
-from sengu.models.mysql.drafting import is_of_one, read_only_lines
+from sengu.models.mysql.drafting import is_server_specific, read_only_lines
 from sengu.models.mysql.listed import lines_of
 from sengu.models.proxysql.config import HOSTGROUPS, configs_of
 
@@ -29,7 +29,7 @@ def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
         return
     roots = (config.root for config in configs_of(deployment))
     if any(line.inside for root in roots for line in root.each(HOSTGROUPS["mysql"])):
-        servers = filter(is_of_one, mysql_servers(deployment))
+        servers = filter(is_server_specific, mysql_servers(deployment))
         writable = [server.mark for server in servers if not read_only_lines(server)]
         for mark in writable[1:]:
             values = f"no read_only, as in {writable[0].source}"

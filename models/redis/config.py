@@ -1,4 +1,4 @@
-"""Redis, from ``redis.conf`` and from what its Sentinels and HAProxy know."""
+"""Read Redis servers from ``redis.conf``, and from the server lists of Sentinel and HAProxy."""
 
 from __future__ import annotations
 
@@ -34,37 +34,37 @@ SERVER: Final = Options("redis.RedisSpec", also={"replica": "slave"})
 _PORT: Final = ("replica-announce-port", "slave-announce-port", "port")
 
 ADDRESSES: Final = (("replica-announce-ip",), ("slave-announce-ip",), ("bind",))
-"""The lines that say where a server is."""
+"""The options that give a server's address."""
 
-_SEVERAL_MASTERS: Final = ("cluster-enabled", "active-replica", "multi-master")
+_MULTI_MASTER: Final = ("cluster-enabled", "active-replica", "multi-master")
 
 
 def replicated(inventory: Inventory, configs: Sequence[Config], *, others: bool) -> list[Config]:
-    """Return the files of servers with one master; ``others``: Sentinels watch a further one."""
-    several = {id(config): line for config in configs for line in _several_masters(config)}
+    """Return the files of single-master servers; ``others``: Sentinels monitor a master, too."""
+    multi_master = {id(config): line for config in configs for line in _multi_master_lines(config)}
     for config in configs:
-        if (line := several.get(id(config))) and line.words[0] != "cluster-enabled":
-            if len(several) == len(configs) and not others:
+        if (line := multi_master.get(id(config))) and line.words[0] != "cluster-enabled":
+            if len(multi_master) == len(configs) and not others:
                 raise line.mark.error("KeyDB with several masters is not simulated")
             leave_out(inventory, config, line, "KeyDB with several masters, which is not simulated")
-    plain = [config for config in configs if id(config) not in several]
+    plain = [config for config in configs if id(config) not in multi_master]
     is_sharded = any(c.program.block == "redis-cluster" for c in inventory.deployment.configs)
     replicates = others or any(master_line(config.root) for config in plain)
     # Beside a cluster, containers without a master are its nodes or its tools.
-    if (is_sharded or several) and not replicates:
+    if (is_sharded or multi_master) and not replicates:
         return [config for config in plain if not config.instance]
     return plain
 
 
-def leave_out(inventory: Inventory, config: Config, line: Directive, what: str) -> None:
+def leave_out(inventory: Inventory, config: Config, line: Directive, kind: str) -> None:
     """Report a file that is not simulated because of this line."""
     inventory.origin(*config.root.everywhere())
-    inventory.doubts.append(f"{inventory.place(line)} is of {what}: the file is left out")
+    inventory.doubts.append(f"{inventory.place(line)} belongs to {kind}: the file is left out")
 
 
-def _several_masters(config: Config) -> Iterator[Directive]:
-    found = (config.root.last(name) for name in _SEVERAL_MASTERS)
-    yield from [line for line in found if line is not None and on(line)][:1]
+def _multi_master_lines(config: Config) -> Iterator[Directive]:
+    lines = (config.root.last(name) for name in _MULTI_MASTER)
+    yield from [line for line in lines if line is not None and on(line)][:1]
 
 
 def roster(
@@ -74,40 +74,42 @@ def roster(
     *,
     alone: bool,
 ) -> Roster:
-    """The server of each file, then those that Sentinels, replicas and HAProxy name."""
-    own, named = [], []
+    """Collect the servers: first those with a file, then those that other files name."""
+    servers_with_files, masters = [], []
     placed = [*server_configs(inventory, configs)]
     for config in configs:
         port = next(filter(None, map(config.root.last, _PORT)), None)
-        follows = master_line(config.root)
-        is_replica = follows is not None and len(follows.words) > 2
-        where = [line for key in ADDRESSES if (line := config.root.last(*key))]
+        replicaof = master_line(config.root)
+        is_replica = replicaof is not None and len(replicaof.words) > 2
+        address_lines = [line for key in ADDRESSES if (line := config.root.last(*key))]
         server = Server(
             next(calls(config)),
-            where[:1] or [config.root] * bool(config.hosts),
+            address_lines[:1] or [config.root] * bool(config.hosts),
             port=port.value if port else "6379",
             first=False if is_replica else None,
             settings=config.root,
         )
         if config in placed:
-            own.append(server)
-        if follows is not None and is_replica:
-            master = host_aliases(follows.words[1:2])
-            # Sentinels know better who the master is now.
-            named.append(Server(master, [follows], follows.words[2], None if watched else True))
-    own.sort(key=lambda server: server.first is False)
-    found = Roster(inventory, own)
-    for listed in (*watched, *([server] for server in named)):
-        found.add(listed)
+            servers_with_files.append(server)
+        if replicaof is not None and is_replica:
+            master = host_aliases(replicaof.words[1:2])
+            # After a failover, the Sentinels are the authority on the master.
+            masters.append(
+                Server(master, [replicaof], replicaof.words[2], None if watched else True)
+            )
+    servers_with_files.sort(key=lambda server: server.first is False)
+    result = Roster(inventory, servers_with_files)
+    for listed in (*watched, *([server] for server in masters)):
+        result.add(listed)
     for listed in inventory.before("redis"):
         servers = [*listed]
-        if alone or found.knows(servers):
-            found.add(servers)
-    return found
+        if alone or result.knows(servers):
+            result.add(servers)
+    return result
 
 
 def locate_servers(inventory: Inventory, name: str, servers: Roster) -> Group:
-    """Add a master and its replicas; those that it needs are assumed if no file names them."""
+    """Add a master and its replicas, padded with assumed ones if the files name too few."""
     members = [*servers.members("redis")] or inventory.members(["redis1"])
     roots = (config.root for config in inventory.deployment.of(REDIS_FILES))
     line = next(filter(None, map(min_replicas_line, roots)), None)
@@ -119,7 +121,7 @@ def locate_servers(inventory: Inventory, name: str, servers: Roster) -> Group:
 def min_replicas_line(root: Directive, option: str = "to-write") -> Directive | None:
     """Return ``min-replicas-to-write`` or ``-max-lag``, under its new or its old name."""
     lines = (root.last(f"min-{word}-{option}") for word in ("replicas", "slaves"))
-    return next(_uncommented(filter(None, lines)), None)
+    return next(_strip_comments(filter(None, lines)), None)
 
 
 def master_line(root: Directive) -> Directive | None:
@@ -130,14 +132,14 @@ def master_line(root: Directive) -> Directive | None:
 def block_of(draft: Draft, group: Group) -> dict[str, Any]:
     """Return the block of a master and its replicas."""
     files = draft.deployment.of(REDIS_FILES)
-    options = server_options(draft, [file for file in files if not any(_several_masters(file))])
+    options = server_options(draft, [file for file in files if not any(_multi_master_lines(file))])
     block = draft.version("redis") | draft.roles(group.hosts, "master", "replicas") | options
     priorities = {
         host: priority
         for host, _, settings in group.members
         if settings
         for name in ("slave-priority", "replica-priority")
-        for priority in draft.options(SERVER, _uncommented(settings.each(name))).values()
+        for priority in draft.options(SERVER, _strip_comments(settings.each(name))).values()
     }
     if len({priority.value for priority in priorities.values()}) > 1:
         del block["replica-priority"]
@@ -146,26 +148,26 @@ def block_of(draft: Draft, group: Group) -> dict[str, Any]:
 
 
 def server_options(
-    draft: Draft, configs: Sequence[Config], known: Options = SERVER
+    draft: Draft, configs: Sequence[Config], table: Options = SERVER
 ) -> dict[str, Sourced]:
-    """What the servers' files set. Where they differ, the first file counts."""
+    """Return the options that the files set. If they differ, the first file wins."""
     values: dict[str, Sourced] = {}
     for config in configs:
-        lines = [*_uncommented(config.root.inside)]
+        lines = [*_strip_comments(config.root.inside)]
         single = (line for line in lines if line.words[0] != "save")
-        values = {**draft.options(known, single), **_save(draft, lines), **values}
+        values = {**draft.options(table, single), **_save(draft, lines), **values}
     return values
 
 
-def _uncommented(lines: Iterable[Directive]) -> Iterator[Directive]:
-    """Without a comment behind the value. Redis does not start with one, but it is clear enough."""
+def _strip_comments(lines: Iterable[Directive]) -> Iterator[Directive]:
+    """Drop trailing comments. Redis rejects them, but the intended value is clear."""
     for line in lines:
-        end = next((place for place, word in enumerate(line.words) if word[:1] == "#"), None)
+        end = next((index for index, word in enumerate(line.words) if word[:1] == "#"), None)
         yield line if end is None else replace(line, words=line.words[:end])
 
 
 def _save(draft: Draft, lines: Sequence[Directive]) -> dict[str, Sourced]:
-    """The rules of all ``save`` lines together; one without a rule takes back those above it."""
+    """Merge all ``save`` lines; an empty one clears the rules before it."""
     saves = [line for line in lines if line.words[0] == "save"]
     rules: list[str] = []
     for line in saves:
@@ -176,11 +178,13 @@ def _save(draft: Draft, lines: Sequence[Directive]) -> dict[str, Sourced]:
 
 
 def all_take_writes(deployment: Deployment) -> bool:
-    """Whether each Redis does: KeyDB has such options, and a cluster has several masters."""
-    return any(line for config in deployment.of(REDIS_FILES) for line in _several_masters(config))
+    """Return whether every server accepts writes, as in KeyDB or a cluster."""
+    return any(
+        line for config in deployment.of(REDIS_FILES) for line in _multi_master_lines(config)
+    )
 
 
-def _listens(deployment: Deployment) -> Iterator[Address]:
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
     for config in deployment.of(REDIS_FILES):
         port = config.root.last("port")
         yield Address("", port.value if port else "6379")
@@ -189,22 +193,22 @@ def _listens(deployment: Deployment) -> Iterator[Address]:
 
 
 def pair_of(words: tuple[str, ...]) -> Iterator[Address]:
-    """The address in a host and a port; nothing if one is missing."""
+    """Yield the address for a host and a port; nothing if either is missing."""
     if len(words) == 2:
         yield address_of(":".join(words))
 
 
-def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """The file of each server."""
-    if store not in of.design.redis:
+def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+    """Yield the file of each server."""
+    if store not in writer.design.redis:
         return
-    spec, path = of.design.redis[store], ("redis", store)
-    yield of.config(REDIS_FILES, path, of.options(spec, path, SERVER))
+    spec, path = writer.design.redis[store], ("redis", store)
+    yield writer.config(REDIS_FILES, path, writer.options(spec, path, SERVER))
     for host in spec.replicas:
-        follows = of.line([*path, "master"], "replicaof", spec.master, "6379")
-        options = of.options(spec.server_on(host), path, SERVER)
-        yield of.config(REDIS_FILES, path, [*options, follows])
-    yield of.unit("redis-server", spec, path)
+        replicaof = writer.line([*path, "master"], "replicaof", spec.master, "6379")
+        options = writer.options(spec.server_on(host), path, SERVER)
+        yield writer.config(REDIS_FILES, path, [*options, replicaof])
+    yield writer.unit("redis-server", spec, path)
 
 
 def servers_in(container: Container, *, sentinel: bool = False) -> Iterator[Directive]:
@@ -217,11 +221,11 @@ def servers_in(container: Container, *, sentinel: bool = False) -> Iterator[Dire
         commands = commands or [*container.started(rf"{ENTRYPOINT}|run\.sh")]
     for command in reversed(commands):
         if sentinel == (command.name.endswith("sentinel") or "--sentinel" in command.arguments):
-            yield Directive((), command.mark, _as_lines(command.spans[1:]))
+            yield Directive((), command.mark, _flag_directives(command.spans[1:]))
             return
 
 
-def _as_lines(spans: Iterable[Span]) -> tuple[Directive, ...]:
+def _flag_directives(spans: Iterable[Span]) -> tuple[Directive, ...]:
     lines: list[Directive] = []
     for word, mark in spans:
         if word.startswith("--"):
@@ -232,9 +236,10 @@ def _as_lines(spans: Iterable[Span]) -> tuple[Directive, ...]:
 
 
 def _in_container(container: Container) -> Iterator[Directive]:
-    """The settings of Bitnami's ``redis`` and ``redis-cluster`` (READMEs, ``redis-env.sh``).
+    """Yield the settings of Bitnami's ``redis`` and ``redis-cluster`` images.
 
-    ``REDIS_RDB_POLICY`` and ``REDIS_DISABLE_COMMANDS`` are not read.
+    Source: their READMEs and ``redis-env.sh``. ``REDIS_RDB_POLICY`` and ``REDIS_DISABLE_COMMANDS``
+    are not read.
     """
     mode, nodes = map(container.variables.get, ("REDIS_REPLICATION_MODE", "REDIS_NODES"))
     lines = container.setting("REDIS_AOF_ENABLED", "appendonly", default="yes")
@@ -246,7 +251,7 @@ def _in_container(container: Container) -> Iterator[Directive]:
         port = container.setting("REDIS_MASTER_PORT_NUMBER", default="6379")[0].words
         lines.append(Directive(("replicaof", *master.words, *port), master.mark))
     for flags in container.setting("REDIS_EXTRA_FLAGS"):
-        lines += _as_lines(Span(word, flags.mark) for word in flags.words[0].split())
+        lines += _flag_directives(Span(word, flags.mark) for word in flags.words[0].split())
     yield Directive((), container.mark, tuple(lines))
 
 
@@ -259,7 +264,7 @@ REDIS_FILES: Final = ConfiguredProgram(
         "|masterauth|tcp-backlog|databases|dbfilename|rdbcompression|protected-mode|daemonize"
         "|repl-[a-z-]+|min-(?:replicas|slaves)-[a-z-]+|always-show-logo|lazyfree-[a-z-]+|aclfile"
         "|appendfilename|auto-aof-[a-z-]+|rename-command|notify-keyspace-events|activerehashing"
-        # MySQL has options that begin so, too.
+        # Listed in full, because MySQL has options with the same prefixes.
         "|(?:replica|slave)-(?:serve-stale-data|read-only|priority|announce-[a-z]+|lazy-flush)"
     ),
     ("include",),
@@ -273,7 +278,7 @@ REDIS_FILES: Final = ConfiguredProgram(
     versions=("redis", "valkey"),
     addresses=ADDRESSES,
     store="redis",
-    listens=_listens,
-    written=_written,
+    listens=_listen_addresses,
+    written=_to_configs,
     from_command=servers_in,
 )

@@ -1,4 +1,4 @@
-"""Redis Cluster, from ``redis.conf`` and the answer of ``CLUSTER NODES``."""
+"""Read a Redis Cluster from ``redis.conf`` and the output of ``CLUSTER NODES``."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ SERVER: Final = Options(
 
 
 _FIRST_SLOTS: Final = 8
-"""The place of a master's slots in a line of CLUSTER NODES."""
+"""The index of a master's first slot range in a line of CLUSTER NODES."""
 
 
 @dataclass(frozen=True)
@@ -54,15 +54,15 @@ class ShardLines:
 
 
 def host_at(node: Directive) -> str:
-    """The host in a line of CLUSTER NODES: ``192.0.2.11:6379@16379,name``, or ``2001:db8::1:6379``.
+    """Return the host of an address such as ``192.0.2.11:6379@16379,name``.
 
-    Brackets are never there. A node that has met no other one does not know its own address.
+    IPv6 addresses have no brackets. A node that has met no peer has an empty host.
     """
     return node.words[1].partition("@")[0].rpartition(":")[0]
 
 
 def shards_of(config: Config) -> tuple[ShardLines, ...]:
-    """The shards that an answer of CLUSTER NODES, or a ``nodes.conf``, tells of."""
+    """Return the shards in an output of CLUSTER NODES or in a ``nodes.conf``."""
     nodes = [line for line in config.root.inside if "@" in "".join(line.words[1:2])]
     masters = [node for node in nodes if len(node.words) > _FIRST_SLOTS and node.words[3] == "-"]
     masters.sort(key=_first_slot)
@@ -77,22 +77,22 @@ def _first_slot(master: Directive) -> int:
     return int(first) if first.isdigit() else 0
 
 
-def _answers(deployment: Deployment) -> Iterator[Config]:
-    """One file of each cluster: every node has a ``nodes.conf``, which lists them all.
+def _node_lists(deployment: Deployment) -> Iterator[Config]:
+    """Yield one node list for each cluster; every node's ``nodes.conf`` lists all nodes.
 
-    The output of a running cluster counts before what a chart or a script would create.
+    The output of a running cluster takes precedence over what a chart or script would create.
     """
-    known: set[str] = set()
+    seen_ids: set[str] = set()
     files = [file for file in deployment.of(CLUSTER_NODES) if not file.root.last("create")]
     for config in [file for file in files if not file.pod_set] or files or _created(deployment):
         nodes = {line.words[0] for line in config.root.inside if "@" in "".join(line.words[1:2])}
-        if not nodes & known:
+        if not nodes & seen_ids:
             yield config
-        known |= nodes
+        seen_ids |= nodes
 
 
 def _created(deployment: Deployment) -> list[Config]:
-    """The cluster of the command that names most nodes, or else of all nodes in the files."""
+    """Return the cluster of the longest create command, or else of all nodes in the files."""
     lines = [line for file in deployment.of(CLUSTER_NODES) for line in file.root.each("create")]
     root = created(deployment, max(lines, key=lambda line: len(line.words), default=None))
     files = (*deployment.of(CLUSTER_NODES), *node_files(deployment))
@@ -102,8 +102,8 @@ def _created(deployment: Deployment) -> list[Config]:
 
 
 def clusters(deployment: Deployment) -> Iterator[tuple[ShardLines, ...]]:
-    """The shards of each cluster whose nodes are on hosts that are distinguished."""
-    for config in _answers(deployment):
+    """Yield the shards of each cluster whose nodes all have a real host."""
+    for config in _node_lists(deployment):
         shards = shards_of(config)
         if shards and not any(names_nobody(host) for shard in shards for host in shard.hosts):
             yield shards
@@ -112,10 +112,12 @@ def clusters(deployment: Deployment) -> Iterator[tuple[ShardLines, ...]]:
 def _locate(inventory: Inventory) -> None:
     """Add each cluster whose nodes are known; only its masters vote."""
     files = inventory.deployment.of(CLUSTER_NODES)
-    for number, config in enumerate(_answers(inventory.deployment), 1):
+    for number, config in enumerate(_node_lists(inventory.deployment), 1):
         shards = shards_of(config)
         if not shards:
-            raise config.root.mark.error("no master here has slots, so there is no cluster as yet")
+            raise config.root.mark.error(
+                "no master here has slots, so the cluster has not been created yet"
+            )
         if len(shards) < 3 and any(f.root.last("create") for f in files):
             reason = "redis-cli would refuse fewer than 3 masters"
             inventory.uncertain.append(f"the nodes of Redis Cluster ({reason})")
@@ -123,7 +125,9 @@ def _locate(inventory: Inventory) -> None:
             counts = f"{len(shards)} masters and {len(config.root.inside) - len(shards)} replicas"
             inventory.guesses.append(f"that Redis Cluster has {counts} (no create command found)")
         nodes = {node: inventory.origin(node) for shard in shards for node in shard.nodes}
-        members = [Member(inventory.host(host_at(node), at), at) for node, at in nodes.items()]
+        members = [
+            Member(inventory.host(host_at(node), origin), origin) for node, origin in nodes.items()
+        ]
         masters = [inventory.host(shard.hosts[0]) for shard in shards]
         line = None if any(names_nobody(host_at(node)) for node in nodes) else shards[0].master
         name, title = "cache" if number == 1 else f"cache{number}", "masters of Redis Cluster"
@@ -141,7 +145,7 @@ def _locate(inventory: Inventory) -> None:
 def _add(draft: Draft) -> None:
     """Add each cluster, with the options of the first server's file."""
     groups = draft.groups_of("redis-cluster")
-    for group, config in zip(groups, _answers(draft.deployment), strict=True):
+    for group, config in zip(groups, _node_lists(draft.deployment), strict=True):
         shards = shards_of(config)
         hosts = [[*map(draft.host, shard.hosts)] for shard in shards]
         origin = draft.origin(*(node for shard in shards for node in shard.nodes))
@@ -163,40 +167,40 @@ def _options(draft: Draft) -> dict[str, Sourced]:
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     key, written = path[-1], in_style(value, "", "ms")
     for config in deployment.of(REDIS_FILES):
-        enabled, found = config.root.last("cluster-enabled"), config.root.last(key)
-        if found is not None:
-            yield Edit(found.mark, other_value(found.words, written), f"{key} {written}")
+        enabled, line = config.root.last("cluster-enabled"), config.root.last(key)
+        if line is not None:
+            yield Edit(line.mark, other_value(line.words, written), f"{key} {written}")
         elif enabled is not None:
             yield Edit(enabled.mark, line_after(f"{key} {written}"), f"{key} {written}")
 
 
-def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """What CLUSTER NODES would answer."""
-    if store not in of.design.redis_cluster:
+def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+    """Yield the output of CLUSTER NODES that a design implies."""
+    if store not in writer.design.redis_cluster:
         return
-    spec, path = of.design.redis_cluster[store], ("redis-cluster", store)
+    spec, path = writer.design.redis_cluster[store], ("redis-cluster", store)
     lines = []
     for shard, hosts in enumerate(spec.shards):
-        at = [*path, "shards"]
+        shards_path = [*path, "shards"]
         for number, host in enumerate(hosts):
             role = ("slave", f"{store}-m{shard}") if number else ("master", "-")
             rest = ("0", "0", "1", "connected", *(() if number else ("0-1",)))
-            own = f"{store}-r{shard}-{number}" if number else f"{store}-m{shard}"
-            lines.append(of.line(at, own, f"{host}:6379@16379", *role, *rest))
-    yield of.config(CLUSTER_NODES, path, lines)
-    yield of.unit("redis-server", spec, path)
+            node_id = f"{store}-r{shard}-{number}" if number else f"{store}-m{shard}"
+            lines.append(writer.line(shards_path, node_id, f"{host}:6379@16379", *role, *rest))
+    yield writer.config(CLUSTER_NODES, path, lines)
+    yield writer.unit("redis-server", spec, path)
 
 
 def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """One command for all nodes."""
+    """Yield a command that sets the value on all nodes."""
     for path, value in values.items():
         if path[0] == "redis-cluster":
-            set_ = f"CONFIG SET {path[-1]} {in_style(value, '', 'ms')}"
-            yield f"redis-cli --cluster call {_any_node(deployment)} {set_}"
+            config_set = f"CONFIG SET {path[-1]} {in_style(value, '', 'ms')}"
+            yield f"redis-cli --cluster call {_any_node(deployment)} {config_set}"
 
 
 def _any_node(deployment: Deployment | None) -> str:
-    """The address of a node, which tells ``redis-cli --cluster call`` of all others."""
+    """Return the address of a node, from which ``redis-cli --cluster call`` finds the others."""
     shards = next(clusters(deployment), ()) if deployment else ()
     return shards[0].master.words[1].partition("@")[0] if shards else "NODE:6379"
 
@@ -213,6 +217,6 @@ CLUSTER_NODES: Final = ConfiguredProgram(
     add=_add,
     tuned=("cluster-node-timeout",),
     edits=_edits,
-    written=_written,
+    written=_to_configs,
     commands=_commands,
 )

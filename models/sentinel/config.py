@@ -1,7 +1,7 @@
-"""The Sentinels of each master, from the files of one or more of them.
+"""Read the Sentinels of each master from the files of one or more of them.
 
-A Sentinel writes down who the others are, and not where it runs itself: that stands in the files of
-the others, beside its id.
+A Sentinel records its peers but not its own address. That appears in the peers' files, next to its
+ID.
 """
 
 from __future__ import annotations
@@ -53,13 +53,13 @@ MASTER: Final = Options("sentinel.SentinelSpec", but=("quorum", "started_apart",
 
 @dataclass
 class Watch:
-    """A master, as all its Sentinels together know it.
+    """A master, with everything that its Sentinels' files say about it.
 
     Attributes:
-        name: what the design calls it.
-        monitor: the line that names it, with its address and the quorum.
-        lines: all lines about it, the newest last.
-        files: of its Sentinels.
+        name: its name in the design.
+        monitor: the ``sentinel monitor`` line, with its address and the quorum.
+        lines: all directives about it, the newest last.
+        files: the files of its Sentinels.
     """
 
     name: str
@@ -68,12 +68,12 @@ class Watch:
     files: list[Config] = field(default_factory=list)
 
     def each(self, *words: str) -> list[Directive]:
-        """The lines about it that begin so."""
+        """Return the directives with one of these names."""
         return [line for line in self.lines if line.words[1] in words]
 
     @property
     def replicas(self) -> list[Directive]:
-        """The lines with the replicas that a Sentinel has met."""
+        """The lines of the replicas that a Sentinel has discovered."""
         return self.each("known-replica", "known-slave")
 
     @property
@@ -88,18 +88,18 @@ class Watch:
 
     @property
     def quorum(self) -> int | None:
-        """How many must agree that it is down; None where that is no likely number."""
+        """The quorum, or None if it is not a plausible number."""
         word = self.monitor.words[5]
         return int(word) if word.isdecimal() and len(word) < 4 else None
 
 
 def watches(inventory: Inventory) -> list[Watch]:
-    """The masters that are watched; of several files, the one of the last failover counts."""
-    found: dict[str, Watch] = {}
-    for config in sorted(inventory.deployment.of(SENTINEL_FILES), key=_age):
-        about: dict[str, list[Directive]] = {}
+    """Return the monitored masters. The file with the latest epoch wins."""
+    masters: dict[str, Watch] = {}
+    for config in sorted(inventory.deployment.of(SENTINEL_FILES), key=_recency):
+        lines_by_master: dict[str, list[Directive]] = {}
         for line in config.root.each("sentinel"):
-            about.setdefault("".join(line.words[2:3]), []).append(line)
+            lines_by_master.setdefault("".join(line.words[2:3]), []).append(line)
         for monitor in map(_with_port, config.root.each("sentinel", "monitor")):
             if len(monitor.words) < 6:
                 message = "sentinel monitor needs a name, an address, a port and a quorum"
@@ -107,19 +107,19 @@ def watches(inventory: Inventory) -> list[Watch]:
                 continue
             word = monitor.words[2]
             name = "redis" if is_placeholder(word) else as_name(word)
-            watch = found.setdefault(name, Watch(name, monitor))
+            watch = masters.setdefault(name, Watch(name, monitor))
             watch.monitor = monitor
-            watch.lines += about[word]
+            watch.lines += lines_by_master[word]
             watch.files.append(config)
-            if len(found) > MOST_HOSTS:
+            if len(masters) > MOST_HOSTS:
                 raise monitor.mark.error(
                     f"more than {MOST_HOSTS} masters are too many for a design"
                 )
-    return [*found.values()] or [*_unnamed(inventory)]
+    return [*masters.values()] or [*_unnamed(inventory)]
 
 
 def _with_port(monitor: Directive) -> Directive:
-    """One placeholder may stand for both the address and the port."""
+    """Insert the default port if one placeholder stands for both the address and the port."""
     words = monitor.words
     if len(words) == 5 and is_placeholder(words[3]):
         return replace(monitor, words=(*words[:4], "6379", words[4]))
@@ -127,7 +127,7 @@ def _with_port(monitor: Directive) -> Directive:
 
 
 def _unnamed(inventory: Inventory) -> Iterator[Watch]:
-    """A master that no file names, as a script or a command tells the Sentinels of it."""
+    """Yield an assumed master, for Sentinels that a script or a command configures."""
     files = inventory.deployment.of(SENTINEL_FILES)
     if files:
         root = files[0].root
@@ -135,34 +135,35 @@ def _unnamed(inventory: Inventory) -> Iterator[Watch]:
         yield Watch("redis", Directive(words, root.mark), files=files)
 
 
-def _age(config: Config) -> tuple[int, int]:
-    """How many failovers a Sentinel has seen, then how many others it knows."""
+def _recency(config: Config) -> tuple[int, int]:
+    """Return the latest configuration epoch of a Sentinel, and its number of known peers."""
     epochs = (line.value for line in config.root.each("sentinel", "config-epoch"))
-    known = sum(1 for _ in config.root.each("sentinel", "known-sentinel"))
-    return max((int(epoch) for epoch in epochs if epoch.isdecimal()), default=0), known
+    peers = sum(1 for _ in config.root.each("sentinel", "known-sentinel"))
+    return max((int(epoch) for epoch in epochs if epoch.isdecimal()), default=0), peers
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add a group for each master that Sentinels watch; without them, one for all servers."""
+    """Add a group for each monitored master; without Sentinels, one for all servers."""
     watched = watches(inventory)
     configs = [*replicated(inventory, inventory.deployment.of(REDIS_FILES), others=bool(watched))]
     if not watched and (configs or inventory.assumes("redis")):
         locate_servers(inventory, "redis", roster(inventory, configs, (), alone=True))
     for watch in watched:
-        alone = len(watched) == 1
-        own = configs if alone else [*_of(inventory, watch, configs)]
-        servers = roster(inventory, own, [*watch.servers], alone=alone)
+        is_only_master = len(watched) == 1
+        server_files = configs if is_only_master else [*_server_files(inventory, watch, configs)]
+        servers = roster(inventory, server_files, [*watch.servers], alone=is_only_master)
         _locate_sentinels(inventory, watch, locate_servers(inventory, watch.name, servers).hosts)
 
 
 def _locate_sentinels(inventory: Inventory, watch: Watch, servers: list[str]) -> None:
     """Add the Sentinels of a master.
 
-    Only Compose, Ansible or a chart fixes their number. Otherwise, if the files show fewer than the
-    quorum, as many are assumed as make it a majority; the rules judge only those that are known.
+    Their number is fixed only by Compose, Ansible, a chart or ``--place``. Otherwise, if the files
+    show fewer than the quorum, enough are assumed to make it a majority. The rules judge only the
+    known ones.
     """
     placed, files = inventory.placed_hosts("sentinel"), inventory.deployment.of(SENTINEL_FILES)
-    machines, quorum = placed or _known(inventory, watch), watch.quorum or 2
+    machines, quorum = placed or _sentinel_machines(inventory, watch), watch.quorum or 2
     is_declared = bool(placed) or any(file.instance or file.pod_set for file in files)
     has_peers = len(machines) > 1 and not is_placeholder(watch.monitor.words[3])  # not templates
     has_run = has_peers or bool(watch.replicas) or any(map(_has_run, watch.files))
@@ -175,13 +176,13 @@ def _locate_sentinels(inventory: Inventory, watch: Watch, servers: list[str]) ->
     peers = watch.each("known-sentinel")
     evidence = inventory.origin(*peers[:1]) or inventory.label(watch.files[0].name)
     named = [inventory.host(host, evidence) for host in machines if host]
-    # One without an address runs beside a Redis, unless all others have hosts of their own.
-    beside = [] if named and not {*named} & {*servers} else servers
-    free = iter([host for host in beside if host not in named])
+    # Assume that a Sentinel without an address runs beside Redis, unless all others run apart.
+    shared_hosts = [] if named and not {*named} & {*servers} else servers
+    free = iter([host for host in shared_hosts if host not in named])
     places = [host or next(free, "") for host in (*machines, *[""] * missing)]
-    first = 1 + len(named) * bool(beside)
-    others = iter(inventory.further("sentinel", named, places.count(""), first))
-    hosts = [inventory.host(host or next(others)) for host in places]
+    first = 1 + len(named) * bool(shared_hosts)
+    assumed_hosts = iter(inventory.further("sentinel", named, places.count(""), first))
+    hosts = [inventory.host(host or next(assumed_hosts)) for host in places]
     if "" in machines:
         inventory.guesses.append("which hosts the Sentinels run on")
     present = sum(map(_has_run, watch.files))
@@ -200,16 +201,16 @@ def _locate_sentinels(inventory: Inventory, watch: Watch, servers: list[str]) ->
 
 
 def _add(draft: Draft) -> None:
-    """Add each master with its Sentinels; without enough of these, an operator promotes."""
+    """Add each master with its Sentinels; if these cannot fail over, an operator does."""
     watched = {watch.name: watch for watch in watches(draft)}
     used: set[str] = set()
     for config in (*draft.deployment.of(SENTINEL_FILES), *draft.deployment.of(REDIS_FILES)):
         draft.origin(*harmless_access_lines(draft.deployment, config))
     for group in draft.groups_of("redis"):
         watch = watched.get(group.name)
-        if watch and used & {*group.hosts}:  # one Redis a host is simulated
+        if watch and used & {*group.hosts}:  # the model has one Redis per host
             draft.origin(*watch.lines)
-            note = f"master {watch.name}, a further Redis there"
+            note = f"master {watch.name}, a second Redis on the same hosts"
             draft.left_out.setdefault(watch.monitor.mark.source, []).append(note)
             continue
         used |= {*group.hosts}
@@ -240,9 +241,9 @@ def _add_sentinels(draft: Draft, watch: Watch) -> bool:
     if _is_blocked(draft, watch):
         return False
     blocks = draft.blocks.setdefault("sentinel", {})
-    # A Sentinel that watches several masters is one process each here, and each has its name.
-    begun = sum(len(block["processes"].value) for block in blocks.values())
-    processes = {f"s{number}": host for number, host in enumerate(group.hosts, begun + 1)}
+    # The model has a separate process, with a unique name, for each master of a Sentinel.
+    existing = sum(len(block["processes"].value) for block in blocks.values())
+    processes = {f"s{number}": host for number, host in enumerate(group.hosts, existing + 1)}
     blocks[watch.name] = {
         **draft.version("redis"),
         "quorum": quorum,
@@ -280,14 +281,14 @@ def _is_blocked(draft: Draft, watch: Watch) -> bool:
 
 
 def _has_run(config: Config) -> bool:
-    """Whether a Sentinel has written down what it knows, which it does at its start."""
-    return config.root.last("sentinel", "myid") is not None or _age(config) > (0, 0)
+    """Return whether a Sentinel has saved its state, which it does at its first start."""
+    return config.root.last("sentinel", "myid") is not None or _recency(config) > (0, 0)
 
 
-def _known(inventory: Inventory, watch: Watch) -> list[str]:
-    """The machine of each Sentinel that the files speak of; empty for one that none places."""
+def _sentinel_machines(inventory: Inventory, watch: Watch) -> list[str]:
+    """Return the machine of each Sentinel in the files; empty where it is unknown."""
     by_id: dict[str, str] = {}
-    # Containers say nothing themselves, as all of them read the same file.
+    # Containers are counted by their declaration, as they may all read one file.
     containers = [
         config
         for config in inventory.deployment.of(SENTINEL_FILES)
@@ -301,28 +302,30 @@ def _known(inventory: Inventory, watch: Watch) -> list[str]:
         aliases = host_aliases(config.hosts[:1]) if config.instance else next(calls(config))
         by_id[key] = inventory.machine(aliases)
     for line in watch.each("known-sentinel"):
-        host, port, myid_there = [*line.words[3:], "", "", ""][:3]
+        host, port, peer_id = [*line.words[3:], "", "", ""][:3]
         address = "" if names_nobody(host) else inventory.machines.name(host)
-        by_id[myid_there or f"{host}:{port}"] = address
+        by_id[peer_id or f"{host}:{port}"] = address
     return [*by_id.values()]
 
 
-def _of(inventory: Inventory, watch: Watch, configs: Sequence[Config]) -> Iterator[Config]:
-    """The files of the servers that this master's Sentinels know."""
-    known = {
+def _server_files(
+    inventory: Inventory, watch: Watch, configs: Sequence[Config]
+) -> Iterator[Config]:
+    """Yield the files of the servers that this master's Sentinels know."""
+    machines = {
         inventory.machines.find(host_aliases(line.words[3:4]))
         for line in (watch.monitor, *watch.replicas)
     }
     yield from (
-        config for config in configs if inventory.machines.find(next(calls(config))) in known
+        config for config in configs if inventory.machines.find(next(calls(config))) in machines
     )
 
 
 _SERVERS: Final = (("monitor",), ("known-replica",), ("known-slave",))
-"""What stands behind ``sentinel`` where a file names a server of Redis."""
+"""The ``sentinel`` statements that name a Redis server."""
 
 
-def _listens(deployment: Deployment) -> Iterator[Address]:
+def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
     for config in deployment.of(SENTINEL_FILES):
         for line in config.root.each("sentinel"):
             if line.words[1:2] in _SERVERS:
@@ -330,39 +333,43 @@ def _listens(deployment: Deployment) -> Iterator[Address]:
 
 
 def _groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
-    """The servers of each master that a file knows."""
+    """Yield the servers of each master in each file."""
     for config in deployment.of(SENTINEL_FILES):
-        found: dict[str, dict[str, Address]] = {}
+        groups: dict[str, dict[str, Address]] = {}
         for line in config.root.each("sentinel"):
             if line.words[1:2] in _SERVERS and len(line.words) > 4:
-                place = ":".join(line.words[3:5])
-                found.setdefault(line.words[2], {})[place] = address_of(place)
-        yield from found.values()
+                address = ":".join(line.words[3:5])
+                groups.setdefault(line.words[2], {})[address] = address_of(address)
+        yield from groups.values()
 
 
-def _written(of: FilesOfDesign, store: str) -> Iterator[Config]:
-    """The file of one Sentinel, which knows the others."""
-    if store not in of.design.sentinel:
+def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+    """Yield the file of one Sentinel, which lists its peers."""
+    if store not in writer.design.sentinel:
         return
-    spec, watch = of.design.redis[store], of.design.sentinel[store]
-    path, above = ("redis", store), ("sentinel", store)
-    own, *others = watch.processes.values()
-    place = (spec.master, "6379")
-    known = [
-        of.line([*above, "quorum"], "sentinel", "monitor", store, *place, watch.quorum),
-        of.line(above, "sentinel", "myid", "1"),
-        of.line(above, "sentinel", "announce-ip", own),
+    spec, watch = writer.design.redis[store], writer.design.sentinel[store]
+    path, sentinel_path = ("redis", store), ("sentinel", store)
+    first_host, *others = watch.processes.values()
+    master = (spec.master, "6379")
+    lines = [
+        writer.line(
+            [*sentinel_path, "quorum"], "sentinel", "monitor", store, *master, watch.quorum
+        ),
+        writer.line(sentinel_path, "sentinel", "myid", "1"),
+        writer.line(sentinel_path, "sentinel", "announce-ip", first_host),
         # A design takes for granted that its processes can reach each other.
-        of.line(above, "sentinel", "resolve-hostnames", "yes"),
-        of.line(above, "protected-mode", "no"),
+        writer.line(sentinel_path, "sentinel", "resolve-hostnames", "yes"),
+        writer.line(sentinel_path, "protected-mode", "no"),
     ]
     for myid, host in enumerate(others, 2):  # the id distinguishes two on one host
-        known.append(of.line(above, "sentinel", "known-sentinel", store, host, "26379", myid))
+        lines.append(
+            writer.line(sentinel_path, "sentinel", "known-sentinel", store, host, "26379", myid)
+        )
     for host in spec.replicas:
         words = ("known-replica", store, host, "6379")
-        known.append(of.line([*path, "replicas"], "sentinel", *words))
-    yield of.config(SENTINEL_FILES, above, known)
-    yield of.unit("redis-sentinel", watch, above)
+        lines.append(writer.line([*path, "replicas"], "sentinel", *words))
+    yield writer.config(SENTINEL_FILES, sentinel_path, lines)
+    yield writer.unit("redis-sentinel", watch, sentinel_path)
 
 
 SENTINEL_FILES: Final = ConfiguredProgram(
@@ -383,11 +390,11 @@ SENTINEL_FILES: Final = ConfiguredProgram(
     locate=_locate,
     add=_add,
     store="redis",
-    listens=_listens,
+    listens=_listen_addresses,
     groups=_groups,
     tuned=TUNED,
     edits=edits,
-    written=_written,
+    written=_to_configs,
     commands=commands,
     from_command=lambda container: servers_in(container, sentinel=True),
 )

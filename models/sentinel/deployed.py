@@ -1,4 +1,4 @@
-"""The settings of a Sentinel that are in no file: variables of its image, and commands."""
+"""Read Sentinel settings from a container's environment and from ``redis-cli`` commands."""
 
 from __future__ import annotations
 
@@ -19,40 +19,44 @@ _VARIABLES: Final = {
     "down-after-milliseconds": ("DOWN_AFTER(?:_MILLISECONDS|_MS)?", "60000"),
     "failover-timeout": ("FAILOVER(?:_TIMEOUT)?", "180000"),
 }
-"""The end of the variable for each setting, and its default in Bitnami's image."""
+"""For each setting, the suffix of its variable and its default in Bitnami's image."""
 
 
 def in_container(container: Container) -> Iterator[Directive]:
-    """The file that an image writes from variables, as Bitnami's ``redis-sentinel-env.sh`` does.
+    """Yield the file that an image generates, as Bitnami's ``redis-sentinel-env.sh`` does.
 
-    Other images use similar names; their defaults are unknown.
+    Other images use similar variable names, but their defaults are unknown.
     """
     if "sentinel" not in f"{container.service.words[0]} {container.image}":
         return
     is_bitnami = re.fullmatch(r"bitnami\w*/(?:redis|valkey)-sentinel", container.image)
-    found: dict[str, Directive] = {}
+    settings: dict[str, Directive] = {}
     for key, (ending, default) in _VARIABLES.items():
         names = (name for name in container.variables if re.fullmatch(rf"(?:\w+_)?{ending}", name))
         is_needed = is_bitnami or key in ("name", "port")
         for line in container.setting(next(names, ""), key, default=default if is_needed else ""):
-            found[key] = line
+            settings[key] = line
     # The file inside an unknown image may have this option.
-    found.setdefault("resolve-hostnames", Directive(("", "${RESOLVE_HOSTNAMES}"), container.mark))
-    name, port, host, quorum = (found.pop(key, None) for key in ("name", "port", "host", "quorum"))
+    settings.setdefault(
+        "resolve-hostnames", Directive(("", "${RESOLVE_HOSTNAMES}"), container.mark)
+    )
+    name, port, host, quorum = (
+        settings.pop(key, None) for key in ("name", "port", "host", "quorum")
+    )
     lines = []
     if name and port and host:
         words = (name.value, host.value, port.value, quorum.value if quorum else "${QUORUM}")
         lines.append(Directive(("sentinel", "monitor", *words), (quorum or host).mark))
-        for key, line in found.items():
-            of = () if key == "resolve-hostnames" else (name.value,)
-            lines.append(Directive(("sentinel", key, *of, line.value), line.mark))
+        for key, line in settings.items():
+            master = () if key == "resolve-hostnames" else (name.value,)
+            lines.append(Directive(("sentinel", key, *master, line.value), line.mark))
     yield Directive((), container.mark, tuple(lines))
 
 
 def in_script(command: Command) -> Iterator[Directive]:
-    """``redis-cli SENTINEL MONITOR`` and ``SENTINEL SET``, as the lines that they write."""
+    """Translate ``SENTINEL MONITOR`` and ``SENTINEL SET`` commands to directives."""
     words = command.arguments if command.name.endswith("-cli") else []
-    start = next((place for place, word in enumerate(words) if word.lower() == "sentinel"), None)
+    start = next((index for index, word in enumerate(words) if word.lower() == "sentinel"), None)
     match words[start + 1 :] if start is not None else []:
         case [action, *rest] if action.lower() == "monitor" and len(rest) == 4:
             yield Directive(("sentinel", "monitor", *rest), command.mark)

@@ -39,77 +39,81 @@ def edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[E
                 yield Edit(monitor.mark, other_value(monitor.words[4:], written), wanted)
             elif line is None:
                 yield Edit(monitor.mark, line_after(wanted), wanted)
-            else:  # Sentinel knows no comment behind a value, and starts with none.
-                is_sound = len(line.words) == 4
-                change = other_value(line.words[1:], written) if is_sound else by_hand
+            else:  # Sentinel does not start with a trailing comment.
+                has_no_comment = len(line.words) == 4
+                change = other_value(line.words[1:], written) if has_no_comment else by_hand
                 yield Edit(line.mark, change, wanted)
 
 
 def commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Yield ``SENTINEL SET`` for each Sentinel, as none passes its timers on.
+    """Yield ``SENTINEL SET`` for each Sentinel, because timers are not propagated.
 
-    It then rewrites its file (redis ``src/sentinel.c``,
-    ``sentinelFlushConfig`` and ``sentinelSetCommand``; its documentation, "Reconfiguring Sentinel
-    at Runtime").
+    Each Sentinel then rewrites its file (``sentinelSetCommand`` and ``sentinelFlushConfig`` in
+    ``src/sentinel.c``; "Reconfiguring Sentinel at Runtime").
     """
     files = _files(deployment)
     for path, value in values.items():
         if path[0] == "sentinel" and path[-1] in TUNED:
             setting = f"{path[-1]} {in_style(value, '', 'ms')}"
             for sentinel in _sentinels(files, path[1]):
-                if sentinel.where:
-                    yield f"# on the host of {sentinel.where}:"
+                if sentinel.location:
+                    yield f"# on the host of {sentinel.location}:"
                 yield f"redis-cli {sentinel.options} sentinel set {sentinel.master} {setting}"
 
 
 class _Sentinel(NamedTuple):
-    """How to reach a Sentinel, and what it calls the master; ``where``: if it has no address."""
+    """The ``redis-cli`` options that reach a Sentinel, and its name for the master.
+
+    ``location`` describes its host if the address is unknown.
+    """
 
     options: str
     master: str
-    where: str = ""
+    location: str = ""
 
 
 def _sentinels(files: list[Config], name: str) -> list[_Sentinel]:
-    """Each Sentinel of a master of the design: those that have files, and those that these know."""
-    found: dict[str, _Sentinel] = {}
+    """Return the Sentinels of a master: those with a file, and their known peers."""
+    by_id: dict[str, _Sentinel] = {}
     for config in files:
         monitors = [line.words[2] for line in config.root.each("sentinel", "monitor")]
         for master in monitors:
             if as_name(master) != name and len(monitors) > 1:
                 continue
-            more = _login(config)
+            auth_flags = _auth_flags(config)
             for line in config.root.each("sentinel", "known-sentinel", master):
-                host, port, who = [*line.words[3:], "", "", ""][:3]
-                found[who or f"{host}:{port}"] = _Sentinel(f"-h {host} -p {port}{more}", master)
+                host, port, peer_id = [*line.words[3:], "", "", ""][:3]
+                by_id[peer_id or f"{host}:{port}"] = _Sentinel(
+                    f"-h {host} -p {port}{auth_flags}", master
+                )
             myid = config.root.last("sentinel", "myid")
-            own = _own(config, master, more)
-            if own.where:  # others may know where it is
-                found.setdefault(myid.value if myid else config.name, own)
+            owner = _file_owner(config, master, auth_flags)
+            if owner.location:  # a peer may know its address
+                by_id.setdefault(myid.value if myid else config.name, owner)
             else:
-                found[myid.value if myid else config.name] = own
-    if len(found) > 1:
-        return [*found.values()]
+                by_id[myid.value if myid else config.name] = owner
+    if len(by_id) > 1:
+        return [*by_id.values()]
     options, master = next(
-        ((sentinel.options, sentinel.master) for sentinel in found.values()), ("", name)
+        ((sentinel.options, sentinel.master) for sentinel in by_id.values()), ("", name)
     )
     return [_Sentinel(options or "-p 26379", master, "each Sentinel")]
 
 
-def _own(config: Config, master: str, more: str) -> _Sentinel:
-    """The Sentinel whose file this is; without an address, its host is that of the file."""
+def _file_owner(config: Config, master: str, auth_flags: str) -> _Sentinel:
+    """Return the Sentinel that a file belongs to."""
     port = config.root.last("port")
     if port is None or port.value == "0":
         port = config.root.last("tls-port")
-    options = f"-p {port.value if port else 26379}{more}"
-    addresses = [word for called in calls(config) for word in called.addresses]
+    options = f"-p {port.value if port else 26379}{auth_flags}"
+    addresses = [word for aliases in calls(config) for word in aliases.addresses]
     host = next((word for word in addresses if not is_placeholder(word)), "")
     if host:
         return _Sentinel(f"-h {host} {options}", master)
     return _Sentinel(options, master, config.name)
 
 
-def _login(config: Config) -> str:
-    """The flags of ``redis-cli`` for a password and TLS."""
-    asks = " --askpass" if config.root.last("requirepass") else ""
-    return f"{asks} --tls" if config.root.last("tls-port") else asks
+def _auth_flags(config: Config) -> str:
+    """Return the flags of ``redis-cli`` for a password and TLS."""
+    password = " --askpass" if config.root.last("requirepass") else ""
+    return f"{password} --tls" if config.root.last("tls-port") else password

@@ -1,4 +1,4 @@
-"""vip-manager beside Patroni, from the ``vip-manager.yml`` of one host or of each."""
+"""Read ``vip-manager.yml``, from one host of a Patroni cluster or from each."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.draft import Draft
 
 
-def _dcs_type(found: Directive) -> str | None:
-    """`etcd3` is another word for `etcd`."""
-    kind = found.value.removesuffix("3")
+def _dcs_type(line: Directive) -> str | None:
+    """Return the DCS type; ``etcd3`` is an alias of ``etcd``."""
+    kind = line.value.removesuffix("3")
     return kind if kind in ("etcd", "consul", "patroni") else None
 
 
@@ -30,11 +30,11 @@ OPTIONS: Final = Options(
     "vip_manager.VipManagerSpec", but=("trigger_key", "trigger_value"), dcs_type=_dcs_type
 )
 PAGE: Final = Options("vip_manager.VipManagerSpec", dcs_type=_dcs_type)
-"""Where it asks Patroni, key and value are those of a page, and a design has them as they are."""
+"""With ``dcs-type: patroni``, the key and value are a path and a status, and are kept as is."""
 
 
 def _add(draft: Draft) -> None:
-    """Add the address that follows the leader of the Patroni cluster; clients go there."""
+    """Add the virtual IP that follows the Patroni leader, and route clients to it."""
     roots = [config.root for config in draft.deployment.of(VIP_MANAGER_FILES)]
     if not roots or "patroni" not in draft.blocks:
         return
@@ -59,38 +59,38 @@ def _add(draft: Draft) -> None:
 
 
 def _endpoints(draft: Draft, roots: list[Directive]) -> dict[str, Sourced]:
-    """The members of etcd that it asks, if not only the one beside it."""
+    """Return the etcd members that it queries, unless that is only the local one."""
     members = draft.blocks["etcd"]["members"].value if "etcd" in draft.blocks else []
-    asked: dict[str, None] = {}
+    endpoints: dict[str, None] = {}
     for root in roots:
-        own = draft.machine(host_aliases((), root.values("trigger-value")))
+        local_host = draft.machine(host_aliases((), root.values("trigger-value")))
         reached = map(draft.machines.name, host_aliases(root.values("dcs-endpoints")).addresses)
         hosts = dict.fromkeys(map(as_name, reached))
-        asked |= {} if [*hosts] == [as_name(own)] else hosts
+        endpoints |= {} if [*hosts] == [as_name(local_host)] else hosts
     lines = [line for root in roots for line in root.each("dcs-endpoints")]
-    known = [host for host in asked if host in members]
-    return {"dcs-endpoints": Sourced(known, draft.origin(*lines))} if known else {}
+    valid = [host for host in endpoints if host in members]
+    return {"dcs-endpoints": Sourced(valid, draft.origin(*lines))} if valid else {}
 
 
 def _key(draft: Draft, roots: list[Directive], store: str) -> Sourced:
-    """The leader's key; whoever asks for another one never has the address."""
+    """Return the leader key, and report files that watch another one."""
     wanted = f"/service/{store}/leader"
     lines = [line for root in roots if (line := root.last("trigger-key"))]
     for line in lines:
         scope = as_name(line.value.rpartition("/")[0].rpartition("/")[2])
         if not is_placeholder(line.value) and scope != store:
             draft.doubts.append(
-                f"{draft.place(line)} asks for {line.value}, and the scope of Patroni is {store}: "
-                "then no host ever gets the address. Here it asks for the right key"
+                f"{draft.place(line)} watches {line.value}, but Patroni's scope is {store}, "
+                "so no host ever gets the address. The simulation uses the right key"
             )
     return Sourced(wanted, draft.origin(*lines) if lines else ASSUMED)
 
 
 def _in_container(container: Container) -> Iterator[Directive]:
-    """Each option is also a variable: ``VIP_TRIGGER_KEY``."""
+    """Yield the options from variables such as ``VIP_TRIGGER_KEY``."""
     names = [name for name in container.variables if name.startswith("VIP_")]
     lines = (container.setting(name, name[4:].lower().replace("_", "-")) for name in names)
-    yield Directive((), container.mark, tuple(line for found in lines for line in found))
+    yield Directive((), container.mark, tuple(line for setting in lines for line in setting))
 
 
 VIP_MANAGER_FILES: Final = ConfiguredProgram(

@@ -30,7 +30,7 @@ from sengu.models.keepalived.config import instances, one_address
 from sengu.models.mysql.config import MYSQL_FILES
 from sengu.models.patroni.config import PATRONI_FILES
 from sengu.models.patroni.system import CONFIG_FILE, PATRONICTL
-from sengu.models.postgresql.config import POSTGRESQL_FILES, follows
+from sengu.models.postgresql.config import POSTGRESQL_FILES, primary_conninfo
 from sengu.models.redis.config import REDIS_FILES
 from sengu.models.redis_cluster.config import clusters, host_at
 from sengu.models.sentinel.config import SENTINEL_FILES
@@ -226,10 +226,12 @@ class CommandRewriter:
 
     def _rewrite_postgresql(self, command: str, host: str) -> str:
         """Rewrite port, data directory, account and replication slots, without Patroni."""
-        files = [config for config in self.deployment.of(POSTGRESQL_FILES) if follows(config)]
+        files = [
+            config for config in self.deployment.of(POSTGRESQL_FILES) if primary_conninfo(config)
+        ]
         if not files or self.design.patroni:
             return command
-        known = follows(files[0])
+        known = primary_conninfo(files[0])
         if any(
             _read_option(root, "synchronous_standby_names")
             for root in self._list_roots(POSTGRESQL_FILES)

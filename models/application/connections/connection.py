@@ -1,6 +1,6 @@
-"""A connection of an application as a directive, like all that stands in configuration files.
+"""Represent a connection as a directive, like all other settings.
 
-Its options keep the name that the driver has for them, and how their file writes them.
+Its options keep the driver's name for them, and their spelling in the file.
 """
 
 from __future__ import annotations
@@ -14,12 +14,13 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 
 Form = Literal["URL", "words", "OPTIONS", "connect_args", "yaml", "ini"]
-"""Where further options of the driver are written: in a URL, a string of libpq, a dict of Django or
-SQLAlchemy, or as settings of their own."""
+"""The syntax for additional driver options: a URL, a libpq string, a Django or SQLAlchemy dict, or
+separate settings.
+"""
 
 
 class Setting(NamedTuple):
-    """An option as a file has it: ``prefix`` is all before the value, such as ``maxLifetime=``."""
+    """An option in a file; ``prefix`` is the text before its value, such as ``maxLifetime=``."""
 
     name: str
     prefix: str
@@ -35,43 +36,52 @@ def connection(
     settings: Iterable[Setting],
     mark: Mark,
 ) -> Directive:
-    """A connection as a directive; of the settings, only those that matter are kept.
+    """Build the directive of a connection, keeping only the relevant settings.
 
-    Where nobody knows the client yet, those of each that may read such a URL.
+    If the client is unknown, the settings of every driver that can read such a URL are kept.
     """
     read_by = readers_of(driver) if driver.endswith("://") else ()
-    known = {name for one in (driver, *read_by) for name in DRIVERS[one].options}
-    known.update(POOLS.get(client, {}))
+    relevant = {name for reader in (driver, *read_by) for name in DRIVERS[reader].options}
+    relevant.update(POOLS.get(client, {}))
     inside = [
-        Directive((one.name, one.prefix, one.value), one.mark)
-        for one in settings
-        if one.name in known and one.value
+        Directive((setting.name, setting.prefix, setting.value), setting.mark)
+        for setting in settings
+        if setting.name in relevant and setting.value
     ]
-    led = Directive(("hosts", *filter(None, hosts)), mark)
-    return Directive(("connection", driver, client, form), mark, (led, *inside))
+    host_list = Directive(("hosts", *filter(None, hosts)), mark)
+    return Directive(("connection", driver, client, form), mark, (host_list, *inside))
 
 
-def with_more(
-    one: Directive, drivers: Mapping[str, str], client: str, form: Form, settings: Iterable[Setting]
+def extend_connection(
+    directive: Directive,
+    drivers: Mapping[str, str],
+    client: str,
+    form: Form,
+    settings: Iterable[Setting],
 ) -> Directive:
-    """A connection with what stands beside its URL; ``drivers`` names those that no URL names."""
-    driver = drivers.get(one.words[1], one.words[1])
-    own = [Setting(line.words[0], line.words[1], line.value, line.mark) for line in one.inside[1:]]
-    hosts = one.inside[0].words[1:]
-    return connection(driver, client, form, hosts, [*own, *settings], one.mark)
+    """Add settings to a connection; ``drivers`` maps generic URL schemes to drivers."""
+    driver = drivers.get(directive.words[1], directive.words[1])
+    existing = [
+        Setting(line.words[0], line.words[1], line.value, line.mark)
+        for line in directive.inside[1:]
+    ]
+    hosts = directive.inside[0].words[1:]
+    return connection(driver, client, form, hosts, [*existing, *settings], directive.mark)
 
 
 def with_client(client: str, root: Directive) -> Directive:
-    """The connections of a file, where those that do not tell their client have this one.
+    """Assign a client to the connections that do not identify theirs.
 
-    Its driver understands the options that are its own, and no others.
+    Options that the client's driver does not understand are dropped.
     """
 
-    def told(one: Directive) -> Directive:
-        _, url, known, form = one.words
-        reader = None if known or not url.endswith("://") else reader_of(url, client)
+    def assign(directive: Directive) -> Directive:
+        _, url, current_client, form = directive.words
+        reader = None if current_client or not url.endswith("://") else reader_of(url, client)
         return (
-            one if reader is None else with_more(one, {url: reader}, client, cast(Form, form), ())
+            directive
+            if reader is None
+            else extend_connection(directive, {url: reader}, client, cast(Form, form), ())
         )
 
-    return replace(root, inside=tuple(map(told, root.inside)))
+    return replace(root, inside=tuple(map(assign, root.inside)))

@@ -1,4 +1,4 @@
-"""Description of a database driver: its options, and the time-outs that prevent hangs."""
+"""The description of a database driver: its options, and the timeouts that prevent hangs."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ class Option:
     """An option of a driver or a pool.
 
     Attributes:
-        unit: of a number alone, ``s`` or ``ms``; nothing if it is no time.
-        key: what it is for a store in a design, if anything.
-        least_ms: a shorter time is refused, ignored or useless.
+        unit: the unit of a bare number, ``s`` or ``ms``; empty if it is not a duration.
+        key: the corresponding key of a store in a design, if any.
+        least_ms: the shortest value that is accepted and useful.
     """
 
     unit: str = ""
@@ -31,30 +31,30 @@ READ_MS: Final = Option("ms", "read-timeout")
 TCP_MS: Final = Option("ms", "tcp-user-timeout")
 
 ENDS_SILENCE: Final = ("read-timeout", "tcp-user-timeout")
-"""Keys of a design that end the wait for a host which says nothing."""
+"""The design keys that limit the wait for a silent host."""
 
 
 @dataclass(frozen=True)
 class Driver:
-    """A driver, or what is known of it from a URL.
+    """A driver, or what a URL scheme reveals about it.
 
-    What is to be written ends the wait for a silent server. Each was tried with the real client:
+    The advice limits the wait for a silent server. All of it was tested with the real clients:
     ``tests/fidelity/data/clients-advised``.
 
     Attributes:
-        store: what it connects to.
-        like: the client of sengu whose time-outs it has.
-        source: where its documentation speaks of its options.
-        options: by name, those that matter, where its file or its URL sets them.
-        write: what to write among these options.
-        code: what to write elsewhere, where none of these options ends a wait.
-        where: the place of that, and the versions that know it.
-        times: its own time-outs, where they are not those of ``like``.
-        role: the option, and its value, that leads to the primary if there are several hosts.
-        whose: who reads ``write``, where a URL does not tell which client it is.
-        passes_silent: the version since which it goes on to the next host when one is silent;
-            nothing if it always did, ``never`` if its time-out is for all hosts together.
-        writes_at_first: whether it refuses itself to write at all hosts but the first.
+        store: the kind of data store.
+        like: the simulated client with the same timeouts.
+        source: the URL that documents its options.
+        options: the relevant options of its file or URL, by name.
+        write: the advised values of these options.
+        code: the advised setting elsewhere, if none of these options limits the wait.
+        where: the place for ``code``, and the versions that support it.
+        times: its default timeouts, where they differ from those of ``like``.
+        role: the option and value that select the primary among several hosts.
+        whose: the clients that understand ``write``, if the URL does not identify one.
+        passes_silent: the first version that skips a silent host; empty for all versions, and
+            ``never`` if one timeout covers all hosts.
+        writes_at_first: whether it allows writes only on the first host.
     """
 
     store: Store
@@ -72,9 +72,9 @@ class Driver:
 
 
 KERNEL: Final = "net.ipv4.tcp_retries2 = 8"
-"""Lets Linux give a silent host up after 100 s instead of 15 min, whatever program waits for it."""
+"""Makes Linux drop the connection to a silent host after 100 s instead of 15 min."""
 
-OF_KERNEL: Final = "https://docs.kernel.org/networking/ip-sysctl.html"
+KERNEL_DOCS: Final = "https://docs.kernel.org/networking/ip-sysctl.html"
 
 
 def without_option(
@@ -82,11 +82,11 @@ def without_option(
     client: str,
     options: Mapping[str, Option] | None = None,
 ) -> Driver:
-    """A client that has no option which ends the wait for a silent server: only Linux does."""
+    """Describe a client that has no read timeout, so that only Linux ends the wait."""
     return Driver(
         store,
         client,
-        OF_KERNEL,
+        KERNEL_DOCS,
         options or {},
         code=KERNEL,
         where=f"in the sysctl of the application's host or container, as {client} has no option "

@@ -1,7 +1,6 @@
-"""The options of drivers and pools: the unit of their numbers, and what they are in a design.
+"""The table of drivers and pools: their options, units and design keys.
 
-A driver or pool is a row. Where sengu has no client of that name, it has the time-outs of a similar
-one, and its own beside them.
+A driver that sengu does not simulate uses the timeouts of a similar client, with its own overrides.
 """
 
 from __future__ import annotations
@@ -35,12 +34,12 @@ _JAVA_MS: Final = {"connectTimeout": CONNECT_MS, "socketTimeout": READ_MS}
 MULTI_HOST_MODE: Final = "multi-host mode"
 """The pseudo-option for the word before ``://``, as in ``jdbc:mysql:loadbalance://``."""
 FALL_BACK: Final = ("queriesBeforeRetrySource", "secondsBeforeRetrySource")
-"""When Connector/J tries its first host again; never if both are 0."""
+"""The options that make Connector/J retry its first host, unless both are 0."""
 _CONNECTOR_J: Final = {**_JAVA_MS, "failOverReadOnly": Option(), MULTI_HOST_MODE: Option()}
 _SOCKET_MS: Final = {"socketTimeout": "30000", "connectTimeout": "5000"}
 _SOCKET: Final = {"socket_timeout": READ_S, "socket_connect_timeout": CONNECT_S}
 
-_OF_LIBPQ: Final = Driver(
+_LIBPQ_DRIVER: Final = Driver(
     "postgresql",
     "sqlalchemy",
     _LIBPQ_MANUAL,
@@ -50,11 +49,11 @@ _OF_LIBPQ: Final = Driver(
 )
 
 DRIVERS: Final[Mapping[str, Driver]] = {
-    "libpq": _OF_LIBPQ,
+    "libpq": _LIBPQ_DRIVER,
     # CHANGELOG.md of ruby-pg, 1.6.0
-    "libpq for Ruby": replace(_OF_LIBPQ, passes_silent="pg 1.6 for Ruby"),
-    # asyncpg/connection.py, connect: both are arguments, which SQLAlchemy takes from a URL, too.
-    # From there timeout comes as a text, and each attempt to connect fails for it.
+    "libpq for Ruby": replace(_LIBPQ_DRIVER, passes_silent="pg 1.6 for Ruby"),
+    # asyncpg/connection.py, connect: both are arguments, which SQLAlchemy also reads from a URL. It
+    # then passes timeout as a string, which makes every connection attempt fail.
     "asyncpg": Driver(
         "postgresql",
         "asyncpg",
@@ -148,9 +147,9 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         _SOCKET,
         {"socket_timeout": "5", "socket_connect_timeout": "5"},
     ),
-    # The time-out of a command ends the command, and not the connection. tcpUserTimeout, of
-    # SocketOptions.java, needs a part of netty that Spring Boot does not bring: without it, lettuce
-    # 7 refuses to connect, and older versions ignore it (ConnectionBuilder.java).
+    # A command timeout fails the command but keeps the connection. tcpUserTimeout
+    # (SocketOptions.java) needs a netty module that Spring Boot lacks: without it, lettuce 7
+    # refuses to connect, and older versions ignore the option (ConnectionBuilder.java).
     "Lettuce": without_option(
         "redis", "lettuce", {"timeout": Option("ms"), "connectTimeout": CONNECT_MS}
     ),
@@ -187,11 +186,10 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         {"socket_timeout": "5", "socket_connect_timeout": "5"},
         whose="redis-py below 8",
     ),
-    # Clients that no URL names: what they read in it, and what their users write elsewhere.
-    # An option of another client is none of theirs: many hand an unknown word to the server,
-    # which may refuse the connection for it.
-    # asyncpg/connect_utils.py, _parse_connect_dsn_and_args: what it does not know in a URL becomes
-    # a setting of the server. connection.py, connect: timeout is for all hosts together.
+    # Clients that a URL does not identify. Each lists only its own options, because many pass
+    # unknown ones to the server, which may refuse the connection. asyncpg/connect_utils.py,
+    # _parse_connect_dsn_and_args: unknown URL options become server settings. connection.py,
+    # connect: one timeout covers all hosts.
     "asyncpg's pool": Driver(
         "postgresql",
         "asyncpg",
@@ -229,8 +227,8 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         code="dialectOptions: { query_timeout: 30000 }",
         where="in the options of Sequelize",
     ),
-    # knex 3, lib/execution/internal/query-runner.js: a time-out of pg leaves the connection in the
-    # pool, though it is busy; only its own marks it.
+    # knex 3, lib/execution/internal/query-runner.js: after a timeout of pg, the busy connection
+    # stays in the pool; only knex's own timeout discards it.
     "knex": Driver(
         "postgresql",
         "knex",
@@ -273,8 +271,8 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         role=_READ_WRITE,
         passes_silent="pgx 5",
     ),
-    # conn.go, watchCancel: a deadline sends a request to cancel, and goes on to wait.
-    # CHANGELOG.md: it knows several hosts, and their roles, since 1.11.
+    # conn.go, watchCancel: a deadline sends a cancel request and keeps waiting. CHANGELOG.md:
+    # several hosts and their roles are supported since 1.11.
     "lib-pq": replace(
         without_option("postgresql", "lib-pq", {"connect_timeout": CONNECT_S, **_ROLE}),
         role=_READ_WRITE,
@@ -298,12 +296,12 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         code="socketTimeout: 30000",
         where="in the options of Redis, version 5.4.2 or later",
     ),
-    # client/socket.ts: each further command begins socketTimeout anew.
+    # client/socket.ts: every new command resets socketTimeout.
     "node-redis": without_option("redis", "node-redis"),
     "go-redis": Driver("redis", "go-redis", "https://redis.io/docs/latest/develop/clients/go/"),
     "redis-rb": Driver("redis", "redis-rb", "https://github.com/redis/redis-rb#timeouts"),
 }
-"""By the name that operators have for it."""
+"""The drivers, by their common names."""
 
 POOLS: Final[Mapping[str, Mapping[str, Option]]] = {
     # HikariConfig.java: validateNumerics
@@ -322,14 +320,14 @@ POOLS: Final[Mapping[str, Mapping[str, Option]]] = {
     },
     "django": {"CONN_MAX_AGE": Option("s", "max-lifetime")},
 }
-"""By client of sengu, the options that are the pool's own."""
+"""The options of each pool, by the name of its simulated client."""
 
 
 def reader_of(url: str, client: str) -> str | None:
-    """The driver by which a client reads such a URL (``postgresql://``); None if it does not."""
+    """Return the driver that a client uses for a scheme such as ``postgresql://``, if any."""
     return CLIENTS[client].drivers.get(url.removesuffix("://"))
 
 
 def readers_of(url: str) -> set[str]:
-    """All drivers that may read such a URL."""
-    return {found for client in CLIENTS if (found := reader_of(url, client))}
+    """Return all drivers that can read a URL scheme."""
+    return {driver for client in CLIENTS if (driver := reader_of(url, client))}

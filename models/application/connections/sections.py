@@ -1,7 +1,7 @@
-"""Files with a section for each database: ``pgbouncer.ini``, and ``database.yml`` of Rails.
+"""Read files with a section for each database: ``pgbouncer.ini`` and Rails' ``database.yml``.
 
-Sources: ``doc/config.md`` of PgBouncer; Rails' API, ``PostgreSQLAdapter``, which hands all further
-options to libpq; the README of mysql2.
+Sources: ``doc/config.md`` of PgBouncer; Rails' ``PostgreSQLAdapter``, which passes unknown options
+to libpq; the README of mysql2.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from sengu.models.application.connections.connection import Setting, connection, with_more
+from sengu.models.application.connections.connection import Setting, connection, extend_connection
 from sengu.models.application.connections.urls import hosts_of, urls_in
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
@@ -23,12 +23,12 @@ _ADAPTERS: Final = {
     "postgis": "libpq for Ruby",
     "mysql2": "mysql2 for Ruby",
 }
-_ELSEWHERE: Final = ("development", "test")
-"""Sections that serve no user."""
+_NON_PRODUCTION: Final = ("development", "test")
+"""Environments that serve no users."""
 
 
-def of_pgbouncer(text: str, file: str) -> Iterator[Directive]:
-    """The connection to each host, with what ``[pgbouncer]`` sets for all."""
+def read_pgbouncer(text: str, file: str) -> Iterator[Directive]:
+    """Yield a connection to each host, with the settings of ``[pgbouncer]``."""
     section = ""
     databases: dict[str, Mark] = {}
     settings = []
@@ -47,21 +47,23 @@ def of_pgbouncer(text: str, file: str) -> Iterator[Directive]:
         yield connection("PgBouncer", "pgbouncer", "ini", hosts_of(hosts), settings, mark)
 
 
-def of_rails(root: Directive) -> Iterator[Directive]:
-    """The connection of each section that names an adapter."""
+def read_rails(root: Directive) -> Iterator[Directive]:
+    """Yield the connection of each section that names an adapter."""
     for section in root.inside:
         adapter, url, host = (section.last(key) for key in ("adapter", "url", "host"))
         driver = _ADAPTERS.get(adapter.value) if adapter else None
-        if driver is None or section.words[0] in _ELSEWHERE:
-            yield from of_rails(section)  # with several databases, each has a section of its own
+        if driver is None or section.words[0] in _NON_PRODUCTION:
+            yield from read_rails(section)  # with several databases, each has a section of its own
             continue
         settings = [
-            Setting(one.words[0], f"{one.words[0]}: ", one.value, one.mark)
-            for one in section.inside
+            Setting(entry.words[0], f"{entry.words[0]}: ", entry.value, entry.mark)
+            for entry in section.inside
         ]
         if url:
-            for one in urls_in(url.value, url.mark):
-                yield with_more(one, {one.words[1]: driver}, "activerecord", "yaml", settings)
+            for entry in urls_in(url.value, url.mark):
+                yield extend_connection(
+                    entry, {entry.words[1]: driver}, "activerecord", "yaml", settings
+                )
         elif host:
             yield connection(
                 driver, "activerecord", "yaml", hosts_of(host.value), settings, host.mark

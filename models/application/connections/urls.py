@@ -1,7 +1,7 @@
-"""URLs of data stores, and the strings of libpq that say the same: ``host=db1 port=5432``.
+"""Parse database URLs, and libpq connection strings such as ``host=db1 port=5432``.
 
-Sources: PostgreSQL's manual, "Connection Strings"; SQLAlchemy's, "Database URLs"; Connector/J's,
-"Connection URL Syntax". They hold passwords, so of the account nothing is kept.
+Credentials are discarded. Sources: the manuals of PostgreSQL ("Connection Strings"), SQLAlchemy
+("Database URLs") and Connector/J ("Connection URL Syntax").
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ SCHEMES: Final = (
     r"(?:jdbc:)?(?:postgres(?:ql)?|mysql|mariadb)(?:\+\w+)?|redis(?:s|-sentinel|\+sentinel)?"
 )
 
-WAYS: Final = "loadbalance|load-balance|sequential|failover|replication"
-"""Of the two Connector/J to several hosts. With the last one they write at the first host only."""
+MULTI_HOST_MODES: Final = "loadbalance|load-balance|sequential|failover|replication"
+"""The multi-host modes of both Connector/J drivers. The last writes only to the first host."""
 
 _URL: Final = re.compile(
-    rf"(?<![\w+:-])(?P<scheme>{SCHEMES})(?::(?P<way>{WAYS}))?://"
+    rf"(?<![\w+:-])(?P<scheme>{SCHEMES})(?::(?P<way>{MULTI_HOST_MODES}))?://"
     r"(?:[^\s\"'?]*@)?(?P<hosts>[^/\s\"'?]*)"
     r"[^?\s\"'<]*\??(?P<options>[^\s\"'<]*)"
 )
@@ -31,7 +31,7 @@ _URL: Final = re.compile(
 _HOST: Final = re.compile(
     r"(?:\$?\{[^{}]*\}|\$\w+|<\w+>|\[[\da-fA-F:]+\]|[\w.-])+(?::(?:\d+|[$<].*))?", re.ASCII
 )
-"""A host that may have a port; anything else could be a part of a password."""
+"""A host with an optional port; anything else could be part of a password."""
 
 _DRIVERS: Final = {
     "psycopg": "libpq",
@@ -45,10 +45,10 @@ _DRIVERS: Final = {
     "jdbc:mysql": "Connector/J",
     "jdbc:mariadb": "MariaDB Connector/J",
 }
-"""What the scheme of a URL says of the driver."""
+"""The driver that each URL scheme implies."""
 
 _WORD: Final = r"(?:'[^']{0,200}+'|[^\s'\"]{0,200}+(?<!,))"
-"""A value; without a limit, a long line without spaces would take hours."""
+"""A value. Its length is limited, or a long line without spaces would take hours to match."""
 
 _LIBPQ: Final = re.compile(
     r"(?<![\w.-])(?:(?:host|hostaddr|port|dbname|user|password|passfile|sslmode|sslrootcert|sslcert"
@@ -62,18 +62,18 @@ _PAIR: Final = re.compile(rf"(\w+)=({_WORD})")
 def urls_in(
     text: str, mark: Mark, java_pool: str = "", pooled: Sequence[Setting] = ()
 ) -> Iterator[Directive]:
-    """The connection of each URL in a line; a pool of Java has settings of its own beside it.
+    """Yield the connection of each URL in a line.
 
-    Where both say something, the URL counts.
+    JDBC URLs also get the settings of their pool, which the URL overrides.
     """
     for url in _URL.finditer(text):
         scheme = url["scheme"]
-        base, _, named = scheme.partition("+")
+        base, _, dialect_driver = scheme.partition("+")
         kind = "redis" if base.startswith("redis") else base.replace("postgres:", "postgresql:")
-        driver = _DRIVERS.get(named) or _DRIVERS.get(kind) or f"{_store(kind)}://"
-        pairs = (one.partition("=") for one in re.split("&(?:amp;)?", url["options"]))
+        driver = _DRIVERS.get(dialect_driver) or _DRIVERS.get(kind) or f"{_store(kind)}://"
+        pairs = (pair.partition("=") for pair in re.split("&(?:amp;)?", url["options"]))
         settings = [Setting(name, f"{name}=", value, mark) for name, _, value in pairs]
-        client = "sqlalchemy" if named and kind != "redis" else ""
+        client = "sqlalchemy" if dialect_driver and kind != "redis" else ""
         if url["way"]:
             at_first = str(url["way"] == "replication").lower()
             settings.append(Setting("failOverReadOnly", "failOverReadOnly=", at_first, mark))
@@ -88,12 +88,12 @@ def _store(kind: str) -> str:
 
 
 def hosts_of(text: str) -> list[str]:
-    """The hosts of a list with commas; one that could be a part of a password is left out."""
-    return [one for one in text.split(",") if _HOST.fullmatch(one)]
+    """Split a list of hosts, dropping entries that could be part of a password."""
+    return [host for host in text.split(",") if _HOST.fullmatch(host)]
 
 
 def strings_in(text: str, mark: Mark) -> Iterator[Directive]:
-    """The connection of each string of libpq in a line."""
+    """Yield the connection of each libpq string in a line."""
     for string in _LIBPQ.finditer(text):
         pairs = {name: value.strip("'") for name, value in _PAIR.findall(string[0])}
         if hosts := hosts_of(pairs.get("host") or pairs.get("hostaddr", "")):

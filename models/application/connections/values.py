@@ -1,6 +1,6 @@
-"""Evaluate a Python expression statically, without running it.
+"""Evaluate Python expressions statically, without running them.
 
-A variable of the environment has its default, as everywhere else; without one it is a placeholder.
+An environment variable evaluates to its default, or to a placeholder if it has none.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from typing import Final
 from sengu.models.base.files.errors import Mark
 
 _CASTS: Final = ("int", "float", "str", "bool")
-_ASKS: Final = (
+_ENV_LOOKUPS: Final = (
     "get",
     "getenv",
     "env",
@@ -26,14 +26,14 @@ _ASKS: Final = (
     "url",
     "list",
 )
-"""How functions end that look a variable up: of ``os``, django-environ and python-decouple."""
+"""The functions of ``os``, django-environ and python-decouple that read a variable."""
 
 
 def parsed(text: str, name: str) -> ast.Module:
-    """The program; raises SpecError for what is no Python."""
+    """Parse a module; raise SpecError if it is not valid Python."""
     try:
         with warnings.catch_warnings():
-            warnings.simplefilter("ignore")  # of its strings
+            warnings.simplefilter("ignore")  # invalid escape sequences
             return ast.parse(text)
     except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
         line = getattr(error, "lineno", None) or 1
@@ -41,7 +41,7 @@ def parsed(text: str, name: str) -> ast.Module:
 
 
 def called(node: ast.AST) -> str:
-    """The last name of what is called or read: ``getenv`` of ``os.getenv("X")``."""
+    """Return the last name of a call or attribute: ``getenv`` for ``os.getenv("X")``."""
     match node:
         case ast.Call(func=inner):
             return called(inner)
@@ -51,9 +51,9 @@ def called(node: ast.AST) -> str:
 
 
 class Values:
-    """The values of a program, by the names that it gives them.
+    """The assignments of a module, by name.
 
-    ``lines`` has those that were read, and those that say nothing.
+    ``lines`` holds the numbers of the lines that were evaluated or are docstrings.
     """
 
     def __init__(self, program: ast.Module) -> None:
@@ -69,7 +69,7 @@ class Values:
                     self.named[name] = value
 
     def text(self, node: ast.expr | None, depth: int = 0) -> str:
-        """A value as text; ``${NAME}`` stands for what is not known."""
+        """Evaluate an expression to a string, with ``${UNKNOWN}`` for unknown parts."""
         if node is None or depth > 9:
             return ""
         self.lines.update(range(node.lineno, (node.end_lineno or node.lineno) + 1))
@@ -83,33 +83,37 @@ class Values:
             case ast.FormattedValue(value=inner):
                 return self.text(inner, depth + 1)
             case ast.BinOp(left=left, op=operator, right=right):
-                return _joined(self.text(left, depth + 1), operator, self.text(right, depth + 1))
+                return _apply_operator(
+                    self.text(left, depth + 1), operator, self.text(right, depth + 1)
+                )
             case ast.BoolOp(values=[*_, last]):
                 return self.text(last, depth + 1)
             case ast.Name(id=name) if name in self.named:
                 return self.text(self.named[name], depth + 1)
             case ast.Call(args=[first]) if called(node) in _CASTS and not node.keywords:
                 return self.text(first, depth + 1)
-            case ast.Call(args=[_, default]) if called(node) in _ASKS:
+            case ast.Call(args=[_, default]) if called(node) in _ENV_LOOKUPS:
                 return self.text(default, depth + 1)
-            case ast.Call(keywords=keywords) if called(node) in _ASKS:
-                given = next((one.value for one in keywords if one.arg == "default"), None)
-                if given is not None:
-                    return self.text(given, depth + 1)
+            case ast.Call(keywords=keywords) if called(node) in _ENV_LOOKUPS:
+                fallback = next(
+                    (keyword.value for keyword in keywords if keyword.arg == "default"), None
+                )
+                if fallback is not None:
+                    return self.text(fallback, depth + 1)
         return "${UNKNOWN}"
 
     def entries(self, node: ast.expr | None) -> Mapping[str, ast.expr]:
-        """The entries of a dict, written in braces or as ``dict(...)``, or of a name for one."""
+        """Return the entries of a dict literal, a ``dict(...)`` call, or a name bound to one."""
         match node:
             case ast.Name(id=name) if name in self.named:
-                return self.entries(self.named.pop(name))  # once, as it may name itself
+                return self.entries(self.named.pop(name))  # popped, in case it refers to itself
             case ast.Dict(keys=keys, values=values):
-                return dict(self._plain(keys, values))
+                return dict(self._dict_items(keys, values))
             case ast.Call(keywords=keywords) if called(node) == "dict":
-                return {one.arg: one.value for one in keywords if one.arg}
+                return {keyword.arg: keyword.value for keyword in keywords if keyword.arg}
         return {}
 
-    def _plain(
+    def _dict_items(
         self, keys: list[ast.expr | None], values: list[ast.expr]
     ) -> Iterator[tuple[str, ast.expr]]:
         for key, value in zip(keys, values, strict=True):
@@ -119,7 +123,7 @@ class Values:
                 yield self.text(key), value
 
 
-def _joined(left: str, operator: ast.operator, right: str) -> str:
+def _apply_operator(left: str, operator: ast.operator, right: str) -> str:
     if isinstance(operator, ast.Add):
         return left + right
     if isinstance(operator, ast.Mod):

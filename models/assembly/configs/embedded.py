@@ -14,7 +14,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from sengu.models.application.config import APPLICATION_FILES
-from sengu.models.application.connections.lines import connections_in, serves_nobody
+from sengu.models.application.connections.lines import connections_in, is_auxiliary
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.parsing import Parser, parse_lines, parse_plain
 from sengu.models.assembly.configs.programs import IN_ORDER
@@ -121,7 +121,7 @@ def _connections(
     variables: Iterable[tuple[str, Directive]], about: Directive, near: Collection[str] = ()
 ) -> Iterator[EmbeddedConfig]:
     """Yield the database connections in variables; ``near``: hosts on the same machine."""
-    if serves_nobody("".join(about.words[:1])):
+    if is_auxiliary("".join(about.words[:1])):
         return
     found = connections_in((line.mark, f"{name}={line.value}") for name, line in variables)
     if found:

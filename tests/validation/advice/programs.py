@@ -118,7 +118,8 @@ def submit_files(directory: Path, before: Mapping[str, str], after: Mapping[str,
         workdir = directory / name.replace(".", "-")
         workdir.mkdir(parents=True)
         (workdir / name).write_text(text)
-        program = _MARIADB if "[mariadb]" in text else read({name: text})[0].program.name
+        is_mariadb = "[mariadb]" in text or "wsrep_" in text  # MySQL itself has no Galera
+        program = _MARIADB if is_mariadb else read({name: text})[0].program.name
         if program in VALIDATORS:
             VALIDATORS[program].validate(workdir / name)
             programs.append(with_version(program))
