@@ -22,7 +22,10 @@ def fit_profile(
     A name that no design has stays, so that a typo is still an error. Each target has its own
     random stream, so the remaining targets fail at the same times in all designs.
     """
-    causes = (*profile.faults.values(), *profile.planned.values())
+    causes: tuple[FaultSpec | PlannedSpec, ...] = (
+        *profile.faults.values(),
+        *profile.planned.values(),
+    )
     if len(all_designs) < 2 or all(isinstance(cause.on, str) for cause in causes):
         return profile
     own, others = names_of(design), [names_of(other) for other in all_designs]

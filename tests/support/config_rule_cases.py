@@ -605,7 +605,7 @@ CASES = {
     ),
     "refused-line": Case(
         files(redis="appendonly yes # keep it"),
-        "appendonly: # behind the value",
+        "appendonly: # after the value",
         files(redis="appendonly yes\n# keep it\nrequirepass #1\nuser app on #ab12 +@all"),
     ),
     "number-cut-off": Case(
@@ -653,7 +653,7 @@ CASES = {
     ),
     "keeps-connections": Case(
         files(application='create_engine("postgresql://db1/shop")'),
-        "sqlalchemy with libpq: for ever",
+        "sqlalchemy with libpq: no maximum lifetime",
         files(application='create_engine("postgresql://db1/shop", pool_recycle=3600)'),
     ),
     "balances-over-replicas": Case(
