@@ -1,8 +1,8 @@
-"""Error messages of database drivers, as an application's log quotes them.
+"""Error messages of database drivers, as they appear in an application's log.
 
-From libpq (``fe-connect.c``, ``fe-misc.c``) and the errors of the data stores and ProxySQL,
-pgjdbc, HikariCP, redis-py, Jedis, Lettuce, node-postgres, Go's ``net`` and the names of errno. An
-application logs them in any form.
+Sources: libpq (``fe-connect.c``, ``fe-misc.c``), the errors of the data stores and ProxySQL,
+pgjdbc, HikariCP, redis-py, Jedis, Lettuce, node-postgres, Go's ``net`` and the errno names. The
+surrounding log format is arbitrary.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ ANY_PROGRAM: Final = (
     "Connect call failed",
     " bytes read on a total of ",
 )
-"""What any program says whose connection breaks, also one that has no data store."""
+"""Generic connection errors, which programs without a data store log too."""
 
 ANY_DRIVER: Final = (
     "timed out",
@@ -52,8 +52,9 @@ ANY_DRIVER: Final = (
     "read-only",
     "read only",
 )
-"""Chosen: what errors of drivers have in them that this table does not know. They count only where
-the servers are in trouble, too."""
+"""Chosen: typical words in the errors of unlisted drivers. They count only while the servers also
+log a fault.
+"""
 
 NAMES_CAUSE: Final[Mapping[str, Meaning]] = {
     "too many clients already": "overloaded",
@@ -65,7 +66,7 @@ NAMES_CAUSE: Final[Mapping[str, Meaning]] = {
     "MISCONF ": "full disk",
     "OOM command not allowed": "full memory",
 }
-"""With which words servers tell their clients what is wrong with them."""
+"""Error messages in which a server names its own problem."""
 
 COULD_NOT_WRITE: Final = (
     *NAMES_CAUSE,
@@ -117,9 +118,9 @@ COULD_NOT_WRITE: Final = (
 )
 
 Failing = Literal["refused", "silent", "read-only", "closed"]
-"""How a write fails: nobody listens, nobody answers, it is a replica, the connection is gone."""
+"""The failure mode of a write: refused, no reply, read-only server, or closed connection."""
 
-_OF_MYSQL: Final[Mapping[Failing, str]] = {
+_MYSQL_ERRORS: Final[Mapping[Failing, str]] = {
     "refused": "(2003, \"Can't connect to MySQL server on '{address}' (111)\")",
     "silent": "(2013, 'Lost connection to MySQL server during query')",
     "read-only": "(1290, 'The MySQL server is running with the --read-only option so it cannot "
@@ -140,11 +141,11 @@ SAYS: Final[Mapping[str, Mapping[Failing, str]]] = {
         "read-only": "READONLY You can't write against a read only replica.",
         "closed": "Connection closed by server.",
     },
-    "mysql": _OF_MYSQL,
-    "galera": _OF_MYSQL,
-    "group_replication": _OF_MYSQL,
+    "mysql": _MYSQL_ERRORS,
+    "galera": _MYSQL_ERRORS,
+    "group_replication": _MYSQL_ERRORS,
 }
-"""What psycopg, redis-py and PyMySQL say then, by the data store."""
+"""The message of psycopg, redis-py or PyMySQL for each failure mode, by data store."""
 
 APPLICATION_LOG: Final = ProgramLog(
     "application",

@@ -1,8 +1,8 @@
-"""Log message patterns of CloudNativePG 1.30, as ``msg`` of its lines of JSON.
+"""Log message patterns of CloudNativePG 1.30, matched against the ``msg`` of its JSON lines.
 
-Source: ``internal/controller/replicas.go`` and ``cluster_controller.go`` for the operator;
+Sources: ``internal/controller/replicas.go`` and ``cluster_controller.go`` for the operator;
 ``instance_controller.go``, ``instance_startup.go``, ``lifecycle.go``, ``lease/runnable.go`` and
-``probes/liveness.go`` for the instance manager, which also hands on what PostgreSQL says.
+``probes/liveness.go`` for the instance manager, which also forwards PostgreSQL's log.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from sengu.models.postgresql.log_lines import POSTGRESQL_LOG
 CLOUDNATIVE_PG_LOG: Final = ProgramLog(
     "cloudnative_pg",
     tags=("cloudnative-pg", "cnpg-controller-manager"),
-    # Any message may be one of its own; the fields beside it tell.
+    # Messages have no prefix; the other JSON fields identify the program.
     form="^",
     known_by=('"logging_pod"', '"controllerGroup":"postgresql.cnpg.io"'),
     child=POSTGRESQL_LOG,

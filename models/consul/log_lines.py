@@ -14,7 +14,7 @@ CONSUL_LOG: Final = ProgramLog(
         r"\s*\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d\S* "
         r"\[(?:TRACE|DEBUG|INFO|WARN|ERR|ERROR)\]\s+[\w.]+: "
     ),
-    # Many applications in Go write lines of this form.
+    # Many Go applications use the same format.
     known_by=("] agent", "]  agent", "] consul: ", "serf: ", "raft: "),
     begins="{at:%Y-%m-%dT%H:%M:%S}.{ms}Z [{level}]  agent.server: ",
     values=lambda words, scene: {
@@ -36,7 +36,7 @@ CONSUL_LOG: Final = ProgramLog(
             more="left",
         ),
         LogLine("member-failed", "serf: EventMemberFailed: {member} ", "cut off"),
-        # Written at every run of a check that fails, so it says nothing of when that began.
+        # Logged at every failed run of a check, so it does not mark the first failure.
         LogLine("check-critical", "Check is now critical: check={check}"),
         LogLine("synced-service", "Synced service: service={service}", "published"),
     ),

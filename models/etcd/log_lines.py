@@ -1,6 +1,7 @@
-"""Log message patterns of etcd: ``raft.go``, ``wal.go`` and ``peer_status.go``, 3.3 to 3.7.
+"""Log message patterns of etcd 3.3 to 3.7: ``raft.go``, ``wal.go`` and ``peer_status.go``.
 
-Since 3.5 it writes JSON (zap). Its fields stand behind the message here: ``peer-id=8e9e05c5``.
+Since 3.5 etcd logs JSON (zap). The patterns list its fields after the message, as in
+``peer-id=8e9e05c5``.
 """
 
 from __future__ import annotations
@@ -13,24 +14,24 @@ from sengu.models.base.log_lines import LogContext, LogLine, Notice, ProgramLog
 if TYPE_CHECKING:
     from sengu.models.etcd.member import Member
 
-_MISSED_S: Final = 4.3
-"""So long etcd waits for a silent peer (``ConnReadTimeout`` of rafthttp is 5 s)."""
+_PEER_TIMEOUT_S: Final = 4.3
+"""The time until etcd reports a silent peer (``ConnReadTimeout`` of rafthttp is 5 s)."""
 
 
 def _notices(member: Member) -> Iterator[Notice]:
-    for one in member.others if member.process.running else ():
-        if not member.reaches(one):
-            after_s = 0.0 if one.process.refuses else _MISSED_S
-            whom = f"member={one.host}"
-            yield Notice(f"peer-inactive {whom}", after_s, f"peer-active {whom}")
+    for peer in member.others if member.process.running else ():
+        if not member.reaches(peer):
+            after_s = 0.0 if peer.process.refuses else _PEER_TIMEOUT_S
+            field = f"member={peer.host}"
+            yield Notice(f"peer-inactive {field}", after_s, f"peer-active {field}")
 
 
 def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
-    """Members are known by a number that etcd makes of their names."""
-    own = scene.member_of(scene.host)
+    """Return the fields of a line; etcd identifies members by a hash of their names."""
+    member_id = scene.member_of(scene.host)
     return {
-        "id": own,
-        "voter": own,
+        "id": member_id,
+        "voter": member_id,
         "member": scene.member_of(words.get("member", scene.host)),
         "leader": scene.member_of(words.get("member", scene.host)),
         "old": str(int(words.get("term", 1)) - 1),
@@ -52,7 +53,7 @@ ETCD_LOG: Final = ProgramLog(
     values=_values,
     notices=_notices,
     lines=(
-        # A candidate and those whom it asks log the election within a round trip.
+        # A candidate and its voters log the election within one round trip.
         LogLine(
             "candidate", "{member} became candidate at term {term}", same="vote {member} {term}",
             at="became-leader",
@@ -75,7 +76,7 @@ ETCD_LOG: Final = ProgramLog(
             "no-quorum", "{id} stepped down to follower since quorum is not active", "cut off",
             at="stepped-down reason=no-quorum", level="warn",
         ),
-        # Not the same moment for all: a member that starts finds the others only then.
+        # Not a shared event: a starting member discovers its peers only at this point.
         LogLine("peer-active", "peer {member} became active"),
         LogLine("peer-active", "peer became active peer-id={member}", at="peer-active"),
         LogLine(

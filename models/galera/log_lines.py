@@ -1,6 +1,7 @@
-"""Log message patterns of MariaDB: ``evs_proto.cpp``, ``gmcast.cpp``, ``gcs_group.cpp`` of Galera.
+"""Log message patterns of MariaDB with Galera: ``evs_proto.cpp``, ``gmcast.cpp``,
+``gcs_group.cpp``.
 
-The logs of the measured clusters have the same words (``tests/fidelity/data/galera``).
+They match the logs of the measured clusters (``tests/fidelity/data/galera``).
 """
 
 from __future__ import annotations
@@ -16,17 +17,17 @@ if TYPE_CHECKING:
     from sengu.models.galera.node import GaleraNode
 
 PEER_TIMEOUT_S: Final = 3.0
-"""``gmcast.peer_timeout`` by default."""
+"""The default of ``gmcast.peer_timeout``."""
 
 
-def _of_galera(event: str, says: str, means: Meaning = "", **more: Any) -> LogLine:
-    return LogLine(event, f"WSREP: {says}", means, **more)
+def _wsrep_line(event: str, pattern: str, means: Meaning = "", **options: Any) -> LogLine:
+    return LogLine(event, f"WSREP: {pattern}", means, **options)
 
 
 def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
-    own, other = scene.member_of(scene.host), words.get("member", scene.host)
+    member_id, other = scene.member_of(scene.host), words.get("member", scene.host)
     return {
-        "self": f"({own[:8]}-{own[8:12]}, 'tcp://0.0.0.0:4567')",
+        "self": f"({member_id[:8]}-{member_id[8:12]}, 'tcp://0.0.0.0:4567')",
         "member": scene.member_of(other)[:8],
         "address": f"tcp://{scene.address_of(other)}:4567",
         "state": "8d85bff4-fe73-11f1-8a50-520559a7af87",
@@ -40,22 +41,22 @@ def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
 
 
 def _notices(node: GaleraNode | Arbitrator) -> Iterator[Notice]:
-    """Each node logs what the trace has of one of them."""
+    """Yield what each node logs; the trace records these events for only one of them."""
     member = node.member
     if member.view is None:
         return
     if member.view.number:
         primary = "yes" if member.view.primary else "no"
         yield Notice(f"component primary={primary} members={len(member.view.members)}")
-    for one in member.outlook.missing:
-        if member.cluster.members[one].process.refuses:
-            yield Notice(f"nonlive member={one}", ends="all-reachable")
-            yield Notice(f"peer-refuses member={one}", 1.0)
+    for peer in member.outlook.missing:
+        if member.cluster.members[peer].process.refuses:
+            yield Notice(f"nonlive member={peer}", ends="all-reachable")
+            yield Notice(f"peer-refuses member={peer}", 1.0)
         else:
-            yield Notice(f"nonlive member={one}", PEER_TIMEOUT_S, "all-reachable")
-            yield Notice(f"peer-silent member={one}", PEER_TIMEOUT_S)
+            yield Notice(f"nonlive member={peer}", PEER_TIMEOUT_S, "all-reachable")
+            yield Notice(f"peer-silent member={peer}", PEER_TIMEOUT_S)
         yield Notice(
-            f"suspecting member={one}", to_seconds(member.cluster.spec.evs_suspect_timeout)
+            f"suspecting member={peer}", to_seconds(member.cluster.spec.evs_suspect_timeout)
         )
 
 
@@ -70,49 +71,49 @@ GALERA_LOG: Final = ProgramLog(
     values=_values,
     notices=_notices,
     lines=(
-        _of_galera(
+        _wsrep_line(
             "nonlive", "{self...} turning message relay requesting on, nonlive peers: {address...}",
             "noticed", at="nonlive",
         ),
-        _of_galera(
+        _wsrep_line(
             "silent", "{self...} connection to peer {member} with addr {address} timed out",
             "cut off", at="peer-silent", more=", no messages seen in PT3S",
         ),
-        _of_galera(
+        _wsrep_line(
             "peer-refuses", "Failed to establish connection: Connection refused", "cut off",
             at="peer-refuses", sometimes=True,
         ),
-        _of_galera(
+        _wsrep_line(
             "suspects", "{self...} suspecting node: {member}", "agreed", same="suspects {member}",
             at="suspecting", sometimes=True,  # not every node logs it
         ),
-        _of_galera(
+        _wsrep_line(
             "view",
             "New COMPONENT: primary = yes, bootstrap = {bootstrap}, my_idx = {place}, memb_num = "
             "{members}", "promoted", same="{members} nodes", at="component primary=yes",
         ),
-        _of_galera("removed", "forgetting {member} ({address})", "elected", same="removed"),
-        _of_galera(
+        _wsrep_line("removed", "forgetting {member} ({address})", "elected", same="removed"),
+        _wsrep_line(
             "all-reachable", "{self...} turning message relay requesting off", "found",
             at="all-reachable",
         ),
-        _of_galera(
+        _wsrep_line(
             "stood-still", "last inactive check more than PT1.5S ago (PT{seconds}S)", "hung",
             at="resumed", more=", skipping check", level="Warning",
         ),
-        _of_galera(
+        _wsrep_line(
             "no-majority", "New COMPONENT: primary = no", "steps down", at="component primary=no"
         ),
-        _of_galera("no-majority", "New COMPONENT: primary = no", "steps down", at="shutdown"),
-        _of_galera("synced", "Synchronized with group, ready for connections", at="synced"),
-        _of_galera("copies", "Member {place} ({name}) requested state transfer from {donor...}. "),
-        _of_galera(
+        _wsrep_line("no-majority", "New COMPONENT: primary = no", "steps down", at="shutdown"),
+        _wsrep_line("synced", "Synchronized with group, ready for connections", at="synced"),
+        _wsrep_line("copies", "Member {place} ({name}) requested state transfer from {donor...}. "),
+        _wsrep_line(
             "refuses", "It may not be safe to bootstrap the cluster from this node", "held back",
             at="not-safe-to-bootstrap",
         ),
-        _of_galera("no-cluster", "failed to open gcomm backend connection: 110: ", "held back"),
-        # A node that was stopped in order has saved how far it had come.
-        _of_galera("crashed", "Found saved state: {state}:-1", "crashed", at="recovers"),
+        _wsrep_line("no-cluster", "failed to open gcomm backend connection: 110: ", "held back"),
+        # A clean shutdown saves the sequence number, so -1 means a crash.
+        _wsrep_line("crashed", "Found saved state: {state}:-1", "crashed", at="recovers"),
         LogLine("crashed", "InnoDB: Starting crash recovery from checkpoint", "crashed"),
         LogLine(
             "stops", "{path} (initiated by: {who...}): Normal shutdown", "ordered", at="shutdown"

@@ -31,11 +31,11 @@ KEEPALIVED_LOG: Final = ProgramLog(
         LogLine("Entering FAULT STATE", "({instance}) entering FAULT state", "withdrawn"),
         LogLine("script-failed", "VRRP_Script({script}) failed"),
         LogLine("script-succeeded", "VRRP_Script({script}) succeeded"),
-        # Two have the address, and one of them does not hear the other.
+        # Two hosts hold the address, and one does not receive the other's advertisements.
         LogLine("rival", "({instance}) Received advert from {rival} with lower priority {number}"),
         LogLine("late", "A thread timer expired {seconds} seconds ago", "hung"),
         LogLine("priority", "({instance}) Changing effective priority from {old} to {new}"),
-        # Of a file that another one includes it says the same, skips it, and goes on.
+        # The same message for an included file is not fatal: keepalived skips that file.
         LogLine(
             "skips-file",
             "Configuration file '{file...}' is not a regular non-executable file - skipping",

@@ -1,4 +1,4 @@
-"""Log message patterns of MySQL: ``messages_to_error_log.txt`` of 8.4, and as 5.7 says it."""
+"""Log message patterns of MySQL: ``messages_to_error_log.txt`` of 8.4, and the wording of 5.7."""
 
 from __future__ import annotations
 
@@ -26,20 +26,20 @@ def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
 
 
 def _notices(server: MySqlServer) -> Iterator[Notice]:
-    """A replica logs how an attempt to connect ends: a refusal at once, else (chosen) after 1 s."""
+    """Yield a replica's failed connection attempt: at once if refused, else after 1 s (chosen)."""
     from sengu.models.base.network.connection import call_now  # every command loads this table
 
     master, host = server.master, server.process.host.name
     if master is not None and server.io_thread.running == "Connecting":
         arrives = server.network.route(host, master.process.host.name).open
-        found = call_now(
+        result = call_now(
             server.network, host, master.process, arrives=arrives, listening=master.listening
         )
-        after_s = 0.0 if found == "refused" else 1.0
-        yield Notice(f"connects found={found} master={master.address}", after_s)
+        after_s = 0.0 if result == "refused" else 1.0
+        yield Notice(f"connects found={result} master={master.address}", after_s)
 
 
-OF_SERVER: Final = (
+SERVER_LINES: Final = (
     LogLine("starts", "{program} (mysqld {version}) starting as process ", "starts", at="started",
             more="{pid}"),
     LogLine(
@@ -64,7 +64,7 @@ OF_SERVER: Final = (
     LogLine("refuses-file", "{program}: unknown variable '{option...}'", "refused"),
     LogLine("refuses-file", "unknown option '{option...}'", "refused"),
 )  # fmt: skip
-"""What each server says, also one in a group."""
+"""The lines of every server, including group members."""
 
 STOPS: Final = LogLine(
     "stops", "Received SHUTDOWN from user {user...}. Shutting down", "ordered", at="stopped",
@@ -85,7 +85,7 @@ MYSQL_LOG: Final = ProgramLog(
     values=_values,
     notices=_notices,
     lines=(
-        *OF_SERVER,
+        *SERVER_LINES,
         STOPS,
         LogLine("stops", "{program}: Normal shutdown", "ordered"),
         LogLine("follows", "Replica {channel...}: connected to source '{source}'", "follows"),

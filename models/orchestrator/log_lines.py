@@ -1,7 +1,7 @@
 """Log message patterns of Orchestrator, with ``-verbose`` or ``"Debug": true``.
 
-Source: ``topology_recovery.go`` and ``topology_recovery_dao.go``. The logs of the measured trials
-have the same words (``tests/fidelity/data/orchestrator``).
+Source: ``topology_recovery.go`` and ``topology_recovery_dao.go``. They match the logs of the
+measured trials (``tests/fidelity/data/orchestrator``).
 """
 
 from __future__ import annotations
@@ -15,26 +15,26 @@ if TYPE_CHECKING:
     from sengu.models.orchestrator.node import Orchestrator
 
 GIVES_UP_S: Final = 13.0
-"""Half a poll, and ``MySQLDiscoveryReadTimeoutSeconds``. Measured: 12 to 16 s."""
+"""Half a poll interval plus ``MySQLDiscoveryReadTimeoutSeconds``. Measured: 12 to 16 s."""
 
 
 def _notices(node: Orchestrator) -> Iterator[Notice]:
     for server, probe in node.probes.items() if node.process.running else ():
         if not probe.answers:
             refused = probe.outcome == "refused"
-            told = f"{'refused' if refused else 'no-answer'} server={server.address}"
-            yield Notice(told, 3.0 if refused else GIVES_UP_S)
+            event = f"{'refused' if refused else 'no-answer'} server={server.address}"
+            yield Notice(event, 3.0 if refused else GIVES_UP_S)
 
 
-def _found(analysis: str, means: Meaning) -> LogLine:
-    says = f"executeCheckAndRecoverFunction: proceeding with {analysis} detection on {{source}}"
-    acts = str(means == "agreed").lower()
-    more = f"; isActionable?: {acts}; skipProcesses: false"
-    return LogLine(analysis, says, means, at=analysis, more=more, sometimes=means == "noticed")
+def _analysis_line(analysis: str, means: Meaning) -> LogLine:
+    pattern = f"executeCheckAndRecoverFunction: proceeding with {analysis} detection on {{source}}"
+    is_actionable = str(means == "agreed").lower()
+    more = f"; isActionable?: {is_actionable}; skipProcesses: false"
+    return LogLine(analysis, pattern, means, at=analysis, more=more, sometimes=means == "noticed")
 
 
-def _audit(event: str, says: str, means: Meaning) -> LogLine:
-    return LogLine(event, f"topology_recovery: {says}", means, at=event)
+def _audit_line(event: str, pattern: str, means: Meaning) -> LogLine:
+    return LogLine(event, f"topology_recovery: {pattern}", means, at=event)
 
 
 ORCHESTRATOR_LOG: Final = ProgramLog(
@@ -59,15 +59,15 @@ ORCHESTRATOR_LOG: Final = ProgramLog(
             "no-answer", "DiscoverInstance({source}) instance is nil in ", "cut off",
             at="no-answer", level="WARNING", more="10.005s, error=invalid connection",
         ),
-        _found("UnreachableMaster", "noticed"),
-        _found("UnreachableMasterWithLaggingReplicas", "noticed"),
-        _found("DeadMaster", "agreed"),
-        _found("DeadMasterAndSomeReplicas", "agreed"),
-        _found("DeadMasterAndReplicas", "held back"),
-        _audit("recover-dead-master", "RecoverDeadMaster: will recover {source}", "elected"),
-        _audit("promoted", "RecoverDeadMaster: successfully promoted {leader}", "promoted"),
-        _audit("no-replica-promoted", "Failure: no replica promoted", "held back"),
-        # The same of a cluster also stands in the log of each failover that takes over a second.
+        _analysis_line("UnreachableMaster", "noticed"),
+        _analysis_line("UnreachableMasterWithLaggingReplicas", "noticed"),
+        _analysis_line("DeadMaster", "agreed"),
+        _analysis_line("DeadMasterAndSomeReplicas", "agreed"),
+        _analysis_line("DeadMasterAndReplicas", "held back"),
+        _audit_line("recover-dead-master", "RecoverDeadMaster: will recover {source}", "elected"),
+        _audit_line("promoted", "RecoverDeadMaster: successfully promoted {leader}", "promoted"),
+        _audit_line("no-replica-promoted", "Failure: no replica promoted", "held back"),
+        # Every failover that takes more than a second also logs this line for the cluster.
         LogLine(
             "recovery-blocked",
             "AttemptRecoveryRegistration: instance {source} has recently been promoted",

@@ -22,15 +22,15 @@ PATRONI_LOG: Final = ProgramLog(
     "patroni",
     tags=("patroni",),
     form=r"(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3} )?(?:DEBUG|INFO|WARNING|ERROR|CRITICAL): ",
-    # Many applications in Python write lines of this form.
+    # Many Python applications use the same format.
     known_by=("Lock owner: ", "no action. ", "session lock", "leader lock", "ing self", "DCS"),
     child=POSTGRESQL_LOG,
     begins="{at:%Y-%m-%d %H:%M:%S},{ms} {level}: ",
     values=_values,
     lines=(
-        # In failsafe mode a primary that goes on asks them in each of its loops.
+        # In failsafe mode, the primary polls the members in every loop.
         LogLine("asks-failsafe", "Got response from {member} {url}/failsafe: "),
-        # Members ask each other when the key of the leader is gone, or somebody wants another.
+        # Members poll each other when the leader key expires, or on a switchover.
         LogLine(
             "leader-race", "Got response from {member} ", "noticed", "leader race", at="asks",
             more='{url}/patroni: {{"state": "running", "role": "replica", "server_version": '
@@ -96,7 +96,7 @@ PATRONI_LOG: Final = ProgramLog(
             at="demoting-self mode=offline", level="ERROR",
         ),
         LogLine("no-DCS", "DCS is not accessible", "cut off", at="DCS is not accessible"),
-        # dcs/kubernetes.py: its store is the API of Kubernetes.
+        # dcs/kubernetes.py: the DCS is the Kubernetes API.
         LogLine("no-API", "ObjectCache.run ", "cut off"),
         LogLine("no-DCS", "failed to update leader lock", "cut off"),
         LogLine(
@@ -104,14 +104,14 @@ PATRONI_LOG: Final = ProgramLog(
             at="continue to run as a leader because failsafe", again=True,
             more=" and all members are accessible",
         ),
-        # What it says when it starts beside a server that runs, and at a reload.
+        # Logged when Patroni starts beside a running server, and on a reload.
         LogLine("starts", "No PostgreSQL configuration items changed", "starts", at="started",
                 more=", nothing to reload."),
         LogLine("late", "Loop time exceeded, rescheduling immediately.", level="WARNING"),
         LogLine("rewinds", "running pg_rewind from {leader}", at="running pg_rewind"),
         LogLine("reinitialises", "Removing data directory: "),
         LogLine("primary-crashed", "Primary crashed. Failing over.", "crashed"),
-        # What `pg_controldata` says of a server that was not stopped; else it is "shut down".
+        # The `pg_controldata` state after a crash; a clean stop leaves "shut down".
         LogLine(
             "server-crashed",
             "  Database cluster state: in production",

@@ -1,6 +1,6 @@
-"""Log message patterns of PostgreSQL: messages of ``postmaster.c`` and ``xlog.c``, 12 to 18.
+"""Log message patterns of PostgreSQL 12 to 18: ``postmaster.c`` and ``xlog.c``.
 
-Logs in English only: with another ``lc_messages`` the server translates them.
+Only English logs are supported: with another ``lc_messages``, the server translates them.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ POSTGRESQL_LOG: Final = ProgramLog(
         LogLine("standby", "database system is ready to accept read only connections", "follows"),
         LogLine("standby", "entering standby mode", "follows"),
         LogLine("standby", "started streaming WAL from primary at", "follows"),
-        # Until then commits wait, if there must be one.
+        # Until this line, commits wait if a synchronous standby is required.
         LogLine("synchronous", 'standby "{standby}" is now a synchronous standby'),
         LogLine("synchronous", 'standby "{standby}" is now a candidate for quorum'),
         LogLine("sync-changed", 'parameter "synchronous_standby_names" changed'),
@@ -55,9 +55,9 @@ POSTGRESQL_LOG: Final = ProgramLog(
             at="shutdown mode=immediate",
         ),
         LogLine("stopped", "database system is shut down", at="exited"),
-        # After a PANIC it ends itself, by abort().
+        # After a PANIC, the process calls abort().
         LogLine("aborts", "{process...} (PID {pid}) was terminated by signal 6: ", "crashed"),
-        # Of a backend, a parallel worker, the checkpointer: the others end with it.
+        # The crash of a backend, a parallel worker or the checkpointer ends all others.
         LogLine(
             "killed", "{process...} (PID {pid}) was terminated by signal {signal}", "killed",
             at="crashed", more=": Killed",
@@ -87,7 +87,7 @@ POSTGRESQL_LOG: Final = ProgramLog(
         ),
         LogLine("refuses-write", "cannot execute {statement...} in a read-only transaction"),
         LogLine("no-memory", "could not fork new process", "held back"),
-        # A reload says it whenever a changed parameter wants a restart, and the server runs on.
+        # Also logged by a reload when a parameter needs a restart; the server keeps running.
         LogLine("reloads-in-part", 'configuration file "{file...}" contains errors; '),
         LogLine(
             "refuses-file", 'configuration file "{file...}" contains errors', "refused",

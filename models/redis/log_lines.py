@@ -1,6 +1,6 @@
 """Log message patterns of Redis: ``replication.c``, ``server.c``, ``rdb.c`` and ``aof.c``.
 
-Before Redis 5 a replica is called a slave, also in its log. Valkey says primary for master.
+Before Redis 5, the log calls a replica a slave. Valkey calls the master the primary.
 """
 
 from __future__ import annotations

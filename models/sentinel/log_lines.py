@@ -9,25 +9,25 @@ from sengu.models.base.log_lines import LogContext, LogLine, ProgramLog
 
 
 def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
-    """``name``: whom it means; ``old`` and ``new`` are masters."""
-    about = words.get("name", scene.leader)
+    """Return the fields of a line. ``name`` is its subject; ``old`` and ``new`` are masters."""
+    subject = words.get("name", scene.leader)
     return {
         "master": scene.group,
-        "address": scene.address_of(about),
+        "address": scene.address_of(subject),
         "port": "6379",
-        "id": f"{scene.member_of(about)}{'a' * 24}",
+        "id": f"{scene.member_of(subject)}{'a' * 24}",
         "own": f"{scene.member_of(scene.host)}{'a' * 24}",
-        "replica": f"{scene.address_of(about)}:6379",
+        "replica": f"{scene.address_of(subject)}:6379",
         "now": scene.address_of(scene.leader),
-        "old": scene.address_of(words.get("old", about)),
+        "old": scene.address_of(words.get("old", subject)),
         "leader": scene.address_of(words["new"])
         if "new" in words
-        else f"{scene.member_of(words.get('leader', about))}{'a' * 24}",
+        else f"{scene.member_of(words.get('leader', subject))}{'a' * 24}",
     }
 
 
-_OF_SENTINEL: Final = " @ {master} {now} {port}"
-_OF_REPLICA: Final = "{address} {port} @ {master} {now} {port}"
+_SENTINEL_SUFFIX: Final = " @ {master} {now} {port}"
+_REPLICA_SUFFIX: Final = "{address} {port} @ {master} {now} {port}"
 
 SENTINEL_LOG: Final = ProgramLog(
     "sentinel",
@@ -39,17 +39,18 @@ SENTINEL_LOG: Final = ProgramLog(
     file="redis/redis-sentinel.log",
     values=_values,
     lines=(
-        # Subjective: what one Sentinel sees. That it counts is +odown.
+        # +sdown is the view of one Sentinel; +odown means that a quorum agrees.
         LogLine(
             "+sdown", "+sdown master {master} {address} {port}", "noticed", at="+sdown role=master"
         ),
-        # Whoever misses the other Sentinels, too, is cut off, or they are.
+        # If the peers are down too, this Sentinel is partitioned from them.
         LogLine(
             "misses", "+sdown sentinel {id} {address} ", "cut off", at="+sdown role=sentinel",
-            more="26379" + _OF_SENTINEL,
+            more="26379" + _SENTINEL_SUFFIX,
         ),
         LogLine(
-            "misses-replica", "+sdown slave {replica} ", at="+sdown role=slave", more=_OF_REPLICA
+            "misses-replica", "+sdown slave {replica} ", at="+sdown role=slave",
+            more=_REPLICA_SUFFIX,
         ),
         LogLine("finds-replica", "-sdown slave {replica} "),
         LogLine("-sdown", "-sdown master {master} {address} {port}", at="-sdown role=master"),
@@ -71,7 +72,7 @@ SENTINEL_LOG: Final = ProgramLog(
         ),
         LogLine(
             "+promoted-slave", "+promoted-slave slave {replica} ", at="+promoted-slave",
-            more=_OF_REPLICA,
+            more=_REPLICA_SUFFIX,
         ),
         LogLine(
             "+switch-master", "+switch-master {master} {old} {port} {leader} ", "published",
@@ -79,11 +80,11 @@ SENTINEL_LOG: Final = ProgramLog(
         ),
         LogLine(
             "+convert-to-slave", "+convert-to-slave slave {replica} ", at="+convert-to-slave",
-            more=_OF_REPLICA,
+            more=_REPLICA_SUFFIX,
         ),
         LogLine(
             "finds", "-sdown sentinel {id} {address} ", at="-sdown role=sentinel",
-            more="26379" + _OF_SENTINEL,
+            more="26379" + _SENTINEL_SUFFIX,
         ),
         LogLine(
             "+reboot", "+reboot master {master} {address} {port}", "restarts",
@@ -110,7 +111,7 @@ SENTINEL_LOG: Final = ProgramLog(
             "held back",
             setting="failover-timeout",
         ),
-        # Each Sentinel says it that has just voted for another.
+        # Logged by each Sentinel that has just voted for another.
         LogLine("waits", "Next failover delay: I will not start a failover before"),
         LogLine("starts", "Sentinel ID is {own}", "starts", at="started"),
         LogLine("stops", "User requested shutdown", "ordered", at="stopped", more="..."),

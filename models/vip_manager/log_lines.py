@@ -1,6 +1,6 @@
 """Log message patterns of vip-manager: ``basicConfigurer.go`` and ``ip_manager.go``.
 
-Before version 2 it writes them by Go's ``log``, since then by zap.
+It logs with Go's ``log`` before version 2, and with zap since.
 """
 
 from __future__ import annotations

@@ -30,20 +30,20 @@ from sengu.sim.clock import NS_PER_S, format_duration
 _TRIALS: Final = 2
 
 _LEAST_GAIN: Final = 0.05
-_LEAST_GAIN_S: Final = 1.0
-"""Chosen: a change is recommended if it saves this share of the outage, and this long."""
+_MIN_GAIN_S: Final = 1.0
+"""Chosen: the smallest saving, as a share of the outage and in seconds, worth recommending."""
 
 _SWITCHOVER_LEAD_S: Final = 30.0
 """How long before planned work the recommended switchover is simulated."""
 
-_LEAST_WAIT_S: Final = 2.0
+_MIN_WAIT_S: Final = 2.0
 """Chosen: a line this close to the promotion did not delay it."""
 
 _KNOWN: Final = ("patroni", "sentinel", "haproxy", "keepalived")
-"""Systems with their own advice here; for the others, the timeouts of `tune` are tried."""
+"""Systems with specific advice here; for the others, the timeouts of `tune` are tried."""
 
 _FOR_WRITES: Final = {"synchronous_mode": "true", "appendonly": "yes", "min-replicas-to-write": "1"}
-"""Settings that save writes. If they save time in a trial, that is chance."""
+"""Settings that save writes. Any time that they save in a trial is noise."""
 
 _RUNBOOK: Final = "your runbook"
 
@@ -86,7 +86,7 @@ def advice_for(incident: Incident, seed: int = 0) -> list[Advice]:
     design, played = incident.stood, incident.fit.played
     before = _simulate(design, played, Advice("", "", "", "", ""), seed)
     helpful: list[tuple[float, Advice]] = []
-    for advice in (*_proposed(design.spec), *_against(design.spec, played)):
+    for advice in (*_proposed(design.spec), *_changes_for_cause(design.spec, played)):
         after = _simulate(design, played, advice, seed)
         if not before or not after:
             continue
@@ -95,13 +95,13 @@ def advice_for(incident: Incident, seed: int = 0) -> list[Advice]:
         # An acknowledged write that is lost counts as much as a second without service.
         worth = min(map(add, saved_s, saved))
         by_chance = advice.better == _FOR_WRITES.get(advice.setting) and fmean(saved) < 1
-        if worth >= max(_LEAST_GAIN_S, _LEAST_GAIN * before[0].down_s) and not by_chance:
+        if worth >= max(_MIN_GAIN_S, _LEAST_GAIN * before[0].down_s) and not by_chance:
             down_s = fmean(outcome.down_s for outcome in after)
             saves_writes = fmean(saved) > max(fmean(saved_s), 1)
             lost = max(outcome.writes_lost for outcome in after) if saves_writes else None
             gain_s = max(0.0, incident.down_s - down_s)
             helpful.append((worth, advice._replace(down_s=down_s, lost=lost, gain_s=gain_s)))
-    # A manual step is forgotten one day; a setting is not.
+    # Prefer a setting to a manual step, which can be forgotten.
     helpful.sort(key=lambda pair: (pair[1].habit and not pair[1].orders, -pair[0]))
     simulated: dict[str, Advice] = {}
     for _, advice in helpful:
@@ -125,20 +125,20 @@ def _simulate(
 
 
 def _named_in_logs(incident: Incident) -> Iterator[Advice]:
-    """Yield the settings behind lines in which a program says that it cannot go on."""
-    until_s = incident.moments.get("promoted", incident.end_s) - _LEAST_WAIT_S
+    """Yield the settings behind lines in which a program reports that it is blocked."""
+    until_s = incident.moments.get("promoted", incident.end_s) - _MIN_WAIT_S
     for event in incident.events:
         if event.line.setting and incident.start_s - 1.0 <= event.at_s <= until_s:
-            why = f"it governs the line {event.position}"
-            yield Advice(event.line.setting, event.program, "", "", why)
+            reason = f"it governs the line {event.position}"
+            yield Advice(event.line.setting, event.program, "", "", reason)
 
 
 def _proposed(design: DesignSpec) -> Iterator[Advice]:
     """Yield the changes that could help against any fault."""
     for name, patroni in design.patroni.items():
-        yield from _of_patroni(f"patroni.{name}", patroni)
+        yield from _patroni_changes(f"patroni.{name}", patroni)
     for name, sentinel in design.sentinel.items():
-        yield from _of_sentinel(f"sentinel.{name}", sentinel)
+        yield from _sentinel_changes(f"sentinel.{name}", sentinel)
     for name, redis in design.redis.items():
         if not redis.appendonly:
             yield Advice(
@@ -165,9 +165,9 @@ def _proposed(design: DesignSpec) -> Iterator[Advice]:
                 (f"redis.{name}.min-replicas-to-write=0",),
             )  # fmt: skip
     for name, haproxy in design.haproxy.items():
-        yield from _of_haproxy(f"haproxy.{name}", haproxy)
+        yield from _haproxy_changes(f"haproxy.{name}", haproxy)
     for name, address in design.keepalived.items():
-        yield from _of_keepalived(f"keepalived.{name}", address)
+        yield from _keepalived_changes(f"keepalived.{name}", address)
         for proxy in design.haproxy if not address.track_script else ():
             yield Advice(
                 "track_script", "keepalived.conf", "not set", "for HAProxy",
@@ -176,15 +176,15 @@ def _proposed(design: DesignSpec) -> Iterator[Advice]:
             )  # fmt: skip
     for system in SYSTEMS:
         for path, _, block in groups_of(design, system) if system.name not in _KNOWN else ():
-            for name, (least, _) in block.tunable.items():
+            for name, (minimum, _) in block.tunable.items():
                 yield Advice(
-                    name, system.singular, format_duration(getattr(block, name)), least,
+                    name, system.singular, format_duration(getattr(block, name)), minimum,
                     "a server counts as gone only after that time",
-                    (f"{path}.{name.replace('_', '-')}={least}",),
+                    (f"{path}.{name.replace('_', '-')}={minimum}",),
                 )  # fmt: skip
 
 
-def _of_patroni(path: str, patroni: Any) -> Iterator[Advice]:
+def _patroni_changes(path: str, patroni: Any) -> Iterator[Advice]:
     file = "Patroni's dynamic configuration"
     if patroni.ttl > 20 * NS_PER_S:
         # Patroni's minimum (`validator.py`); the other two must fit within it.
@@ -225,7 +225,7 @@ def _of_patroni(path: str, patroni: Any) -> Iterator[Advice]:
         )  # fmt: skip
 
 
-def _of_sentinel(path: str, sentinel: Any) -> Iterator[Advice]:
+def _sentinel_changes(path: str, sentinel: Any) -> Iterator[Advice]:
     if sentinel.down_after_milliseconds > 5 * NS_PER_S:
         yield Advice(
             "down-after-milliseconds", "sentinel.conf",
@@ -233,39 +233,39 @@ def _of_sentinel(path: str, sentinel: Any) -> Iterator[Advice]:
             "Sentinel waits this long before it marks the master down",
             (f"{path}.down-after-milliseconds=5s",),
         )  # fmt: skip
-    most = len(sentinel.processes) // 2 + 1
-    if sentinel.quorum > most:
+    majority = len(sentinel.processes) // 2 + 1
+    if sentinel.quorum > majority:
         yield Advice(
-            "quorum", "sentinel.conf", str(sentinel.quorum), str(most),
+            "quorum", "sentinel.conf", str(sentinel.quorum), str(majority),
             "this many Sentinels must agree that the master is down",
-            (f"{path}.quorum={most}",),
+            (f"{path}.quorum={majority}",),
         )  # fmt: skip
 
 
-def _of_haproxy(path: str, haproxy: Any) -> Iterator[Advice]:
+def _haproxy_changes(path: str, haproxy: Any) -> Iterator[Advice]:
     for name, section in haproxy.listen.items():
-        own = f"{path}.listen.{name}"
+        section_path = f"{path}.listen.{name}"
         if section.on_marked_down != "shutdown-sessions":
             yield Advice(
                 "on-marked-down", "haproxy.cfg", "not set", "shutdown-sessions",
                 "HAProxy closes the connections to the old primary",
-                (f"{own}.on-marked-down=shutdown-sessions",),
+                (f"{section_path}.on-marked-down=shutdown-sessions",),
             )  # fmt: skip
         if section.inter > 2 * NS_PER_S:  # HAProxy's own value, configuration manual, "inter"
             yield Advice(
                 "inter", "haproxy.cfg", format_duration(section.inter), "2s",
                 "HAProxy checks the new primary at this interval",
-                (f"{own}.inter=2s",),
+                (f"{section_path}.inter=2s",),
             )  # fmt: skip
         if section.rise > 2:
             yield Advice(
                 "rise", "haproxy.cfg", str(section.rise), "2",
                 "HAProxy needs this many good checks of the new primary",
-                (f"{own}.rise=2",),
+                (f"{section_path}.rise=2",),
             )  # fmt: skip
 
 
-def _of_keepalived(path: str, address: Any) -> Iterator[Advice]:
+def _keepalived_changes(path: str, address: Any) -> Iterator[Advice]:
     if address.nopreempt:
         yield Advice(
             "nopreempt", "keepalived.conf", "set", "not set",
@@ -280,7 +280,7 @@ def _of_keepalived(path: str, address: Any) -> Iterator[Advice]:
         )  # fmt: skip
 
 
-def _against(design: DesignSpec, played: SimulatedOutcome) -> Iterator[Advice]:
+def _changes_for_cause(design: DesignSpec, played: SimulatedOutcome) -> Iterator[Advice]:
     """Yield the changes that help against one kind of cause."""
     suspect = played.suspect
     program = suspect.program.replace("_", "-")

@@ -43,7 +43,7 @@ if TYPE_CHECKING:
 
 _MAX_TRIALS: Final = 10_000
 _MAX_INCIDENTS: Final = 20
-"""Of more incidents, only the longest are reported."""
+"""The number of incidents that are reported, longest first."""
 
 _LARGE_BYTES: Final = 200_000_000
 """Chosen: reading a larger log takes long enough to announce it."""
@@ -80,15 +80,17 @@ def explain_files(
 
 def _separate_logs(files: Iterable[str | Path]) -> tuple[list[Path], list[Path]]:
     """Return the logs, and the files that may be configuration."""
-    logs, others = list[Path](), list[Path]()
-    for given in map(Path, files):
-        for path in sorted(filter(Path.is_file, given.rglob("*"))) if given.is_dir() else [given]:
+    logs, other_files = list[Path](), list[Path]()
+    for argument in map(Path, files):
+        for path in (
+            sorted(filter(Path.is_file, argument.rglob("*"))) if argument.is_dir() else [argument]
+        ):
             if is_log(path):
                 protect_input(path)
                 logs.append(path)
             elif path.name != MANIFEST:
-                others.append(path)
-    return list(dict.fromkeys(logs)), list(dict.fromkeys(others))
+                other_files.append(path)
+    return list(dict.fromkeys(logs)), list(dict.fromkeys(other_files))
 
 
 def _draft_design(configs: Sequence[Path]) -> tuple[Design | None, str]:
@@ -105,7 +107,7 @@ def _draft_design(configs: Sequence[Path]) -> tuple[Design | None, str]:
             warnings.simplefilter("ignore")
             drafted = parse_design(draft(*configs), name="your configuration files")
             return drafted.require_service(), ""
-    except ForeignFileError:  # somebody's notes among the logs
+    except ForeignFileError:  # an unrelated file among the logs
         return None, ""
     except SpecError as error:
         return None, str(error)
@@ -143,11 +145,16 @@ class Explanation(Rows):
                 incident = check_by_simulation(incident, adapted, seed)
             return IncidentReport(incident, finder, trials, seed, clock)
 
-        found = sorted(finder.incidents(), key=lambda new: (not new.affects_writes, -new.down_s))
-        reports = [*map(report, sorted(found[:_MAX_INCIDENTS], key=lambda new: new.window))]
+        incidents = sorted(
+            finder.incidents(), key=lambda new: (not new.affects_writes, -new.down_s)
+        )
+        reports = [*map(report, sorted(incidents[:_MAX_INCIDENTS], key=lambda new: new.window))]
         self.incidents = [new for new in reports if new.incident.affects_writes]
         self.other_faults = [new for new in reports if not new.incident.affects_writes]
-        self.notes = (*_clock_notes(logs), *self._input_notes(len(found) - len(reports), why_not))
+        self.notes = (
+            *_clock_notes(logs),
+            *self._input_notes(len(incidents) - len(reports), why_not),
+        )
 
     def _input_notes(self, omitted: int, why_not: str) -> Iterator[str]:
         finder, clock = self._finder, self._clock
@@ -160,8 +167,8 @@ class Explanation(Rows):
                 when = f"{clock.day(start_s)}, {clock.time(start_s)} to {clock.time(end_s)}"
                 yield f"client errors ({when}, {runs[0].first}) are not counted: {reason}"
         for reason, files in self.logs.left_out.items():
-            more = f" and {pluralise(len(files) - 1, 'other file')}" if len(files) > 1 else ""
-            yield f"{files[0]}{more} left out: {reason}"
+            suffix = f" and {pluralise(len(files) - 1, 'other file')}" if len(files) > 1 else ""
+            yield f"{files[0]}{suffix} left out: {reason}"
         if omitted:
             yield f"{pluralise(omitted, 'shorter incident')} not shown"
         if why_not:
@@ -198,7 +205,7 @@ class Explanation(Rows):
         return [report.row() for report in self.incidents]
 
     def json(self) -> object:
-        """Return the worst incident, and below it all of them."""
+        """Return the worst incident at the top level, and a list of all incidents."""
         worst = self.worst.row() if self.worst else {}
         others = [report.row() for report in self.other_faults]
         return worst | {"incidents": self.rows, "other_faults": others, "notes": list(self.notes)}

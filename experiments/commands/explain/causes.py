@@ -25,8 +25,9 @@ LOGGED: Final = 1.0
 LIKELY: Final = 0.75
 POSSIBLE: Final = 0.4
 UNLIKELY: Final = 0.1
-"""The heuristic scores. A line states the fault; the evidence favours it; it is one of several that
-fit equally; it fits worse than another. They order hypotheses, and are not probabilities."""
+"""The heuristic scores, in order: a line states the fault; the evidence favours it; several causes
+fit equally; another fits better. They rank hypotheses, and are not probabilities.
+"""
 
 _WORDING: Final[dict[Kind, str]] = {
     "host lost": "{where} went down without a shutdown",
@@ -68,26 +69,26 @@ class Cause(NamedTuple):
 
 
 def host_name(host: str) -> str:
-    """Return a host's name; neither a log's lines nor its path need have one."""
+    """Return a host's display name, with a fallback for logs that name no host."""
     return host or "this host"
 
 
 def program_name(program: str) -> str:
-    """Return a program's name as its makers write it."""
+    """Return a program's official spelling."""
     return _PROGRAM_NAMES.get(program, program)
 
 
 def describe_cause(cause: Cause) -> str:
     """Return a cause as a clause, such as ``db1 went down without a shutdown``."""
-    where = join_words([*map(host_name, cause.where)]) if cause.where else "a server"
+    hosts = join_words([*map(host_name, cause.where)]) if cause.where else "a server"
     if cause.program == "dcs":
         return "Patroni's DCS (the store of its leader key) did not answer"
     if cause.program == "store":
         return "an operator requested a switchover"
     if cause.kind == "network cut" and len(cause.where) > 1:
-        return f"the network between {where} failed"
-    program = {"host": where, "": f"{where}, or a program on it,"}.get(cause.program)
-    program = program or f"{program_name(cause.program)} on {where}"
+        return f"the network between {hosts} failed"
+    program = {"host": hosts, "": f"{hosts}, or a program on it,"}.get(cause.program)
+    program = program or f"{program_name(cause.program)} on {hosts}"
     if (cause.kind, cause.program) == ("planned work", "host"):
-        return f"{where} or its services were shut down on purpose"
-    return _WORDING[cause.kind].format(where=where, program=program if cause.where else where)
+        return f"{hosts} or its services were shut down on purpose"
+    return _WORDING[cause.kind].format(where=hosts, program=program if cause.where else hosts)

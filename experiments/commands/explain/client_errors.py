@@ -1,6 +1,6 @@
-"""Errors in application logs, and the periods in which they follow each other without a break.
+"""Errors in application logs, grouped into uninterrupted periods.
 
-Such a period is a lower bound of an outage: a client that waits, or sends nothing, logs nothing.
+Such a period is a lower bound of an outage: a client that waits or is idle logs nothing.
 """
 
 from __future__ import annotations
@@ -92,8 +92,8 @@ def classify_error(host: str, tag: str, text: str, words: str) -> ErrorKind | No
 
 def stated_wait_s(text: str) -> float:
     """Return the duration in a message such as ``not saved after 5.0 s``, or 0."""
-    found = _WAITED.search(text)
-    return float(found[1]) / (1000 if found[2].startswith("m") else 1) if found else 0.0
+    match = _WAITED.search(text)
+    return float(match[1]) / (1000 if match[2].startswith("m") else 1) if match else 0.0
 
 
 def find_error_periods(
@@ -111,7 +111,7 @@ def find_error_periods(
     near = merge_spans([*specific, *((at_s, at_s) for at_s in troubles or ())], 2 * _NEAR_S)
     related, unrelated = list[ErrorRun](), list[ErrorRun]()
     for burst in bursts:
-        # An application's own file can stand alone; in syslog any program may be complaining.
+        # An application's own file suffices; in syslog, the error may come from any program.
         alone = troubles is None and not burst[0].kind.tag
         is_near = any(start - _NEAR_S <= burst[0].start_s <= end + _NEAR_S for start, end in near)
         (related if alone or is_near else unrelated).extend(burst)
@@ -132,12 +132,12 @@ def _split(runs: Sequence[ErrorRun], gap_s: float) -> Iterator[list[ErrorRun]]:
 
 
 def _unusual_bursts(runs: Sequence[ErrorRun]) -> Iterator[list[ErrorRun]]:
-    """Yield the bursts of each kind of error, without the noise of an ordinary day."""
+    """Yield the bursts of each kind of error, without routine background noise."""
     by_kind: dict[ErrorKind, list[ErrorRun]] = defaultdict(list)
     for run in sorted(runs):
         by_kind[run.kind].append(run)
-    for kind, own in by_kind.items():
-        bursts = [*_split(own, _MAX_TIMEOUT_S if kind.timeout else _MAX_RETRY_S)]
+    for kind, kind_runs in by_kind.items():
+        bursts = [*_split(kind_runs, _MAX_TIMEOUT_S if kind.timeout else _MAX_RETRY_S)]
         large = [burst for burst in bursts if sum(run.errors for run in burst) >= _ROUTINE]
         yield from large if len(bursts) - len(large) >= _ROUTINE else bursts
 
@@ -146,8 +146,8 @@ def _join(runs: Sequence[ErrorRun]) -> Iterator[ErrorPeriod]:
     by_application: dict[tuple[str, str], list[ErrorRun]] = defaultdict(list)
     for run in sorted(runs):
         by_application[run.kind.host, run.kind.tag].append(run)
-    for own in by_application.values():
-        for burst in _split(own, _MAX_TIMEOUT_S):
+    for application_runs in by_application.values():
+        for burst in _split(application_runs, _MAX_TIMEOUT_S):
             for period in _split(burst, _retry_pause_s(burst)):
                 yield ErrorPeriod(period[0].start_s, max(run.end_s for run in period), period)
 
@@ -164,5 +164,5 @@ def _retry_pause_s(burst: Sequence[ErrorRun]) -> float:
         if middle[1] - middle[0] <= CONTINUOUS_S  # else they are separate outages
     ]
     longest_s = _MAX_TIMEOUT_S if any(run.kind.timeout for run in burst) else _MAX_RETRY_S
-    repeated = (min(both) for both in pauses if max(both) <= min(_JITTER * min(both), longest_s))
+    repeated = (min(pair) for pair in pauses if max(pair) <= min(_JITTER * min(pair), longest_s))
     return _JITTER * max([CONTINUOUS_S, *repeated])

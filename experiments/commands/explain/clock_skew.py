@@ -23,7 +23,7 @@ _MAX_PAIRS: Final = 20
 
 
 class SharedEvents:
-    """Times of events by name. Of very many names, every host keeps the same sample."""
+    """Event times by name. Beyond a limit, all hosts keep the same sample of names."""
 
     def __init__(self) -> None:
         self.times: dict[str, list[float]] = defaultdict(list)
@@ -35,7 +35,7 @@ class SharedEvents:
             self.times[name].append(at_s)
         while len(self.times) > _MAX_NAMES:
             self._one_in *= 2
-            for dropped in [known for known in self.times if not self._is_sampled(known)]:
+            for dropped in [key for key in self.times if not self._is_sampled(key)]:
                 del self.times[dropped]
 
     def _is_sampled(self, name: str) -> bool:
@@ -61,7 +61,7 @@ class Clocks(NamedTuple):
 
 
 class _Pair(NamedTuple):
-    """An event on two hosts: its time on the first, and by how much that is later."""
+    """An event on two hosts: its time on the first, and its offset from the second."""
 
     name: str
     at_s: float
@@ -75,19 +75,19 @@ def compare_clocks(events: Mapping[str, SharedEvents]) -> Clocks:
         for host, other in permutations(events, 2)
     }
     groups = {host: frozenset({host}) for host in events}
-    for (host, other), found in pairs.items():
-        if _near(found, 0.0) and _confirmed_offset(found) is None:
+    for (host, other), matches in pairs.items():
+        if _near(matches, 0.0) and _confirmed_offset(matches) is None:
             groups |= dict.fromkeys(joined := groups[host] | groups[other], joined)
     majority = max(groups.values(), key=len, default=frozenset())
     ahead_s, uncertain = dict[str, float](), set[str]()
     for host in sorted(events.keys() - majority):
-        found = [pair for other in majority for pair in pairs[host, other]]
+        matches = [pair for other in majority for pair in pairs[host, other]]
         outvoted = len(groups[host]) < len(majority)
-        if outvoted and (offset_s := _confirmed_offset(found)) is not None:
+        if outvoted and (offset_s := _confirmed_offset(matches)) is not None:
             ahead_s[host] = offset_s
     verified = majority | ahead_s.keys()
-    for (host, other), found in pairs.items():
-        if found and other not in groups[host] and (host not in verified or len(majority) == 1):
+    for (host, other), matches in pairs.items():
+        if matches and other not in groups[host] and (host not in verified or len(majority) == 1):
             uncertain.add(host)
     others = {group for group in groups.values() if group.isdisjoint(verified)}
     return Clocks(ahead_s, [frozenset(verified), *others], frozenset(uncertain))
@@ -96,9 +96,9 @@ def compare_clocks(events: Mapping[str, SharedEvents]) -> Clocks:
 def _match(events: SharedEvents, other: SharedEvents) -> list[_Pair]:
     pairs = []
     for name in sorted(events.times.keys() & other.times.keys()):
-        here, there = events.times[name], other.times[name]
-        if len(here) * len(there) <= _MAX_PAIRS:
-            pairs += [_Pair(name, a_s, a_s - b_s) for a_s in here for b_s in there]
+        times, other_times = events.times[name], other.times[name]
+        if len(times) * len(other_times) <= _MAX_PAIRS:
+            pairs += [_Pair(name, a_s, a_s - b_s) for a_s in times for b_s in other_times]
     return pairs
 
 
@@ -120,7 +120,7 @@ def _independent(pairs: Sequence[_Pair]) -> int:
 
 
 def _confirmed_offset(pairs: Sequence[_Pair]) -> float | None:
-    """Return the offset on which two independent pairs agree, and more than on no offset."""
+    """Return the offset that two independent pairs confirm, if more support it than zero."""
     offsets = {round(pair.ahead_s) for pair in pairs if abs(pair.ahead_s) >= TOLERANCE_S}
     best = max((_near(pairs, offset) for offset in sorted(offsets)), key=_independent, default=[])
     if _independent(best) <= max(1, _independent(_near(pairs, 0.0))):

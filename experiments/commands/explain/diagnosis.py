@@ -77,7 +77,7 @@ def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
 
 
 def _allow_for_skew(logs: Logs, fault: Fault) -> Fault:
-    """Doubt a fault that was inferred from the lines of a host whose clock is uncertain."""
+    """Lower the score of a fault that rests on a host with an uncertain clock."""
     witnesses = {clue.event.host for clue in fault.hypotheses[0].support if clue.event}
     hosts = logs.clocks.uncertain & {*fault.cause.where, *witnesses}
     if not hosts or fault.cause.sure == LOGGED:
@@ -111,13 +111,13 @@ def _shows_link(report: Report, stated: Sequence[Fault]) -> bool:
     A stopping program reports the peers that it leaves, and Patroni polls them only rarely.
     """
     stops = (fault for fault in stated if fault.cause.kind == "planned work")
-    own = (stop for stop in stops if report.event.host in stop.cause.where)
-    is_stopping = any(0 <= report.at_s - stop.at_s < TOGETHER_S for stop in own)
+    reporter_stops = (stop for stop in stops if report.event.host in stop.cause.where)
+    is_stopping = any(0 <= report.at_s - stop.at_s < TOGETHER_S for stop in reporter_stops)
     return not is_stopping and report.event.program != "patroni"
 
 
 def _paused(logs: Logs, host: str, from_s: float, until_s: float) -> Event | None:
-    """Return a line in which a program on the host says that it did not run for a while."""
+    """Return a line in which a program on the host reports that it was paused."""
     lines = (event for event in logs.by_host[host] if event.line.means == "hung")
     return next((event for event in lines if from_s <= event.at_s <= until_s), None)
 
@@ -128,14 +128,15 @@ def _is_waking(logs: Logs, report: Report) -> bool:
 
 
 def _partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[Fault]:
-    """Yield partitions: a host reports a peer at the same time as that peer misses it."""
+    """Yield partitions: two hosts report each other as unreachable at the same time."""
     groups: list[list[tuple[Report, Report]]] = []
     for report in reports:
-        reporter, near = report.event.host, (report.at_s - TOGETHER_S, report.at_s + TOGETHER_S)
+        reporter, window = report.event.host, (report.at_s - TOGETHER_S, report.at_s + TOGETHER_S)
         answers = (
             other
             for other in reports
-            if near[0] <= other.at_s <= near[1] and other.event.host == report.subject != reporter
+            if window[0] <= other.at_s <= window[1]
+            and other.event.host == report.subject != reporter
             if other.subject == reporter or other.subject not in logs.by_host
         )
         if (answer := next(answers, None)) is None:
@@ -159,7 +160,7 @@ def _partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[Fault]:
 
 
 def _patroni_pauses(logs: Logs) -> Iterator[Report]:
-    """Yield the gaps in Patroni's regular lines, as if it had reported itself."""
+    """Yield the gaps in Patroni's regular lines, as reports about itself."""
     for host in logs.hosts_with("patroni"):
         times = logs.activity.times(LogSource(host, "patroni"))
         loops = [later - earlier for earlier, later in pairwise(times) if later - earlier > 1.0]
@@ -183,8 +184,8 @@ def _judge_report(logs: Logs, report: Report, reports: Sequence[Report]) -> Faul
         option = Option("network cut", "network", POSSIBLE)
         return make_fault({host, report.event.host}, at_s, report.until_s, clues, option)
     back_s = logs.activity.around(LogSource(host), at_s + 1.0)[1]
-    own = (event for event in logs.by_host[host] if 0 <= event.at_s - back_s < LAG_S)
-    steps = [event for event in own if is_start(event) or event.line.event == "stops"]
+    next_events = (event for event in logs.by_host[host] if 0 <= event.at_s - back_s < LAG_S)
+    steps = [event for event in next_events if is_start(event) or event.line.event == "stops"]
     if steps and is_start(steps[0]):  # its earlier lines were rotated away
         return judge_restart(logs, [*filter(is_start, steps)], same)
     until_s = max([back_s, *(new.until_s for new in same if new.until_s < inf)])
@@ -209,13 +210,13 @@ def _came_back(logs: Logs, reports: Sequence[Report], until_s: float) -> tuple[C
     host, at_s = reports[0].subject, reports[0].at_s
     reporters = {report.event.host for report in reports}
     programs = {report.program for report in reports} - {""}
-    # Patroni also stands still while its PostgreSQL does.
+    # Patroni also stalls while its PostgreSQL does.
     program = "host" if len(programs) > 1 else min(programs - {"patroni"}, default="")
     hung = Option("program hung", program, LIKELY)
     if pause := _paused(logs, host, at_s - TOGETHER_S, until_s + TOGETHER_S):
         return Clue("it then logged that it had not run for a while", pause), [hung]
-    own = (event for event in logs.by_host[host] if abs(event.at_s - until_s) < LAG_S)
-    if start := next((event for event in own if event.line.means == "starts"), None):
+    nearby_events = (event for event in logs.by_host[host] if abs(event.at_s - until_s) < LAG_S)
+    if start := next((event for event in nearby_events if event.line.means == "starts"), None):
         killed = Option("program killed", program_of(start), POSSIBLE)
         return Clue("a program on it then started", start), [killed, hung._replace(score=POSSIBLE)]
     resumed = all(logs.activity.around(LogSource(host, name), at_s)[1] < inf for name in programs)
@@ -232,7 +233,7 @@ def _came_back(logs: Logs, reports: Sequence[Report], until_s: float) -> tuple[C
 
 
 def _without_log(report: Report) -> Fault:
-    """To its peers, a host that is down, hung or partitioned looks the same."""
+    """Diagnose a host without a log; to its peers, down, hung and partitioned look alike."""
     clues = [*reported([report]), Clue(f"no log could be matched to {report.subject}")]
     options = [
         Option("host lost", "host", POSSIBLE),
@@ -244,12 +245,13 @@ def _without_log(report: Report) -> Fault:
     return make_fault([report.subject], report.at_s, until_s, clues, *options)
 
 
-def _dcs_outages(logs: Logs, known: Sequence[Fault]) -> Iterator[Fault]:
+def _dcs_outages(logs: Logs, known_faults: Sequence[Fault]) -> Iterator[Fault]:
     """Yield the times when Patroni could not reach its DCS, and no other fault explains it."""
     series: list[list[Event]] = []
     for event in logs.events:
         if event.line.event in ("no-DCS", "no-API") and not any(
-            fault.at_s - SAME_FAULT_S < event.at_s < fault.until_s + SAME_FAULT_S for fault in known
+            fault.at_s - SAME_FAULT_S < event.at_s < fault.until_s + SAME_FAULT_S
+            for fault in known_faults
         ):
             if not series or event.at_s - series[-1][-1].at_s > 2 * SAME_FAULT_S:
                 series.append([])

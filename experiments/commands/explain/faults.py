@@ -30,7 +30,7 @@ SAME_FAULT_S: Final = 30.0
 _REFUSALS: Final = ("closed", "peer-refuses", "master-refuses", "refused")
 
 PAUSE: Final = LogLine("pause", "")
-"""Stands for a gap in Patroni's regular lines, in a report that no line makes."""
+"""A synthetic event for a gap in Patroni's regular lines."""
 
 
 class Clue(NamedTuple):
@@ -62,15 +62,17 @@ class Fault(NamedTuple):
 
     def located(self, hosts: Iterable[str]) -> Fault:
         """Return the same fault on other hosts."""
-        where = tuple(sorted(hosts))
-        moved = [old._replace(cause=old.cause._replace(where=where)) for old in self.hypotheses]
+        sorted_hosts = tuple(sorted(hosts))
+        moved = [
+            old._replace(cause=old.cause._replace(where=sorted_hosts)) for old in self.hypotheses
+        ]
         return self._replace(hypotheses=moved)
 
-    def doubted(self, why: str) -> Fault:
-        """Return the fault with a reason against all of its hypotheses, none of them likely."""
+    def doubted(self, reason: str) -> Fault:
+        """Return the fault with evidence against all its hypotheses, so that none is likely."""
         hypotheses = [
             Hypothesis(
-                cause._replace(sure=min(cause.sure, POSSIBLE)), support, [*against, Clue(why)]
+                cause._replace(sure=min(cause.sure, POSSIBLE)), support, [*against, Clue(reason)]
             )
             for cause, support, against in self.hypotheses
         ]
@@ -85,7 +87,7 @@ class Fault(NamedTuple):
 
 
 class Option(NamedTuple):
-    """A hypothesis without its place and time; ``against`` is the evidence against it."""
+    """A hypothesis without hosts and time; ``against`` is the evidence against it."""
 
     kind: Kind
     program: str
@@ -100,9 +102,11 @@ def make_fault(
     hosts, lasted_s = tuple(sorted(where)), until_s - at_s if until_s < inf else None
     hypotheses = [
         Hypothesis(
-            Cause(kind, hosts, at_s, program, lasted_s, score), clues, [Clue(why)] * bool(why)
+            Cause(kind, hosts, at_s, program, lasted_s, score),
+            clues,
+            [Clue(against)] * bool(against),
         )
-        for kind, program, score, why in options
+        for kind, program, score, against in options
     ]
     return Fault(at_s, until_s, hypotheses)
 
@@ -117,13 +121,13 @@ def merge_hosts(faults: Iterable[Fault]) -> list[Fault]:
         if last is None or not is_alike or fault.at_s - last.at_s > within_s:
             merged.append(fault)
             continue
-        both = last.located({*last.cause.where, *cause.where})
-        merged[-1] = both._replace(until_s=max(last.until_s, fault.until_s))
+        combined = last.located({*last.cause.where, *cause.where})
+        merged[-1] = combined._replace(until_s=max(last.until_s, fault.until_s))
     return merged
 
 
 def reported(reports: Sequence[Report]) -> list[Clue]:
-    """Return who reported a host as unreachable."""
+    """Return the evidence that peers reported a host as unreachable."""
     lines = [report for report in reports if report.event.line is not PAUSE]
     clues = [Clue("its Patroni paused its regular lines")] * (len(lines) < len(reports))
     if lines:
@@ -135,7 +139,7 @@ def reported(reports: Sequence[Report]) -> list[Clue]:
 
 
 def find_refusal(logs: Logs, host: str, at_s: float) -> Clue | None:
-    """Return evidence that a host answered for a program that was gone."""
+    """Return evidence that a host was up and refused connections for a dead program."""
     lines = (event for event in logs.events if event.line.event in _REFUSALS and event.host != host)
     line = next((event for event in lines if -LAG_S < event.at_s - at_s < TOGETHER_S), None)
     return line and Clue("a peer's connection was closed or refused, so the host was up", line)

@@ -23,7 +23,7 @@ _ENDINGS: Final = re.compile(
 _IN_BRACKETS: Final = re.compile(r"\((?:host )?([\w.-]+)\)")
 """A host in brackets, as in the name of a copied file."""
 _NUMBER: Final = re.compile(r"[-_]\d+$")
-_OF_POD: Final = re.compile(
+_POD_PATH: Final = re.compile(
     r"(?:^|/)[a-z\d-]+_(?P<pod>[a-z\d.-]+)_[\da-f-]{32,36}/(?P<container>[^/]+)/\d+\.log"
     r"|(?:^|/)(?P<linked>[a-z\d.-]+)_[a-z\d-]+_(?P<called>[a-z\d-]+)-[\da-f]{64}\.log"
 )
@@ -41,11 +41,11 @@ def host_in(name: str) -> str:
     """Return the host in the name of a file or container, without the program's name."""
     if noted := _IN_BRACKETS.search(name):
         return noted[1]
-    left = _WORDS.sub("", name).strip("-_. ")
-    return "" if left.isdecimal() else left
+    remainder = _WORDS.sub("", name).strip("-_. ")
+    return "" if remainder.isdecimal() else remainder
 
 
-def host_of(container: str, every: Collection[str]) -> str:
+def host_of(container: str, containers: Collection[str]) -> str:
     """Return the host of a container: its pod, or its Compose service.
 
     ``redis-db1`` and ``sentinel-db1`` are both on ``db1``.
@@ -53,7 +53,7 @@ def host_of(container: str, every: Collection[str]) -> str:
     if "/" in container:
         return container.partition("/")[0]
     service = _NUMBER.sub("", container)
-    others = [_NUMBER.sub("", other) for other in every if other != container]
+    others = [_NUMBER.sub("", other) for other in containers if other != container]
     if service in others:
         return container
     host = host_in(service)
@@ -66,29 +66,31 @@ def hosts_by_place(paths: Sequence[Path]) -> dict[Path, str]:
     Host directories are all equally deep: next to ``db1/syslog``, ``web1/shop/x.log`` is from
     ``web1``. For files in one directory, the host is the file's name without the program's.
     """
-    found = {path: path.absolute() for path in paths}
-    above = (
-        Path(os.path.commonpath([whole.parent for whole in found.values()])) if found else Path()
+    absolute_paths = {path: path.absolute() for path in paths}
+    parents = (
+        Path(os.path.commonpath([absolute.parent for absolute in absolute_paths.values()]))
+        if absolute_paths
+        else Path()
     )
     named = {
-        path: [*filterfalse(_GENERAL.fullmatch, whole.parent.relative_to(above).parts)]
-        for path, whole in found.items()
+        path: [*filterfalse(_GENERAL.fullmatch, absolute.parent.relative_to(parents).parts)]
+        for path, absolute in absolute_paths.items()
     }
     depth = min((len(parts) for parts in named.values() if parts), default=0)
     hosts = {}
-    for path, whole in found.items():
-        if pod := _OF_POD.search(whole.as_posix()):
+    for path, absolute in absolute_paths.items():
+        if pod := _POD_PATH.search(absolute.as_posix()):
             hosts[path] = pod["pod"] or pod["linked"]
         else:
             hosts[path] = (
-                named[path][depth - 1] if named[path] else host_in(_ENDINGS.sub("", whole.name))
+                named[path][depth - 1] if named[path] else host_in(_ENDINGS.sub("", absolute.name))
             )
     return hosts
 
 
 def container_of(path: Path) -> str:
     """Return the container name of a file: the kubelet's, or the file's own name."""
-    pod = _OF_POD.search(path.absolute().as_posix())
+    pod = _POD_PATH.search(path.absolute().as_posix())
     return pod["container"] or pod["called"] if pod else _ENDINGS.sub("", path.name)
 
 

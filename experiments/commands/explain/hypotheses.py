@@ -11,7 +11,7 @@ from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.experiments.simulation.logs.entries import Stories
 
 BEGINS_S: Final = 60.0
-"""When the main fault is injected, from the start of the script."""
+"""The time of the main fault, from the start of the script."""
 
 _OF_HOST: Final[dict[Kind, str]] = {
     "host lost": "down {host} {when} for {lasts}",
@@ -57,7 +57,7 @@ class FaultHypothesis(NamedTuple):
 
     @property
     def lasts(self) -> bool:
-        """Whether it goes on until something is repaired."""
+        """Whether the fault lasts until a repair."""
         return any("{lasts}" in order for order in self.orders)
 
 

@@ -21,7 +21,7 @@ from sengu.models.base.stores.stages import Stage
 from sengu.sim.clock import format_duration, from_seconds, to_seconds
 
 AFTER_S: Final = 90.0
-"""How long a trial goes on after the end of the fault."""
+"""The length of a trial after the end of the fault."""
 
 
 class EventKey(NamedTuple):
@@ -59,7 +59,7 @@ class SimulatedOutcome:
 
     @property
     def down_s(self) -> float:
-        """How long writes failed."""
+        """The total time in which writes failed."""
         return sum(end - start for start, end in self.down)
 
     @property

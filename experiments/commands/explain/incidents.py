@@ -112,7 +112,7 @@ class Incident:
     unseen: Sequence[str] = ()
 
     by_defaults = False
-    """No length rests on assumed settings; programs written for 0.4.0 read this."""
+    """Always false: no length rests on assumed settings. Kept for scripts written for 0.4.0."""
 
     @property
     def _client_spans(self) -> list[Span]:
@@ -130,7 +130,7 @@ class Incident:
 
     @property
     def interruptions(self) -> list[Span]:
-        """When requests failed, by client or by server logs, whichever show more.
+        """The periods in which requests failed, by client or server logs, whichever show more.
 
         The two are not added: with skew between their clocks, one period would count twice. But
         where one of them covers a pause in the other, there was a single outage.
@@ -192,7 +192,7 @@ class Incident:
 
     @property
     def said(self) -> set[str]:
-        """The same as a set."""
+        """The drivers' error messages as a set."""
         return {*self.drivers}
 
     @property
@@ -240,7 +240,7 @@ class Incident:
 
     @property
     def two_masters(self) -> list[Span]:
-        """When two primaries probably both accepted writes: the old one was not hung or down."""
+        """The periods in which two primaries probably accepted writes, as both were running."""
         running = {
             host
             for cause in (fault.cause for fault in self.faults if fault.cause.sure >= LIKELY)
@@ -293,7 +293,7 @@ class IncidentFinder:
         self._errors = [period for period in errors if not self._is_start_up(period)]
 
     def _locate_switchover(self, fault: Fault) -> Fault:
-        """A switchover affects the primary, whichever host logs the request."""
+        """Attribute a switchover to the primary, whichever host logged the request."""
         if fault.cause.program != "store":
             return fault
         primary = primary_at(self.tenures, fault.at_s - 1.0)
@@ -320,7 +320,7 @@ class IncidentFinder:
                 yield event.at_s, event.at_s
 
     def _loses_synchronous_replica(self, event: Event) -> bool:
-        """Commits wait until PostgreSQL has replaced it, and clients log no error."""
+        """Return whether PostgreSQL lost its synchronous replica, which silently blocks commits."""
         is_change = event.line.event in ("synchronous", "loses-standby")
         if event.program != "postgresql" or not is_change:
             return False
@@ -332,7 +332,7 @@ class IncidentFinder:
         errors = [(period.start_s, period.end_s) for period in self._errors]
         gap_s = _TOGETHER_IF_SKEWED_S if self.logs.clocks.uncertain else _TOGETHER_S
         windows = merge_spans([*self._signs, *errors], gap_s)
-        # A single error, while the servers log nothing, is no incident.
+        # A single client error without any server-side sign is not an incident.
         signs = [*self._signs, *(span for span in errors if span[1] - span[0] >= SHORTEST_S)]
         return [
             self._incident((start_s, end_s))
@@ -396,8 +396,8 @@ class IncidentFinder:
             primary = primary_at(self.tenures, impact_s - 1.0)
             main = next((fault for fault in ongoing if primary in fault.cause.where), ongoing[0])
         elif len(faults) == 1:
-            why = "nothing connects it to the outage, so another fault may be the cause"
-            main = faults[0] = faults[0].doubted(why)
+            reason = "nothing connects it to the outage, so another fault may be the cause"
+            main = faults[0] = faults[0].doubted(reason)
         else:
             main = min(earlier, key=lambda fault: abs(fault.at_s - impact_s))
         unseen = [host for host in main.cause.where if host not in self.logs.by_host]
@@ -412,8 +412,10 @@ class IncidentFinder:
             return True
         primary = primary_at(self.tenures, at_s)
         if primary not in self.logs.by_host or self.logs.hosts_with("galera"):
-            own = self.logs.by_host.get(cause.where[0], ())
-            was_replica = any(old.line.means == "follows" and old.at_s < at_s for old in own)
+            host_events = self.logs.by_host.get(cause.where[0], ())
+            was_replica = any(
+                old.line.means == "follows" and old.at_s < at_s for old in host_events
+            )
             return cause.kind != "planned work" or not was_replica
         if self.logs.hosts_with("mysql") and cause.kind != "planned work":
             return True  # a silent member of a group delays commits, too

@@ -17,10 +17,10 @@ def summarise_cause(incident: Incident) -> str:
     """Return the inferred cause in one sentence."""
     if incident.main is None:
         return "Cause: the logs cannot tell."
-    others = len(incident.faults) - 1
-    more = f"; {pluralise(others, 'other fault')} below" if others else ""
+    other_count = len(incident.faults) - 1
+    suffix = f"; {pluralise(other_count, 'other fault')} below" if other_count else ""
     subject = "cause" if incident.affects_writes else "fault"
-    return f"Inferred {subject}: {_verdict(incident.main)}{more}."
+    return f"Inferred {subject}: {_verdict(incident.main)}{suffix}."
 
 
 def _verdict(fault: Fault) -> str:
@@ -39,8 +39,8 @@ def list_inferences(incident: Incident, clock: LocalTime) -> Iterator[tuple[str,
         details += [f"Against: {_evidence(best.against, clock)}."] * bool(best.against)
         for other in fault.hypotheses[1:]:
             if other.cause.sure < POSSIBLE:
-                why = _evidence(other.against, clock)
-                details.append(f"Less likely: {describe_cause(other.cause)}. Against: {why}.")
+                evidence = _evidence(other.against, clock)
+                details.append(f"Less likely: {describe_cause(other.cause)}. Against: {evidence}.")
         role = "Main fault" if fault is incident.main and len(incident.faults) > 1 else "Fault"
         score = f"heuristic score {best.cause.sure:g}"
         yield (
@@ -48,8 +48,8 @@ def list_inferences(incident: Incident, clock: LocalTime) -> Iterator[tuple[str,
             details,
         )
     for hypothesis in incident.rejected:
-        why = _evidence(hypothesis.against, clock)
-        yield f"A hypothesis ({hypothesis.cause.kind}) is not offered: {why}.", []
+        evidence = _evidence(hypothesis.against, clock)
+        yield f"A hypothesis ({hypothesis.cause.kind}) is not offered: {evidence}.", []
     if not incident.faults and not incident.rejected:
         yield "No line of a server points to a fault.", []
     if incident.lost:

@@ -1,4 +1,4 @@
-"""Adapt the user's design to an incident: its hosts' names in the logs, and its primary then."""
+"""Adapt the user's design to an incident: the host names in the logs, and its primary."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class InferredDesign:
     leader: str | None = None
 
     guessed = False
-    """Settings are never guessed from logs; programs written for 0.4.0 read this."""
+    """Always empty: settings are never guessed from logs. Kept for scripts written for 0.4.0."""
 
     @property
     def spec(self) -> DesignSpec:
@@ -91,8 +91,10 @@ def adapt_design(
 
 def missing_managers(design: Design, logs: Logs) -> list[str]:
     """Return the failover managers that appear in the logs and not in the design."""
-    known = {program.system.log.name for program in design.spec.programs() if program.system.log}
-    acted = {event.program for event in logs.events if event.line.means == "elected"} - known
+    in_design = {
+        program.system.log.name for program in design.spec.programs() if program.system.log
+    }
+    acted = {event.program for event in logs.events if event.line.means == "elected"} - in_design
     return [system.singular for system in SYSTEMS if system.name in acted]
 
 

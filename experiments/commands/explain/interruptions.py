@@ -40,19 +40,23 @@ def find_interruptions(
 ) -> list[Interruption]:
     """Return the interruptions in order; they may overlap."""
     stalls = [[*_galera_stalls(logs, host)] for host in sorted(logs.hosts_with("galera"))]
-    found = [
+    periods = [
         *_without_primary(logs, peers, tenures, reports),
         *_waiting_for_replica(logs, peers, tenures, reports),
         *_group_without_primary(logs, tenures, reports),
         *_proxy_without_server(logs, peers),
         # Each node logs each stall; one node's lines are on one clock.
-        *max(stalls, key=lambda own: sum(stall.end_s - stall.start_s for stall in own), default=()),
+        *max(
+            stalls,
+            key=lambda node_stalls: sum(stall.end_s - stall.start_s for stall in node_stalls),
+            default=(),
+        ),
     ]
     shortened = (
         period._replace(start_s=period.start_s + _GALERA_RESOLUTION_S)
         if period.began.program == "galera"
         else period
-        for period in found
+        for period in periods
     )
     return sorted((period for period in shortened if period.end_s > period.start_s), key=_times)
 
@@ -95,8 +99,8 @@ def _down_by(logs: Logs, tenure: PrimaryTenure, reports: Sequence[Report]) -> Ev
 def _silent_until_restart(logs: Logs, report: Report) -> bool:
     """Return whether the first thing that an unreachable host logs again is a start."""
     next_s = logs.activity.around(LogSource(report.subject), report.at_s)[1]
-    own = logs.by_host.get(report.subject, ())
-    first = {event.line.means for event in own if 0 <= event.at_s - next_s < _STARTING_S}
+    host_events = logs.by_host.get(report.subject, ())
+    first = {event.line.means for event in host_events if 0 <= event.at_s - next_s < _STARTING_S}
     is_running = first & {"hung", "ordered"}
     return bool(first & {"starts", "boots"}) and not is_running and report.until_s >= next_s
 
@@ -149,13 +153,18 @@ def _is_conclusive(logs: Logs, began: Event, ended: Event | None) -> bool:
     """Return whether no server without a log can have been primary between two lines."""
     if ended is None or ended.host != began.host:
         return ended is not None
-    others = ("mysql", "redis")  # they come back as primaries even if they have been replaced
+    restart_as_primary = (
+        "mysql",
+        "redis",
+    )  # they come back as primaries even if they have been replaced
     between = (line for line in logs.by_host[began.host] if began.at_s <= line.at_s <= ended.at_s)
-    return not any(line.line.means == "follows" or line.program in others for line in between)
+    return not any(
+        line.line.means == "follows" or line.program in restart_as_primary for line in between
+    )
 
 
 def _has_all_galera_nodes(logs: Logs) -> bool:
-    """A node without a log may have been a primary component of its own."""
+    """Return whether every node has a log; any other may have been a primary component."""
     sizes = (event.fields["members"] for event in logs.events if event.line.event == "view")
     largest = max((int(size) for size in sizes if size.isdecimal()), default=3)
     return len(logs.hosts_with("galera")) >= max(largest, 2)
@@ -186,9 +195,11 @@ def _waiting_for_replica(
 ) -> Iterator[Interruption]:
     """Yield the periods in which PostgreSQL had no synchronous replica. Clients log no error."""
     for host in logs.hosts_with("postgresql"):
-        own = logs.by_host.get(host, ())
-        changes = [event for event in own if event.line.event in ("synchronous", "sync-changed")]
-        for event in own:
+        host_events = logs.by_host.get(host, ())
+        changes = [
+            event for event in host_events if event.line.event in ("synchronous", "sync-changed")
+        ]
+        for event in host_events:
             if event.line.event == "no-standby":
                 later = (new for new in changes if new.at_s > event.at_s and new.fields)
                 if ended := next(later, None):

@@ -44,8 +44,8 @@ _LEVELS: Final = ("error_severity", "levelname")
 """Level fields of PostgreSQL and Patroni, whose plain text has the level before the message."""
 _ERRORS: Final = ("exc_info", "exception", "error", "err", "stack_trace", "stacktrace", "detail")
 _NO_FIELDS: Final = {"level", "ts", "caller", "logger", "msg"}
-_OF_ETCD: Final = re.compile(r"etcd|raft|^(?:wal|embed|mvcc|v3rpc|osutil|traceutil)/")
-"""The ``caller`` in its lines; other programs in Go write the same fields."""
+_ETCD_CALLER: Final = re.compile(r"etcd|raft|^(?:wal|embed|mvcc|v3rpc|osutil|traceutil)/")
+"""The ``caller`` field of etcd's lines; other Go programs write the same keys."""
 
 
 class Line(NamedTuple):
@@ -65,17 +65,17 @@ class Line(NamedTuple):
 def split_service(raw: str) -> tuple[str, str]:
     """Split a line into the name of its container and the rest."""
     for prefix in (COMPOSED, _POD):
-        if found := prefix.match(raw):
-            return found[1], raw[found.end() :]
+        if match := prefix.match(raw):
+            return match[1], raw[match.end() :]
     return "", raw
 
 
 def parse_line(raw: str, until_s: float) -> Line | None:
-    """Parse a line; return None for one without a time stamp, such as a continuation."""
+    """Parse a line; return None for one without a timestamp, such as a continuation."""
     service, raw = split_service(raw)
     if raw.startswith("{"):
-        found = _from_json(raw, until_s)
-        return found and found._replace(service=service)
+        parsed = _from_json(raw, until_s)
+        return parsed and parsed._replace(service=service)
     stamp = stamp_in(raw, until_s)
     if stamp is None:
         return None
@@ -110,7 +110,7 @@ def message_in(text: str) -> str:
     if text.startswith("{"):
         try:
             return _as_text(json.loads(text), text)
-        except ValueError:  # cut off
+        except ValueError:  # truncated
             return text
     return text
 
@@ -134,17 +134,17 @@ def _as_text(entry: Mapping[str, Any], otherwise: str) -> str:
 def _from_json(raw: str, until_s: float) -> Line | None:
     try:
         entry: dict[str, Any] = json.loads(raw)
-    except ValueError:  # cut off
+    except ValueError:  # truncated
         return None
-    at = next((str(entry[name]) for name in _TIMES if name in entry), "")
-    if at.isdecimal() and len(at) == 16:  # microseconds, as the journal has them
-        at = f"{at[:10]}.{at[10:]}"
-    stamp = stamp_in(at, until_s)
+    timestamp = next((str(entry[name]) for name in _TIMES if name in entry), "")
+    if timestamp.isdecimal() and len(timestamp) == 16:  # microseconds, as the journal has them
+        timestamp = f"{timestamp[:10]}.{timestamp[10:]}"
+    stamp = stamp_in(timestamp, until_s)
     if stamp is None:
         return None
     if (inner := str(entry.get("log"))).startswith("{") and (inside := _from_json(inner, until_s)):
         return inside._replace(stamp=stamp)
     text = _as_text(entry, raw)
-    of_etcd = _OF_ETCD.search(str(entry.get("caller", "")))
+    of_etcd = _ETCD_CALLER.search(str(entry.get("caller", "")))
     tag = str(entry.get("SYSLOG_IDENTIFIER", "etcd" if of_etcd else ""))
     return Line(stamp, str(entry.get("_HOSTNAME", "")), tag, text)

@@ -1,4 +1,4 @@
-"""When each program logged anything at all, so that silence can serve as evidence."""
+"""An index of when each program logged, so that silence can serve as evidence."""
 
 from __future__ import annotations
 
@@ -29,9 +29,9 @@ class ActivityIndex:
         for source, at_s in lines:
             times[source].add(at_s)
             times[LogSource(source.host)].add(at_s)
-        self._times = {source: sorted(found) for source, found in times.items()}
-        self.first_s = min((found[0] for found in self._times.values()), default=0.0)
-        self.last_s = max((found[-1] for found in self._times.values()), default=0.0)
+        self._times = {source: sorted(samples) for source, samples in times.items()}
+        self.first_s = min((samples[0] for samples in self._times.values()), default=0.0)
+        self.last_s = max((samples[-1] for samples in self._times.values()), default=0.0)
 
     def __contains__(self, source: LogSource) -> bool:
         return source in self._times

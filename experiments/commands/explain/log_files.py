@@ -58,7 +58,7 @@ def open_log(path: Path) -> IO[bytes]:
 
 
 def is_log(path: Path) -> bool:
-    """Whether a file is a log, by its name or by time stamps in most first lines."""
+    """Return whether a file is a log, by its name or by timestamps in most of its first lines."""
     if _LOG_NAME.search(path.name) and path.stat().st_size:
         return True
     try:
@@ -88,9 +88,9 @@ def read_chunks(file: IO[bytes]) -> Iterator[bytes]:
         return
     rest = b""
     while start:
-        whole, newline, begun = start.rpartition(b"\n")
+        complete, newline, begun = start.rpartition(b"\n")
         if newline:
-            yield rest + whole
+            yield rest + complete
             rest = begun
         elif len(rest) < LONGEST_LINE_BYTES:
             rest += begun

@@ -48,7 +48,7 @@ _QUOTED: Final = re.compile(r"\b(?:ERROR|WARN|WARNING|INFO)[ \]].*:  $")
 """An application's level before PostgreSQL's: it quotes the server's error."""
 
 _REPEAT_S: Final = 60.0
-"""Of an event that repeats within this time, only the first and the last are stored."""
+"""An event that repeats within this time is stored only at its first and last occurrence."""
 
 _FIRST_LINES: Final = 60
 """The lines of a file or container by which its program is recognised."""
@@ -109,7 +109,7 @@ class ScanResult:
 
     @property
     def troubles(self) -> list[float]:
-        """The times of lines that an ordinary day does not have."""
+        """The times of lines that are not routine."""
         failures = (run.start_s for runs in self.errors.values() for run in runs if run.errors > 1)
         return [*failures, *(event.at_s for event in self.events if event.line.means in _TROUBLES)]
 
@@ -244,8 +244,8 @@ class _Scanner:
             self._record_time(raw, number)
 
     def _record_time(self, raw: bytes, number: int) -> None:
-        whole = raw if b"{" in raw[:80] else raw[:200]  # half a JSON object cannot be parsed
-        line = parse_line(whole.decode(errors="replace"), self.until_s)
+        prefix = raw if b"{" in raw[:80] else raw[:200]  # half a JSON object cannot be parsed
+        line = parse_line(prefix.decode(errors="replace"), self.until_s)
         if line is None:
             return
         result, stamp, programs = self.result, line.stamp, self._programs(line)
@@ -260,7 +260,7 @@ class _Scanner:
             self._record_redis_role(line, Position(result.label, number), always=False)
 
     def _record_redis_role(self, line: Line, position: Position, *, always: bool) -> None:
-        """Redis has its role in the prefix of every line."""
+        """Record the role of Redis, which is in the prefix of every line."""
         head, host = _BY_TAG["redis"].head(line.text), self._host(line)
         role = head["role"] if head else ""
         if role in _REDIS_ROLES and (always or host not in self._redis_roles):
@@ -351,8 +351,11 @@ def _tagged(tag: str) -> tuple[ProgramLog, ...]:
 @cache
 def _tables_of(program: ProgramLog) -> tuple[ProgramLog, ...]:
     """Return a program's tables (MySQL has a second one for groups) and that of its child."""
-    own = (program, *(log for log in PROGRAMS if log.name == program.name and log is not program))
-    return (*own, program.child) if program.child else own
+    tables = (
+        program,
+        *(log for log in PROGRAMS if log.name == program.name and log is not program),
+    )
+    return (*tables, program.child) if program.child else tables
 
 
 def _split_container(raw: bytes) -> tuple[bytes, bytes]:

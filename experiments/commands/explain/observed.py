@@ -200,7 +200,7 @@ def timeline_rows(incident: Incident, peers: Peers, clock: LocalTime) -> list[Ti
 
 
 def notable_rows(events: Sequence[Event], peers: Peers, clock: LocalTime) -> list[TimelineRow]:
-    """Return the lines that an ordinary day does not have, without repetitions."""
+    """Return the lines that are not routine, without repetitions."""
     rows, last_s = [], dict[tuple[str, str, str], float]()
     for event in events:
         if program_of(event) and (event.line.means not in _ROUTINE or event.line.event in _NOTABLE):

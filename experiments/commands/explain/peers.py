@@ -169,9 +169,11 @@ class Peers:
         promotions = [event for event in events if event.line.means == "promoted"]
         for event in events:
             if event.line.event in ("+switch-master", "primary-elected"):
-                near = {new.host for new in promotions if abs(new.at_s - event.at_s) < _PUBLISHED_S}
-                if len(near) == 1:
-                    yield event.fields.get("leader") or event.fields["member"], min(near)
+                candidates = {
+                    new.host for new in promotions if abs(new.at_s - event.at_s) < _PUBLISHED_S
+                }
+                if len(candidates) == 1:
+                    yield event.fields.get("leader") or event.fields["member"], min(candidates)
         first_s = next((new.at_s - _BRIEF_S for new in promotions if new.program == "redis"), inf)
         early = [event for event in events if event.at_s < first_s]
         leaders = {event.host for event in early if event.line.means == "leads"}
@@ -206,14 +208,14 @@ class Peers:
         ]
 
     def _is_noise(self, event: Event, subject: str) -> bool:
-        """An etcd ID of no known host names nothing; a Galera node also dials its own address."""
+        """Return whether a report names an unknown etcd ID, or a Galera node's own address."""
         if event.program == "galera":
             return subject == event.host or event.fields.get("member", "").startswith("00000000")
         return event.program == "etcd" and subject not in self._logs.hosts_with("etcd")
 
 
 def _for_each_address(event: Event) -> list[Event]:
-    """Galera lists all unreachable peers in one line."""
+    """Split a line in which Galera lists several unreachable peers."""
     if event.line.event != "nonlive":
         return [event]
     return [
@@ -223,12 +225,12 @@ def _for_each_address(event: Event) -> list[Event]:
 
 
 def _is_failure(event: Event) -> bool:
-    """HAProxy also marks a healthy replica DOWN, and Patroni also logs successful requests."""
+    """Return whether a line shows a failure, unlike a replica marked DOWN or a successful poll."""
     if event.program == "haproxy":
         return "layer" in event.fields
     return event.program != "patroni" or event.line.says.startswith("Request failed")
 
 
 def _key(name: str) -> str:
-    """Return the short form of an ID, by which Galera calls its nodes too, or an address's host."""
+    """Return the host of an address, or the short form of an ID, which Galera also uses."""
     return name[:8] if _ID.match(name) else host_of_address(name)

@@ -48,7 +48,7 @@ def find_tenures(logs: Logs, peers: Peers) -> list[PrimaryTenure]:
     tenures: list[PrimaryTenure] = []
     for event in events:
         host, means = event.host, event.line.means
-        # A primary of a MySQL group goes on if it regains its majority before it is replaced.
+        # The primary of a MySQL group stays if it regains its majority before it is replaced.
         blocked = tenures[-1].ended if tenures and not current else None
         resumes = blocked and (blocked.host, blocked.line.event) == (host, "no-majority")
         if means in ("leads", "promoted", "elected") or (resumes and means in ("found", "")):
@@ -130,11 +130,17 @@ def _first(logs: Logs, peers: Peers, events: Sequence[Event]) -> set[str]:
         if names_old and is_reliable and (host := peers.named_primary(event)):
             return {host} if is_earlier or host != promoted else set()
     # Only a primary recovers from a crash and then accepts writes without a promotion.
-    own = logs.by_host.get(promoted, ()) if promoted is not None else ()
+    host_events = logs.by_host.get(promoted, ()) if promoted is not None else ()
     before = {
-        old.line.event for old in own if old.program == "postgresql" and old.at_s < promoted_s
+        old.line.event
+        for old in host_events
+        if old.program == "postgresql" and old.at_s < promoted_s
     }
-    return {own[0].host} if before & {"killed", "crashed"} and "promoting" not in before else set()
+    return (
+        {host_events[0].host}
+        if before & {"killed", "crashed"} and "promoting" not in before
+        else set()
+    )
 
 
 def is_crash_recovery(event: Event) -> bool:

@@ -50,12 +50,12 @@ def explain(
     configuration files it also simulates the hypotheses, and settings that would help.
 
     Args:
-        files: logs and configuration files, or folders with them. They are recognised by content.
+        files: logs and configuration files, or their directories. They are recognised by content.
         design: the design of the system, in place of configuration files.
         zone: the time zone of the report, such as Europe/Berlin. Default: that of this computer.
         trials: the number of simulated trials behind the typical length of the outage.
         seed: the same seed gives the same numbers.
-        reading: is called with each log before it is read.
+        reading: a callback that receives each log before it is read.
 
     Raises SpecError for configuration files or a design that are invalid, OSError for a file that
     cannot be read, and ValueError for any other argument.

@@ -30,7 +30,9 @@ from sengu.experiments.commands.explain.primaries import is_crash_recovery
 
 _LOG_EACH_START: Final = (*STORES, "sentinel", "etcd")
 _START_IN_TWO_STEPS: Final = ("mysql", "galera")
-"""They log "starting", later "ready"; Galera also starts once only to recover its position."""
+"""Programs that log "starting" and later "ready". Galera also has an extra start to recover its
+position.
+"""
 
 
 def is_start(event: Event) -> bool:
@@ -64,11 +66,11 @@ def _starts_without_stop(logs: Logs, host: str) -> Iterator[tuple[Event, float]]
 
 
 def _last_line_before(logs: Logs, start: Event) -> float:
-    """A boot counts only if the system log goes back further, and could show a shutdown."""
+    """Return the last line before a start. A boot counts only if earlier system logs exist."""
     programs = [start.program]
     if start.program == "host":
-        own = (source.program for source in logs.activity if source.host == start.host)
-        programs = [program for program in own if program not in ("", *STORES)]
+        host_programs = (source.program for source in logs.activity if source.host == start.host)
+        programs = [program for program in host_programs if program not in ("", *STORES)]
     sources = (LogSource(start.host, program) for program in programs)
     return max(logs.activity.before_restart(source, start.at_s) for source in sources)
 
@@ -104,8 +106,8 @@ def judge_restart(logs: Logs, starts: Sequence[Event], missed: Sequence[Report])
     start = next((event for event in starts if event.program == "host"), starts[0])
     host, at_s = start.host, min([start.at_s, *(report.at_s for report in missed)])
     programs = {event.program for event in starts} | {report.program for report in missed} - {""}
-    what = "it booted" if start.program == "host" else f"{program_name(start.program)} started"
-    clues = [Clue(f"{what} without a logged shutdown", start), *reported(missed)]
+    action = "it booted" if start.program == "host" else f"{program_name(start.program)} started"
+    clues = [Clue(f"{action} without a logged shutdown", start), *reported(missed)]
     killed = Option("program killed", start.program, LIKELY)
     lost = Option("host lost", "host", LIKELY)
     options = [killed]

@@ -23,14 +23,14 @@ from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.experiments.commands.explain.log_events import STORES
 
 _TRIALS: Final = 3
-"""A hypothesis is contradicted only if it is at this many phases of the timers."""
+"""The number of timer phases at which a hypothesis must fail to be rejected."""
 
 _DETECTION_S: Final = 5.0
 """Chosen: a fault that only peers report began about this long before their first line."""
 
 _LONGEST_S: Final = 1800.0
 _SLACK_S: Final = 5.0
-"""Chosen: a simulated outage may be half as long as the observed one, less this."""
+"""Chosen: a simulated outage must last at least half the observed one, minus this."""
 
 _STEPS: Final = ("noticed", "agreed", "elected", "promoted", "published")
 
@@ -83,8 +83,8 @@ class Fit(NamedTuple):
     def cause(self, stood: InferredDesign, sure: float) -> Cause:
         """Return the simulated cause, with hosts as the logs name them."""
         suspect = self.played.suspect
-        where = tuple(sorted(map(stood.name, suspect.where)))
-        return Cause(suspect.kind, where, self.began_s, suspect.program, self.played.lasts_s, sure)
+        hosts = tuple(sorted(map(stood.name, suspect.where)))
+        return Cause(suspect.kind, hosts, self.began_s, suspect.program, self.played.lasts_s, sure)
 
 
 def check_by_simulation(incident: Incident, design: InferredDesign, seed: int) -> Incident:
@@ -96,13 +96,13 @@ def check_by_simulation(incident: Incident, design: InferredDesign, seed: int) -
     rejected = []
     for hypothesis in main.hypotheses:
         fit = _best_fit(incident, hypothesis.cause, runners)
-        if fit is None or not (why := _contradiction(incident, fit)):
+        if fit is None or not (contradiction := _contradiction(incident, fit)):
             clues = [Clue("its simulation is consistent with the logs")] * (fit is not None)
             offered.append((hypothesis._replace(support=[*hypothesis.support, *clues]), fit))
         elif hypothesis.cause.sure == LOGGED:  # it happened, but does not explain everything
-            offered.append((hypothesis._replace(against=[Clue(why)]), None))
+            offered.append((hypothesis._replace(against=[Clue(contradiction)]), None))
         else:
-            rejected.append(hypothesis._replace(against=[Clue(why)]))
+            rejected.append(hypothesis._replace(against=[Clue(contradiction)]))
     checked = main._replace(hypotheses=[hypothesis for hypothesis, _ in offered])
     faults = [checked if fault is main else fault for fault in incident.faults]
     faults = [fault for fault in faults if fault.hypotheses]

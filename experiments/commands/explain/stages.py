@@ -54,7 +54,7 @@ def find_moments(events: Sequence[Event], old_primary: str) -> dict[str, float]:
 
 
 def _is_own(event: Event, old_primary: str) -> bool:
-    """The old primary takes no part in its replacement, but a Sentinel on its host may."""
+    """Return whether a line can be a failover step; on the old primary, only Sentinel's can."""
     return event.host == old_primary and event.program != "sentinel"
 
 

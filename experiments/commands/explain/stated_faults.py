@@ -53,13 +53,13 @@ def stated_faults(logs: Logs) -> Iterator[Fault]:
         series: dict[tuple[Kind, bool], list[list[Event]]] = defaultdict(list)
         for event in events:
             if kind := _stated_kind(event, events):
-                alike = series[kind, event.line.event in _SWITCHOVERS]
-                if not alike or event.at_s - alike[-1][-1].at_s > SAME_FAULT_S:
-                    alike.append([])
-                alike[-1].append(event)
+                events_of_kind = series[kind, event.line.event in _SWITCHOVERS]
+                if not events_of_kind or event.at_s - events_of_kind[-1][-1].at_s > SAME_FAULT_S:
+                    events_of_kind.append([])
+                events_of_kind[-1].append(event)
         refusals = [lines[0].at_s for lines in series["bad change", False]]
-        for (kind, is_switchover), alike in series.items():
-            for lines in alike:
+        for (kind, is_switchover), events_of_kind in series.items():
+            for lines in events_of_kind:
                 # A restart with a wrong configuration begins with an orderly stop.
                 is_refused = any(0 <= at_s - lines[0].at_s < LAG_S for at_s in refusals)
                 if kind != "planned work" or not is_refused:
@@ -83,17 +83,17 @@ def _stated_fault(logs: Logs, kind: Kind, lines: Sequence[Event], *, is_switchov
     return make_fault([first.host], first.at_s, until_s, clues, option)
 
 
-def _stated_kind(event: Event, own: Sequence[Event]) -> Kind | None:
-    """Return the kind of fault that a line states; ``own`` are all lines of its host."""
+def _stated_kind(event: Event, host_events: Sequence[Event]) -> Kind | None:
+    """Return the kind of fault that a line states; ``host_events`` are all lines of its host."""
     if (event.program, event.line.event) == ("postgresql", "stops"):
         # A failover manager also stops PostgreSQL, to demote it or to point it at a new primary.
-        near = [other for other in own if abs(other.at_s - event.at_s) < LAG_S]
-        is_managed = any(other.program in ("patroni", "cloudnative_pg") for other in own)
+        nearby = [other for other in host_events if abs(other.at_s - event.at_s) < LAG_S]
+        is_managed = any(other.program in ("patroni", "cloudnative_pg") for other in host_events)
         with_host = any(
-            other.line.event == "stops" and other.line.means == "ordered" for other in near
+            other.line.event == "stops" and other.line.means == "ordered" for other in nearby
         )
         return "planned work" if with_host or not is_managed else None
     if event.line.event == "no-server":
-        reloads = (other for other in own if other.line.means == "reloads")
+        reloads = (other for other in host_events if other.line.means == "reloads")
         return next(("bad change" for new in reloads if 0 <= event.at_s - new.at_s < LAG_S), None)
     return _STATED.get(event.line.means) if program_of(event) else None

@@ -28,15 +28,17 @@ def infer_zones(files: Sequence[ScanResult]) -> dict[ScanResult, float]:
     anchors = [file for file in files if file.known_zone and file.troubles]
     anchors = anchors or [file for file in files if file.errors]
     troubles = _starts([at_s for file in anchors for at_s in file.troubles], _SAME_MINUTE_S)
-    found = {
+    offsets = {
         file: of_host.get(file.host) or file.zone_s or _by_trouble(file, troubles)
         for file in files
         if not file.known_zone
     }
     zones = dict.fromkeys(files, 0.0)
-    for file, zone_s in found.items():
-        known = {other: other_s for other, other_s in found.items() if other_s is not None}
-        likely = {known[other] for other in known if other.host == file.host} or {*known.values()}
+    for file, zone_s in offsets.items():
+        resolved = {other: other_s for other, other_s in offsets.items() if other_s is not None}
+        likely = {resolved[other] for other in resolved if other.host == file.host} or {
+            *resolved.values()
+        }
         if zone_s is None:
             zone_s = likely.pop() if len(likely) == 1 else _by_last_line(file, files)  # noqa: PLW2901
         zones[file] = zone_s
@@ -48,9 +50,9 @@ def _starts(times: Sequence[float], gap_s: float) -> list[float]:
 
 
 def _by_trouble(file: ScanResult, troubles: Sequence[float]) -> float | None:
-    own = _starts(file.troubles, _SAME_INCIDENT_S)
-    offsets = sorted((here_s - there_s for here_s in own for there_s in troubles), key=abs)
-    for offset_s in offsets if len(own) <= _MAX_INCIDENTS else ():
+    starts = _starts(file.troubles, _SAME_INCIDENT_S)
+    offsets = sorted((here_s - there_s for here_s in starts for there_s in troubles), key=abs)
+    for offset_s in offsets if len(starts) <= _MAX_INCIDENTS else ():
         zone_s = round(offset_s / _STEP_S) * _STEP_S
         allowed_s = _SAME_MINUTE_S if zone_s else _SAME_INCIDENT_S
         if abs(offset_s - zone_s) < allowed_s and abs(zone_s) <= _FURTHEST_S:

@@ -1,4 +1,4 @@
-"""Parse the time stamps of log lines, in all common formats, to seconds since 1970.
+"""Parse the timestamps of log lines, in all common formats, to seconds since 1970.
 
 A stamp may lack its time zone, and in the old syslog format its year. Both are inferred later, from
 other logs; until then the time is taken as UTC.
@@ -42,7 +42,7 @@ meanings, so their offset is estimated from the host's other logs. PST and CDT a
 American, although Manila and Havana use them too; there the error shows as clock skew."""
 
 DAY_S: Final = 86_400.0
-"""No two time zones are further apart."""
+"""An upper bound on the difference between two time zones."""
 
 _MONTHS: Final = {
     name: number
@@ -64,7 +64,7 @@ def _month(name: str) -> int:
 
 
 class Stamp(NamedTuple):
-    """A time stamp; ``at_s`` is seconds since 1970, taken as UTC if it has no zone.
+    """A timestamp; ``at_s`` is seconds since 1970, taken as UTC if it has no zone.
 
     ``zone_s``: how far the zone is ahead of UTC; None if it has none. ``start`` and ``end``: its
     position in the line. ``yearless``: it has no year.
@@ -83,35 +83,35 @@ def stamp_in(line: str, until_s: float, within: int = 200) -> Stamp | None:
     ``until_s``: the latest time that the log can have. A timestamp without a year gets the last
     year that fits.
     """
-    found = _PATTERN.search(line, 0, within)
-    if found is None:
+    match = _PATTERN.search(line, 0, within)
+    if match is None:
         epoch = _EPOCH.search(line, 0, within)
         if epoch is None:
             return None
         part = float(f"0.{epoch[2]}") if epoch[2] else float(epoch[3] or 0)
         return Stamp(int(epoch[1]) + part, 0.0, epoch.start(), epoch.end())
-    form = next(name for name in ("iso", "redis", "syslog", "web", "old", "haproxy") if found[name])
+    form = next(name for name in ("iso", "redis", "syslog", "web", "old", "haproxy") if match[name])
     try:
         year = datetime.fromtimestamp(until_s, UTC).year
-        at_s, yearless = _seconds(form, found[form], year)
+        at_s, yearless = _seconds(form, match[form], year)
         if yearless and at_s > until_s + DAY_S:
-            at_s, _ = _seconds(form, found[form], year - 1)
+            at_s, _ = _seconds(form, match[form], year - 1)
     except (ValueError, KeyError):  # such as the 31st of February
         return None
-    zone, end = found["zone"], found.end()
+    zone, end = match["zone"], match.end()
     zone_s = None if zone is None else _zone_s(zone)
     if zone is not None and zone_s is None:  # a word that follows, such as a level
-        end = found.start("zone")
-    if found["part"]:
-        at_s += float("0." + found["part"][1:])
-    return Stamp(at_s - (zone_s or 0.0), zone_s, found.start(), end, yearless)
+        end = match.start("zone")
+    if match["part"]:
+        at_s += float("0." + match["part"][1:])
+    return Stamp(at_s - (zone_s or 0.0), zone_s, match.start(), end, yearless)
 
 
 @lru_cache(maxsize=4096)
 def _seconds(form: str, text: str, year: int) -> tuple[float, bool]:
     """Return the whole seconds of a timestamp, and whether it lacks the year."""
     if form == "haproxy":  # days since New Year and the time, as log.c writes them before 2.4
-        hours, minutes, seconds = (int(text[at : at + 2]) for at in (4, 6, 8))
+        hours, minutes, seconds = (int(text[index : index + 2]) for index in (4, 6, 8))
         began = datetime(year, 1, 1, hours, minutes, seconds, tzinfo=UTC)
         return began.timestamp() + int(text[:3]) * DAY_S, True
     clock = [int(part) for part in re.findall(_CLOCK, text.replace("  ", " 0"))[0].split(":")]

@@ -14,7 +14,7 @@ from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.models.base.stores.stages import Stage, StageSeconds
 
 USUAL: Final = (0.1, 0.9)
-"""The quantiles between which a duration is called usual."""
+"""The quantiles that bound a typical duration."""
 
 TOLERANCE: Final = 0.15
 """Chosen: programs start later on a busy machine, so a real outage may differ by this share."""
@@ -40,7 +40,7 @@ class TypicalOutage:
         return _range(self.down_s)
 
     def of_stage(self, stage: Stage) -> tuple[float, float]:
-        """Return the same percentiles for one stage."""
+        """Return the 10th and 90th percentile of one stage."""
         return _range([trial.get(stage, 0.0) for trial in self.stages])
 
     def explains(self, down_s: float) -> bool:

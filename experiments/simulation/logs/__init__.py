@@ -1,10 +1,10 @@
 """Synthetic logs: the lines and files that the real programs would write in a trial.
 
-listener.py   what programs notice and the trace of a trial does not tell
-observed_events.py     the trace, with that and what follows from it for others
-entries.py     the lines of the programs' tables that are written then
-clients.py     what applications log while they cannot write
-background.py    what hosts log on any day
-formats.py       a line as syslog, the journal, Docker or Kubernetes keeps it
-folder.py      all of it, as files
+listener.py         symptoms that programs notice and the trace lacks
+observed_events.py  the trace, extended with these and with the view of peers
+entries.py          the log lines for these events
+clients.py          the errors that applications log while writes fail
+background.py       routine lines that are unrelated to the outage
+formats.py          the formats of syslog, the journal, Docker and Kubernetes
+folder.py           writing the files
 """

@@ -33,10 +33,10 @@ HOST: Final[tuple[tuple[float, str, int, str], ...]] = (
         "error: kex_exchange_identification: read: Connection reset by peer",
     ),
     (2900.0, "sshd", 0, "Accepted publickey for ops from 198.51.100.7 port 51022 ssh2"),
-    # Each user has a manager of its own, which starts with a login.
+    # A login starts a per-user systemd manager.
     (2900.0, "systemd", 4711, "Startup finished in 62ms."),
 )  # fmt: skip
-"""How often a host says what, s."""
+"""The routine lines of a host: interval in seconds, tag, PID and text."""
 
 SERVERS: Final[Mapping[str, tuple[tuple[float, str], ...]]] = {
     "postgresql": (
@@ -50,29 +50,29 @@ SERVERS: Final[Mapping[str, tuple[tuple[float, str], ...]]] = {
         (300.0, "Background saving terminated with success"),
     ),
 }
-"""How often a server says what, s, by the name of its log."""
+"""The routine lines of each kind of server: interval in seconds, and text."""
 
 APPLICATION: Final[tuple[tuple[float, str, str], ...]] = (
     (5.0, "INFO", "100 orders saved, slowest 23 ms"),
     (130.0, "WARNING", "card declined for order 9530938"),
     (900.0, "ERROR", "no mail sent: Connection refused"),
 )
-"""How often an application says what, s, and how grave that is."""
+"""The routine lines of an application: interval in seconds, level and text."""
 
 
 def periodic_times(
-    every_s: float, name: str, within: Span, away: Sequence[Span]
+    every_s: float, name: str, span: Span, downtimes: Sequence[Span]
 ) -> Iterator[float]:
     """Yield periodic times, with a phase keyed by the name, except while the source is down."""
-    at_s = within[0] + every_s * (crc32(name.encode()) % 1000) / 1000
-    while at_s < within[1]:
-        if not any(start_s <= at_s < end_s for start_s, end_s in away):
+    at_s = span[0] + every_s * (crc32(name.encode()) % 1000) / 1000
+    while at_s < span[1]:
+        if not any(start_s <= at_s < end_s for start_s, end_s in downtimes):
             yield at_s
         at_s += every_s
 
 
-def host_lines(host: str, within: Span, away: Sequence[Span]) -> Iterator[BackgroundLine]:
+def host_lines(host: str, span: Span, downtimes: Sequence[Span]) -> Iterator[BackgroundLine]:
     """Yield the background lines of a host itself."""
     for every_s, tag, pid, text in HOST:
-        for at_s in periodic_times(every_s, f"{host}{tag}{every_s}", within, away):
+        for at_s in periodic_times(every_s, f"{host}{tag}{every_s}", span, downtimes):
             yield BackgroundLine(at_s, tag, pid or 1000 + int(abs(at_s)) % 9000, text)

@@ -14,38 +14,38 @@ Style = Literal["line", "traceback", "json"]
 
 WORKERS: Final = 3
 EVERY_S: Final = 0.5
-"""How often each tries again that is refused; who waits for an answer tries when that is over."""
+"""The retry interval of a worker that is refused; one that times out retries at once."""
 
 
 class Failure(NamedTuple):
-    """A failed write: when it is logged, by which instance and thread, and why."""
+    """A failed write: its time, instance and worker, and the driver's message."""
 
     at_s: float
     host: str
     process: str
     worker: int
-    said: str
+    message: str
 
 
 def failures(trial: Trial, listener: Listener) -> Iterator[Failure]:
-    """The writes that failed, instance by instance, as far as they log them."""
+    """Yield the failed writes that each instance logs."""
     listener.close()
     design = trial.world.service.design
-    patience_s = {
+    timeout_s = {
         instance.process.path: max(
             (to_seconds(pool.spec.connect_timeout) for pool in instance.pools), default=EVERY_S
         )
         for instance in trial.world.instances
     }
-    for process, (kind, how, server), start_ns, end_ns in listener.failing:
+    for process, (kind, mode, server), start_ns, end_ns in listener.failing:
         spec = design.hosts.get(server)
         address = (spec.address if spec else None) or "10.0.0.12"
-        said = SAYS[kind][how].format(address=address)
-        wait_s = min(patience_s[process], 30.0) if how == "silent" else EVERY_S
-        begun_s = to_seconds(start_ns - trial.start_ns)
-        over_s = to_seconds(end_ns - trial.start_ns)
+        message = SAYS[kind][mode].format(address=address)
+        wait_s = min(timeout_s[process], 30.0) if mode == "silent" else EVERY_S
+        start_s = to_seconds(start_ns - trial.start_ns)
+        end_s = to_seconds(end_ns - trial.start_ns)
         for worker in range(WORKERS):
-            at_s = begun_s + wait_s + EVERY_S * worker / WORKERS
-            while at_s < over_s:
-                yield Failure(at_s, process.rpartition("@")[2], process, worker, said)
+            at_s = start_s + wait_s + EVERY_S * worker / WORKERS
+            while at_s < end_s:
+                yield Failure(at_s, process.rpartition("@")[2], process, worker, message)
                 at_s += wait_s

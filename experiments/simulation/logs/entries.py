@@ -18,16 +18,16 @@ from sengu.sim.trace import Record
 
 
 class Entry(NamedTuple):
-    """A line that a program writes.
+    """A line that a program logs.
 
     Attributes:
-        at_s: when, from the start of the script.
-        host: where.
-        process: who, as the trace calls it; empty for the host itself.
-        program: whose log it is.
-        line: the line of its table.
-        values: what stands in it.
-        leads: whether the server of that host is the master then.
+        at_s: the time since the start of the script.
+        host: the host that logs it.
+        process: the process, by its name in the trace; empty for the host itself.
+        program: the program's message table.
+        line: the pattern in that table.
+        values: the values of its fields.
+        leads: whether this host's server is the master at that time.
     """
 
     at_s: float
@@ -45,8 +45,8 @@ MASTER: Final = ("primary", "master")
 
 
 Story = Literal["refused", "slow", "full"]
-"""Why a process is away or stands still: it does not start with its new configuration, or waits for
-its disk, or for room on it."""
+"""The reason why a process is down or stalled: invalid configuration, a slow disk, or a full disk.
+"""
 
 Stories = Mapping[str, Story]
 
@@ -54,25 +54,28 @@ Stories = Mapping[str, Story]
 def entries_of(
     trial: Trial, listener: Listener, stories: Stories = MappingProxyType({})
 ) -> list[Entry]:
-    """The lines in their order; ``stories`` have the processes whose log says more."""
+    """Return the log lines in order; ``stories`` adds the cause for some processes."""
     return [*_EntryWriter(trial).lines(collect_events(trial, listener), stories)]
 
 
 def silences(trial: Trial, entries: Iterable[Entry], until_s: float) -> dict[str, list[Span]]:
     """Return the periods in which each process and host logs nothing, being down or hung."""
     since: dict[str, float] = {}
-    found: dict[str, list[Span]] = defaultdict(list)
+    periods: dict[str, list[Span]] = defaultdict(list)
     boots = [(entry.host, entry.at_s) for entry in entries if entry.line.event == "boots"]
     for record in trial.world.trace.records:
-        at_s, who = to_seconds(record.time_ns - trial.start_ns), record.entity.removeprefix("host/")
+        at_s, entity = (
+            to_seconds(record.time_ns - trial.start_ns),
+            record.entity.removeprefix("host/"),
+        )
         if record.event in (*ENDS, "hung", "down", "paused"):
-            since.setdefault(who, at_s)
-        elif record.event in ("started", "resumed", "up") and who in since:
-            booted = (at for host, at in boots if host == who and at >= at_s)
-            found[who].append((since.pop(who), min(booted, default=at_s)))
-    for who, at_s in since.items():
-        found[who].append((at_s, until_s))
-    return found
+            since.setdefault(entity, at_s)
+        elif record.event in ("started", "resumed", "up") and entity in since:
+            booted = (boot_s for host, boot_s in boots if host == entity and boot_s >= at_s)
+            periods[entity].append((since.pop(entity), min(booted, default=at_s)))
+    for entity, at_s in since.items():
+        periods[entity].append((at_s, until_s))
+    return periods
 
 
 class _EntryWriter:
@@ -84,14 +87,14 @@ class _EntryWriter:
             for number, (host, spec) in enumerate(sorted(hosts.items()), 11)
         }
         self._leaders = {
-            name: of.first_master.process.host.name for name, of in trial.world.stores.items()
+            name: store.first_master.process.host.name for name, store in trial.world.stores.items()
         }
 
     def _address_of(self, host: str) -> str:
         return self._addresses.get(host, "10.0.0.9")
 
     def lines(self, records: Iterable[Record], stories: Stories) -> Iterator[Entry]:
-        """The lines that are written when this is noticed."""
+        """Yield the log lines for these events."""
         for record in records:
             program = self._programs.get(record.entity)
             host = record.entity.rpartition("@" if program else "/")[2]
@@ -104,51 +107,53 @@ class _EntryWriter:
             log = HOST_LOG if is_unit else program and program.system.log
             if log is None:
                 continue
-            told = " ".join((record.event, *(f"{name}={v}" for name, v in record.fields)))
+            event_text = " ".join((record.event, *(f"{name}={v}" for name, v in record.fields)))
             story = stories.get(record.entity)
             if story == "refused" and record.event == "unit stopped":
                 yield from self._refusal(record, program, host)
             if story == "full" and record.event == "hung":
-                yield from self._written(log, "waits-for-space", record, program, host, words)
+                yield from self._entries_for(log, "waits-for-space", record, program, host, words)
             if story == "slow" and record.event == "resumed":
-                yield from self._written(log, "slow-disk", record, program, host, {"took": "9s"})
-            yield from self._written(log, told, record, program, host, words)
+                yield from self._entries_for(
+                    log, "slow-disk", record, program, host, {"took": "9s"}
+                )
+            yield from self._entries_for(log, event_text, record, program, host, words)
 
     def _refusal(self, record: Record, program: PlacedProgram | None, host: str) -> Iterator[Entry]:
         if program is not None and program.system.log is not None:
             log = program.system.log
-            yield from self._written(log, "refuses-file", record, program, host, {})
-            yield from self._written(HOST_LOG, "unit refused", record, program, host, {})
+            yield from self._entries_for(log, "refuses-file", record, program, host, {})
+            yield from self._entries_for(HOST_LOG, "unit refused", record, program, host, {})
 
-    def _written(
+    def _entries_for(
         self,
         log: ProgramLog,
-        told: str,
+        event_text: str,
         record: Record,
         program: PlacedProgram | None,
         host: str,
         words: Mapping[str, str],
     ) -> Iterator[Entry]:
-        lines = log.lines_at(told)
+        lines = log.lines_at(event_text)
         if not lines:
             return
         group = program.group if program else ""
         leader = self._leaders.get(group, "")
         scene = LogContext(host, group, leader, self._address_of)
-        given = {"event": record.event, **words}
+        fields = {"event": record.event, **words}
         values = {"name": host, "address": self._address_of(host), "pid": "1407", "leader": leader}
         values |= {"left": "1", "unit": unit_of(program) if program else ""}
-        values |= {**given, **log.values(given, scene)}
+        values |= {**fields, **log.values(fields, scene)}
         for line in lines:
             at_s = to_seconds(record.time_ns)
             yield Entry(at_s, host, record.entity, log, line, values, leader == host)
 
 
 def _host_in(value: str) -> str:
-    """A process by its host, as programs name each other; the server of a proxy as it is."""
+    """Reduce a process name to its host, as programs name peers; keep a proxy's server as is."""
     return value if "/" in value else value.rpartition("@")[2]
 
 
 def unit_of(program: PlacedProgram) -> str:
-    """The unit by which systemd knows a program."""
+    """Return the name of a program's systemd unit."""
     return f"{program.system.unit or program.process}.service"

@@ -36,10 +36,10 @@ from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_tr
 from sengu.models.base.log_lines import LogLine, ProgramLog
 
 NIGHT_S: Final = 5 * 3600
-"""When a drill begins: so long before midnight at most."""
+"""A drill starts at most this long before midnight."""
 
-AGAIN_S: Final = 10.0
-"""How often Patroni says that nothing has changed: ``loop_wait`` by default."""
+_REPEAT_S: Final = 10.0
+"""The interval of Patroni's status line: the default ``loop_wait``."""
 
 
 @dataclass(frozen=True)
@@ -47,15 +47,15 @@ class LogLayout:
     """The format and location of the log files.
 
     Attributes:
-        began: when the script began, UTC.
-        form: what keeps them.
-        before_s, after_s: how much of an ordinary day is there, before the script and after it.
-        ahead_s: hosts whose clock is wrong, and by how much.
-        zones: where hosts say that they live; the others in UTC.
-        old: syslog without the year.
-        style: how the applications write.
-        left_out: the hosts whose logs nobody has copied.
-        stories: processes that are away or stand still, and why.
+        began: the start of the script, in UTC.
+        form: the log collector.
+        before_s, after_s: the routine logging before and after the script.
+        ahead_s: the clock skew of each host that has one.
+        zones: the time zone of each host; UTC by default.
+        old: whether syslog timestamps lack the year.
+        style: the log format of applications.
+        left_out: the hosts whose logs are missing.
+        stories: the reason why a process is down or stalled.
     """
 
     began: datetime
@@ -70,137 +70,141 @@ class LogLayout:
     stories: Stories = field(default_factory=dict)
 
 
-def write_logs(trial: Trial, listener: Listener, folder: Path, shape: LogLayout) -> list[Path]:
-    """Write them below a folder, and return the files."""
-    lines = sorted(_Day(trial, listener, shape).lines(), key=lambda record: record.at)
-    lines = [record for record in lines if record.host not in shape.left_out]
-    if shape.form != "syslog":  # what takes the output of a program takes it line by line
+def write_logs(trial: Trial, listener: Listener, directory: Path, layout: LogLayout) -> list[Path]:
+    """Write the logs of a trial below a directory, and return their paths."""
+    lines = sorted(_LogGenerator(trial, listener, layout).lines(), key=lambda record: record.at)
+    lines = [record for record in lines if record.host not in layout.left_out]
+    if layout.form != "syslog":  # collectors split output into lines
         lines = [record._replace(text=text) for record in lines for text in record.text.split("\n")]
     files: dict[str, list[str]] = defaultdict(list)
     width = max((len(record.service + record.host) for record in lines), default=0) + 3
     for record in lines:
-        zone = shape.zones.get(record.host, Zone())
-        if shape.form not in ("syslog", "journal") and not record.service:
-            continue  # containers do not have what the host says
-        if shape.form == "docker":
+        zone = layout.zones.get(record.host, Zone())
+        if layout.form not in ("syslog", "journal") and not record.service:
+            continue  # container logs lack the host's own lines
+        if layout.form == "docker":
             files["compose.log"].append(in_docker(record, width))
-        elif shape.form == "kubectl":
+        elif layout.form == "kubectl":
             files[f"{record.host}.log"].append(in_kubectl(record))
-        elif shape.form == "cri":
+        elif layout.form == "cri":
             name, text = in_cri(record)
             files[name].append(text)
-        elif shape.form == "journal" and not record.file.endswith(record.host):
+        elif layout.form == "journal" and not record.file.endswith(record.host):
             files[f"{record.host}.export"].append(in_journal(record))
         elif record.file and record.own_head:
             files[f"{record.host}/{record.file}"].append(record.text)
         else:
-            text = in_syslog(record, zone, old=shape.old)
+            text = in_syslog(record, zone, old=layout.old)
             files[f"{record.host}/{record.file or 'syslog'}"].append(text)
-    last_s = shape.began.timestamp() + (trial.end_ns - trial.start_ns) / 1e9 + shape.after_s
-    written_ = []
+    last_s = layout.began.timestamp() + (trial.end_ns - trial.start_ns) / 1e9 + layout.after_s
+    paths = []
     for name, texts in sorted(files.items()):
-        path = folder / name
+        path = directory / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text("\n".join(texts) + "\n")
         os.utime(path, (last_s, last_s))
-        written_.append(path)
-    return written_
+        paths.append(path)
+    return paths
 
 
-def write_drill(order: TrialConfig, folder: Path, form: Form) -> list[Path]:
-    """Run a trial, and write its logs as if it had been last night."""
+def write_drill(order: TrialConfig, directory: Path, form: Form) -> list[Path]:
+    """Run a trial, and write its logs with the timestamps of last night."""
     listener = Listener()
     trial = run_trial(order, listener.attach)
     midnight = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
     after_s = crc32(f"{order.seed} {order.faults}".encode()) % (NIGHT_S * 1000) / 1000
-    shape = LogLayout(midnight - timedelta(seconds=after_s), form, before_s=3 * 3600.0)
-    return write_logs(trial, listener, folder, shape)
+    layout = LogLayout(midnight - timedelta(seconds=after_s), form, before_s=3 * 3600.0)
+    return write_logs(trial, listener, directory, layout)
 
 
-class _Day:
+class _LogGenerator:
     """All lines of a trial, with the background lines of the day around it."""
 
-    def __init__(self, trial: Trial, listener: Listener, shape: LogLayout) -> None:
-        self._trial, self._listener, self._shape = trial, listener, shape
-        self._over_s = (trial.end_ns - trial.start_ns) / 1e9 + shape.after_s
-        self._entries = entries_of(trial, listener, shape.stories)
+    def __init__(self, trial: Trial, listener: Listener, layout: LogLayout) -> None:
+        self._trial, self._listener, self._layout = trial, listener, layout
+        self._end_s = (trial.end_ns - trial.start_ns) / 1e9 + layout.after_s
+        self._entries = entries_of(trial, listener, layout.stories)
         self._failures = [*failures(trial, listener)]
-        self._away = silences(trial, self._entries, self._over_s)
+        self._downtimes = silences(trial, self._entries, self._end_s)
 
     @property
     def _within(self) -> Span:
-        return -self._shape.before_s, self._over_s
+        return -self._layout.before_s, self._end_s
 
     def lines(self) -> Iterator[LogRecord]:
-        """Every line, in no order."""
-        for entry in (*self._entries, *self._again()):
-            yield self._written(entry)
+        """Yield all lines, unsorted."""
+        for entry in (*self._entries, *self._repeated_entries()):
+            yield self._format(entry)
         for host in self._trial.world.hosts:
-            for said in host_lines(host, self._within, self._away[host]):
-                yield LogRecord(self._time(said.at_s, host), host, said.tag, said.pid, said.text)
-        yield from self._of_servers()
-        yield from self._of_applications()
+            for line in host_lines(host, self._within, self._downtimes[host]):
+                yield LogRecord(self._time(line.at_s, host), host, line.tag, line.pid, line.text)
+        yield from self._server_lines()
+        yield from self._application_lines()
 
     def _time(self, at_s: float, host: str) -> datetime:
-        return self._shape.began + timedelta(seconds=at_s + self._shape.ahead_s.get(host, 0.0))
+        return self._layout.began + timedelta(seconds=at_s + self._layout.ahead_s.get(host, 0.0))
 
-    def _written(self, entry: Entry) -> LogRecord:
-        zone = self._shape.zones.get(entry.host, Zone())
+    def _format(self, entry: Entry) -> LogRecord:
+        zone = self._layout.zones.get(entry.host, Zone())
         return format_line(entry, self._time(entry.at_s, entry.host), zone)
 
-    def _again(self) -> Iterator[Entry]:
-        """What is said again and again until something else is."""
-        own: dict[str, list[Entry]] = defaultdict(list)
+    def _repeated_entries(self) -> Iterator[Entry]:
+        """Yield the status lines that repeat until the process logs something else."""
+        by_process: dict[str, list[Entry]] = defaultdict(list)
         for entry in self._entries:
             if entry.program.name != "host":
-                own[entry.process].append(entry)
-        for process, entries in own.items():
-            away = [*self._away[process], *self._away[process.rpartition("@")[2]]]
-            for one, next_ in zip(entries, [*entries[1:], None], strict=True):
-                if one.line.again:
-                    begun_s = one.at_s if one is not entries[0] else -self._shape.before_s
-                    until_s = next_.at_s if next_ else self._over_s
-                    # Once it has ended, it begins anew.
-                    ends_s = min((start for start, _ in away if start > one.at_s), default=until_s)
+                by_process[entry.process].append(entry)
+        for process, entries in by_process.items():
+            downtimes = [*self._downtimes[process], *self._downtimes[process.rpartition("@")[2]]]
+            for current, following in zip(entries, [*entries[1:], None], strict=True):
+                if current.line.again:
+                    start_s = current.at_s if current is not entries[0] else -self._layout.before_s
+                    until_s = following.at_s if following else self._end_s
+                    # A restart ends the repetition; a hang only pauses it.
+                    ends_s = min(
+                        (start for start, _ in downtimes if start > current.at_s), default=until_s
+                    )
                     hangs = any(start == ends_s for start, _ in self._hung(process))
                     until_s = until_s if hangs else min(until_s, ends_s)
-                    for at_s in periodic_times(AGAIN_S, "", (begun_s + AGAIN_S / 2, until_s), away):
-                        yield one._replace(at_s=at_s)
+                    for at_s in periodic_times(
+                        _REPEAT_S, "", (start_s + _REPEAT_S / 2, until_s), downtimes
+                    ):
+                        yield current._replace(at_s=at_s)
 
     def _hung(self, process: str) -> Iterator[Span]:
-        """When it stood still, and went on."""
+        """Yield the start of each hang of a process."""
         for record in self._trial.world.trace.records:
             if record.entity == process and record.event == "hung":
                 yield (record.time_ns - self._trial.start_ns) / 1e9, 0.0
 
-    def _of_servers(self) -> Iterator[LogRecord]:
+    def _server_lines(self) -> Iterator[LogRecord]:
         for store in self._trial.world.stores.values():
             for address, server in store.servers.items():
                 host, name = server.process.host.name, address.partition("@")[0]
-                away = [*self._away[address], *self._away[host]]
-                reigns = self._trial.servers[address].accepting
+                downtimes = [*self._downtimes[address], *self._downtimes[host]]
+                tenures = self._trial.servers[address].accepting
                 for every_s, text in SERVERS.get(name, ()):
                     log = _logs(self._trial)[name]
-                    for at_s in periodic_times(every_s, address, self._within, away):
+                    for at_s in periodic_times(every_s, address, self._within, downtimes):
                         at_ns = self._trial.start_ns + max(at_s, 0.0) * 1e9
-                        leads = any(start <= at_ns < end for start, end in reigns)
-                        yield self._written(
-                            Entry(at_s, host, address, log, LogLine("", text), {}, leads)
+                        is_master = any(start <= at_ns < end for start, end in tenures)
+                        yield self._format(
+                            Entry(at_s, host, address, log, LogLine("", text), {}, is_master)
                         )
 
-    def _of_applications(self) -> Iterator[LogRecord]:
+    def _application_lines(self) -> Iterator[LogRecord]:
         for name, instances in self._trial.world.applications.items():
             for application in instances:
                 host, process = application.process.host.name, application.process.path
-                away = [*self._away[process], *self._away[host]]
-                broken = [fail for fail in self._failures if fail.process == process]
+                downtimes = [*self._downtimes[process], *self._downtimes[host]]
+                own_failures = [fail for fail in self._failures if fail.process == process]
                 down = [*self._unserved(process)]
                 for every_s, level, text in APPLICATION:
-                    quiet = [*away, *(down if level == "INFO" else ())]
+                    quiet = [*downtimes, *(down if level == "INFO" else ())]
                     for at_s in periodic_times(every_s, process, self._within, quiet):
-                        yield self._of_application(name, host, at_s, level, text, "MainThread")
-                for fail in broken:
-                    yield self._of_failure(name, fail)
+                        yield self._application_line(name, host, at_s, level, text, "MainThread")
+                for fail in own_failures:
+                    yield self._failure_line(name, fail)
 
     def _unserved(self, process: str) -> Iterator[Span]:
         start_ns = self._trial.start_ns
@@ -208,25 +212,27 @@ class _Day:
             if symptom.process == process:
                 yield (symptom.start_ns - start_ns) / 1e9, (symptom.end_ns - start_ns) / 1e9
 
-    def _of_failure(self, name: str, fail: Failure) -> LogRecord:
+    def _failure_line(self, name: str, fail: Failure) -> LogRecord:
         thread = f"worker-{fail.worker + 1}"
-        said = f"order not saved: {fail.said}"
-        if self._shape.style == "traceback":
-            said = (
+        message = f"order not saved: {fail.message}"
+        if self._layout.style == "traceback":
+            message = (
                 "Exception on /orders [POST]\nTraceback (most recent call last):\n"
                 f'  File "/srv/{name}/orders.py", line 48, in save\n'
-                f"sqlalchemy.exc.OperationalError: {fail.said}"
+                f"sqlalchemy.exc.OperationalError: {fail.message}"
             )
-        return self._of_application(name, fail.host, fail.at_s, "ERROR", said, thread)
+        return self._application_line(name, fail.host, fail.at_s, "ERROR", message, thread)
 
-    def _of_application(
-        self, name: str, host: str, at_s: float, level: str, said: str, thread: str
+    def _application_line(
+        self, name: str, host: str, at_s: float, level: str, message: str, thread: str
     ) -> LogRecord:
-        at, zone = self._time(at_s, host), self._shape.zones.get(host, Zone())
+        at, zone = self._time(at_s, host), self._layout.zones.get(host, Zone())
         local = at + timedelta(hours=zone.ahead_h)
-        text = f"{local:%Y-%m-%d %H:%M:%S},{at.microsecond // 1000:03d} {level} [{thread}] {said}"
-        if self._shape.style == "json":
-            quoted = said.replace("\\", "\\\\").replace('"', '\\"')
+        text = (
+            f"{local:%Y-%m-%d %H:%M:%S},{at.microsecond // 1000:03d} {level} [{thread}] {message}"
+        )
+        if self._layout.style == "json":
+            quoted = message.replace("\\", "\\\\").replace('"', '\\"')
             text = (
                 f'{{"time":"{at:%Y-%m-%dT%H:%M:%S.%f}Z","level":"{level.lower()}",'
                 f'"thread":"{thread}","message":"{quoted}"}}'
@@ -235,7 +241,7 @@ class _Day:
 
 
 def _logs(trial: Trial) -> dict[str, ProgramLog]:
-    """The logs of the programs of a design, by the name of the process."""
+    """Return the message table of each program in a design, by process name."""
     programs = trial.world.service.design.programs()
     return {
         program.process: program.system.log

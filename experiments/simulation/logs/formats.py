@@ -27,8 +27,8 @@ class Zone(NamedTuple):
 class LogRecord(NamedTuple):
     """A log line: its time, host, writer (``pid`` 0 is the kernel) and text.
 
-    ``file``: where it stands, if the program has a file of its own; ``own_head``: the program says
-    itself when it was. ``service``: the container; the host itself has none.
+    ``file``: the program's own log file, if it has one. ``own_head``: whether the text starts with
+    its own timestamp. ``service``: the container; empty for the host itself.
     """
 
     at: datetime
@@ -47,9 +47,9 @@ def format_line(entry: Entry, at: datetime, zone: Zone) -> LogRecord:
     local = at + timedelta(hours=zone.ahead_h)
     milliseconds = f"{at.microsecond // 1000:03d}"
     pid = 300 + sum(map(ord, entry.process)) % 900
-    then = f"{local - timedelta(seconds=40):%Y-%m-%d %H:%M:%S}{zone.name}"
-    text = line.text({**entry.values, "then": then})
-    if log.ends:  # JSON, its fields apart
+    earlier = f"{local - timedelta(seconds=40):%Y-%m-%d %H:%M:%S}{zone.name}"
+    text = line.text({**entry.values, "then": earlier})
+    if log.ends:  # JSON: split the fields off the message
         text = _FIELD.sub(r'","\1":"\2', text)
     head = log.begins.format(
         at=at if "Z" in log.begins else local,
@@ -69,44 +69,49 @@ def format_line(entry: Entry, at: datetime, zone: Zone) -> LogRecord:
     )
 
 
-def in_syslog(one: LogRecord, zone: Zone, *, old: bool = False) -> str:
-    """A line as rsyslog writes it; ``old``: without the year, in local time."""
-    local = one.at + timedelta(hours=zone.ahead_h)
+def in_syslog(record: LogRecord, zone: Zone, *, old: bool = False) -> str:
+    """Format a line as rsyslog does; ``old``: in local time and without the year."""
+    local = record.at + timedelta(hours=zone.ahead_h)
     minutes = round(zone.ahead_h * 60)
     offset = f"{'-' if minutes < 0 else '+'}{abs(minutes) // 60:02d}:{abs(minutes) % 60:02d}"
     stamp = f"{local:%b} {local.day:2d} {local:%H:%M:%S}"
     if not old:
         stamp = f"{local:%Y-%m-%dT%H:%M:%S.%f}{offset}"
-    return f"{stamp} {one.host} {one.tag}{f'[{one.pid}]' if one.pid else ''}: {one.text}"
+    pid = f"[{record.pid}]" if record.pid else ""
+    return f"{stamp} {record.host} {record.tag}{pid}: {record.text}"
 
 
-def in_journal(one: LogRecord) -> str:
-    """An entry as ``journalctl -o export`` writes it."""
+def in_journal(record: LogRecord) -> str:
+    """Format an entry as ``journalctl -o export`` does."""
     fields = {
-        "__REALTIME_TIMESTAMP": str(round(one.at.timestamp() * 1e6)),
-        "_HOSTNAME": one.host,
-        "SYSLOG_IDENTIFIER": one.tag,
-        "_PID": str(one.pid),
-        "MESSAGE": one.text,
+        "__REALTIME_TIMESTAMP": str(round(record.at.timestamp() * 1e6)),
+        "_HOSTNAME": record.host,
+        "SYSLOG_IDENTIFIER": record.tag,
+        "_PID": str(record.pid),
+        "MESSAGE": record.text,
     }
     return "".join(f"{name}={value}\n" for name, value in fields.items())
 
 
-def in_docker(one: LogRecord, width: int) -> str:
-    """A line as ``docker compose logs --timestamps`` writes it."""
-    return f"{f'{one.service}-{one.host}-1':{width}} | {_kept_at(one)} {one.text}"
+def in_docker(record: LogRecord, width: int) -> str:
+    """Format a line as ``docker compose logs --timestamps`` does."""
+    container = f"{record.service}-{record.host}-1"
+    return f"{container:{width}} | {_collector_timestamp(record)} {record.text}"
 
 
-def in_kubectl(one: LogRecord) -> str:
-    """A line as ``kubectl logs --prefix --timestamps`` writes it; a host is a pod."""
-    return f"[pod/{one.host}/{one.service}] {_kept_at(one)} {one.text}"
+def in_kubectl(record: LogRecord) -> str:
+    """Format a line as ``kubectl logs --prefix --timestamps`` does; each host is a pod."""
+    return f"[pod/{record.host}/{record.service}] {_collector_timestamp(record)} {record.text}"
 
 
-def in_cri(one: LogRecord) -> tuple[str, str]:
-    """The file below ``/var/log`` in which a container runtime keeps a line, and the line there."""
-    pod = f"default_{one.host}_{uuid5(NAMESPACE_DNS, one.host)}"
-    return f"pods/{pod}/{one.service}/0.log", f"{_kept_at(one)} stdout F {one.text}"
+def in_cri(record: LogRecord) -> tuple[str, str]:
+    """Return the path below ``/var/log`` and the line, as a container runtime writes them."""
+    pod = f"default_{record.host}_{uuid5(NAMESPACE_DNS, record.host)}"
+    return (
+        f"pods/{pod}/{record.service}/0.log",
+        f"{_collector_timestamp(record)} stdout F {record.text}",
+    )
 
 
-def _kept_at(one: LogRecord) -> str:
-    return f"{one.at:%Y-%m-%dT%H:%M:%S.%f}000Z"
+def _collector_timestamp(record: LogRecord) -> str:
+    return f"{record.at:%Y-%m-%dT%H:%M:%S.%f}000Z"

@@ -1,4 +1,4 @@
-"""Record what programs notice in a trial and its trace lacks: failed writes, lost peers."""
+"""Record the symptoms that programs notice and the trace lacks: failed writes and lost peers."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class FailingWrites(NamedTuple):
 
 
 class Symptom(NamedTuple):
-    """A symptom that a process noticed, from when to when, in nanoseconds."""
+    """A symptom that a process noticed, with its start and end in nanoseconds."""
 
     process: str
     noticed: Any
@@ -44,7 +44,7 @@ class Listener:
         self._meters: list[StateMeter[object]] = []
 
     def attach(self, trial: Trial) -> None:
-        """Take note from now on."""
+        """Start recording a trial."""
         world = trial.world
         design = world.service.design
         kinds = {name: block for block in SAYS for name in design.stores_in(block)}
@@ -56,43 +56,51 @@ class Listener:
                 and (notices := program.system.log.notices) is not None
             ):
                 process = world.processes[f"{program.process}@{program.host}"]
-                self._follow(process, partial(_aware, notices, process.program), self.aware)
+                self._follow(
+                    process, partial(_current_notices, notices, process.program), self.aware
+                )
 
-    def _follow(self, process: Process, read: Callable[[], object], heard: list[Symptom]) -> None:
+    def _follow(
+        self, process: Process, read: Callable[[], object], symptoms: list[Symptom]
+    ) -> None:
         meter: StateMeter[object] = StateMeter(process.kernel, f"logs/{process.path}", read, None)
-        meter.listen(partial(_hear, heard, process.path))
+        meter.listen(partial(_record, symptoms, process.path))
         self._meters.append(meter)
 
     def close(self) -> None:
-        """Finish what goes on at the end of the trial."""
+        """End the symptoms that last until the end of the trial."""
         for meter in self._meters:
             meter.close()
 
 
-def _hear(heard: list[Symptom], process: str, noticed: object, start_ns: int, end_ns: int) -> None:
+def _record(
+    symptoms: list[Symptom], process: str, noticed: object, start_ns: int, end_ns: int
+) -> None:
     if noticed:
-        heard.append(Symptom(process, noticed, start_ns, end_ns))
+        symptoms.append(Symptom(process, noticed, start_ns, end_ns))
 
 
-def _aware(notices: Callable[[Any], Iterable[Notice]], program: object) -> tuple[Notice, ...]:
+def _current_notices(
+    notices: Callable[[Any], Iterable[Notice]], program: object
+) -> tuple[Notice, ...]:
     return tuple(notices(program))
 
 
 def _failing(instance: Application, kinds: dict[str, str]) -> FailingWrites | None:
     for pool in instance.pools if instance.process.running else ():
-        if not pool.serves and (how := _how(pool)) and pool.store in kinds:
-            way = pool.resolution
-            servers = (pool.server,) if pool.server is not None else way.servers
-            asked = [
-                *(relay.process for relay in way.relays),
+        if not pool.serves and (mode := _failure_mode(pool)) and pool.store in kinds:
+            resolution = pool.resolution
+            servers = (pool.server,) if pool.server is not None else resolution.servers
+            targets = [
+                *(relay.process for relay in resolution.relays),
                 *(server.process for server in servers),
             ]
-            return FailingWrites(kinds[pool.store], how, asked[0].host.name if asked else "")
+            return FailingWrites(kinds[pool.store], mode, targets[0].host.name if targets else "")
     return None
 
 
-def _how(pool: Pool) -> Failing | None:
-    """How its writes fail; None if they wait, which no application logs."""
+def _failure_mode(pool: Pool) -> Failing | None:
+    """Return how a pool's writes fail; None if they wait, which no application logs."""
     server = pool.attempts_at
     if server is not None:
         return "read-only" if server.read_only else None

@@ -1,4 +1,4 @@
-"""`sengu explain` as one types it after a bad night."""
+"""The `sengu explain` command line."""
 
 import json
 from pathlib import Path
@@ -16,7 +16,7 @@ POWER_LOST = TESTS / "experiments/commands/explain/incidents/power-lost"
 def test_the_first_line_says_how_long_and_why(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Whoever reads one line only must know the most important."""
+    """The length and the cause would be buried in the report."""
     monkeypatch.setenv("COLUMNS", "100")
     note, picture, table = (tmp_path / name for name in ("note.md", "outage.svg", "outages.csv"))
     written = ["--out", str(note), "--timeline", str(picture), "--csv", str(table)]
@@ -34,9 +34,9 @@ def test_the_first_line_says_how_long_and_why(
 def test_json_has_the_worst_incident_on_top(capsys: pytest.CaptureFixture[str]) -> None:
     """Scripts read these keys."""
     assert main(["explain", "--json", str(POWER_LOST / "logs")]) == 0
-    found = json.loads(capsys.readouterr().out)
-    assert {"from", "until", "kind", "where", "stages", "setting"} <= {*found}
-    assert len(found["incidents"]) == 1
+    result = json.loads(capsys.readouterr().out)
+    assert {"from", "until", "kind", "where", "stages", "setting"} <= {*result}
+    assert len(result["incidents"]) == 1
 
 
 def test_configuration_files_alone_are_refused(capsys: pytest.CaptureFixture[str]) -> None:
@@ -45,32 +45,32 @@ def test_configuration_files_alone_are_refused(capsys: pytest.CaptureFixture[str
     assert "there is no log among these files" in capsys.readouterr().err
 
 
-def test_logs_that_nobody_understands_are_no_good_news(
+def test_unrecognised_logs_are_not_reported_as_healthy(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
-    """'No outage' alone sounds as if all had been well, also of a table of outages."""
+    """A bare "no outage" would suggest that all was well, even for a table of outages."""
     healthy, table = tmp_path / "patroni.log", tmp_path / "outages.csv"
     healthy.write_text(
         "2026-12-22 10:01:00,123 INFO: no action. I am (db1), the leader with the lock\n"
     )
     table.write_text("start,end,cause\n2026-02-11 03:12:00,2026-02-11 03:13:05,crash\n")
-    said = []
+    outputs = []
     for file in (healthy, table):
         assert main(["explain", str(file)]) == 0
-        said.append(capsys.readouterr().out)
-    assert all("no outage" in one for one in said)
-    assert ["sengu learn" in one for one in said] == [False, True]
+        outputs.append(capsys.readouterr().out)
+    assert all("no outage" in output for output in outputs)
+    assert ["sengu learn" in output for output in outputs] == [False, True]
 
 
 def test_a_primary_that_falls_silent_was_one_until_then() -> None:
-    """The picture would say that a standby had failed, since a dead host logs no last line."""
-    found = sengu.explain(str(POWER_LOST / "logs"))
-    lane = timeline_of(found.incidents[0].incident).intervals.query("lane == 'db1'")
+    """The figure would show a standby failing, since a dead primary logs no last line."""
+    result = sengu.explain(str(POWER_LOST / "logs"))
+    lane = timeline_of(result.incidents[0].incident).intervals.query("lane == 'db1'")
     assert [*lane["state"]] == ["primary"]
 
 
 def test_a_host_is_silent_while_it_boots() -> None:
-    """One that refused meanwhile would let Patroni elect two seconds sooner than it did."""
+    """A host that refused connections meanwhile would shorten the election by two seconds."""
     worst = sengu.explain(POWER_LOST / "logs", POWER_LOST / "config").worst
     assert worst is not None
     assert worst.usual is not None
@@ -84,6 +84,6 @@ def test_programs_read_what_advice_would_have_saved() -> None:
     worst = sengu.explain(POWER_LOST / "logs", POWER_LOST / "config").worst
     assert worst is not None
     assert worst.advice[0].gain_s == pytest.approx(worst.incident.down_s - worst.would_be_s[0])
-    assert worst.incident.said
+    assert worst.incident.outputs
     assert not worst.incident.began_earlier
     assert worst.usual.stages[0]["no-spare"] == 0.0

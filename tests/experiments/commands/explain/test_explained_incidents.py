@@ -1,4 +1,4 @@
-"""Logs of real outages: what `sengu explain` says of them must be what happened."""
+"""`sengu explain` on the logs of real outages, compared with what actually happened."""
 
 import json
 from datetime import datetime
@@ -13,27 +13,27 @@ INCIDENTS = Path(__file__).parent / "incidents"
 
 
 def apart_s(ours: str, truth: str) -> float:
-    """Return how far two times are apart, s."""
+    """Return the difference between two times, in seconds."""
     return abs((datetime.fromisoformat(ours) - datetime.fromisoformat(truth)).total_seconds())
 
 
 @pytest.mark.parametrize("name", one_in(3, ["killed-agent", "power-lost", "no-failover"]))
-def test_a_real_outage_is_told_as_it_was(name: str) -> None:
-    """If this fails, people look for the cause of their outage at the wrong time or place."""
+def test_a_real_outage_is_reported_correctly(name: str) -> None:
+    """Users would look for the cause of their outage at the wrong time or on the wrong host."""
     truth = json.loads((INCIDENTS / name / "truth.json").read_text())
     explained = sengu.explain(INCIDENTS / name / "logs", INCIDENTS / name / "config", trials=2)
     (incident,) = explained.incidents
-    said = incident.row()
-    assert apart_s(said["from"], truth["users"]["from"]) < 1
-    assert -1 < said["down_s"] - truth["users"]["seconds_without_writes"] <= 0
-    for stage, at in truth["stages"].items():
-        if at and stage in ("elected", "promoted", "published") and "promoted" in said["stages"]:
-            assert apart_s(said["stages"][stage], at) < 0.5, stage
-    assert (said["kind"], said["where"]) == (truth["kind"], truth["where"])
-    assert said["setting"] == truth["setting"]["name"]
+    row = incident.row()
+    assert apart_s(row["from"], truth["users"]["from"]) < 1
+    assert -1 < row["down_s"] - truth["users"]["seconds_without_writes"] <= 0
+    for stage, moment in truth["stages"].items():
+        if moment and stage in ("elected", "promoted", "published") and "promoted" in row["stages"]:
+            assert apart_s(row["stages"][stage], moment) < 0.5, stage
+    assert (row["kind"], row["where"]) == (truth["kind"], truth["where"])
+    assert row["setting"] == truth["setting"]["name"]
 
 
-def test_servers_alone_tell_of_an_outage() -> None:
+def test_server_logs_alone_show_an_outage() -> None:
     """Without an application's log sengu would say that nothing happened."""
     hosts = [INCIDENTS / "power-lost" / "logs" / name for name in ("db1", "db2", "db3", "lb1")]
     (incident,) = sengu.explain(*hosts).incidents
@@ -42,19 +42,19 @@ def test_servers_alone_tell_of_an_outage() -> None:
 
 
 def test_two_masters_are_named() -> None:
-    """Orders that both took are lost, and nobody would go and look for them."""
-    (found,) = sengu.explain(INCIDENTS / "killed-agent" / "logs").incidents
-    ((start_s, end_s),) = found.incident.two_masters
+    """A split brain would go unreported, and nobody would look for the lost writes."""
+    (report,) = sengu.explain(INCIDENTS / "killed-agent" / "logs").incidents
+    ((start_s, end_s),) = report.incident.two_masters
     assert end_s - start_s == pytest.approx(55, abs=1)
-    assert "db3 was primary, and db1 had not given up that role" in " ".join(found.observations())
+    assert "db3 was primary, and db1 had not given up that role" in " ".join(report.observations())
 
 
 @pytest.mark.slow
 def test_a_better_setting_is_simulated() -> None:
-    """The same outage with ttl 20 was run for real, too: it lasted 30 s in place of 39."""
-    folder = INCIDENTS / "power-lost"
-    (found,) = sengu.explain(folder / "logs", folder / "config").incidents
-    assert found.advice[0].setting == "ttl"
-    assert found.usual is not None
-    assert found.usual.explains(found.incident.down_s)
-    assert found.advice[0].down_s == pytest.approx(30, abs=3)
+    """The advice would disagree with the real rerun, in which ttl 20 gave 30 s instead of 39 s."""
+    directory = INCIDENTS / "power-lost"
+    (report,) = sengu.explain(directory / "logs", directory / "config").incidents
+    assert report.advice[0].setting == "ttl"
+    assert report.usual is not None
+    assert report.usual.explains(report.incident.down_s)
+    assert report.advice[0].down_s == pytest.approx(30, abs=3)

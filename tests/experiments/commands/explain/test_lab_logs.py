@@ -1,4 +1,4 @@
-"""Real logs of the kinds of outage that mislead: `lab-logs/README.md` has what happened."""
+"""Real logs of outages that are easy to misread; `lab-logs/README.md` describes each."""
 
 import lzma
 import re
@@ -59,13 +59,13 @@ def test_a_hypothesis_that_its_simulation_contradicts_is_not_offered() -> None:
     design, logs = sengu.design(DATA / "patroni-async.yaml"), LOGS / "primary-partitioned"
     assert sengu.explain(logs, design=design).worst.incident.cause.kind == "network cut"
     slow = design.set("patroni.pg.ttl", "5min").set("patroni.pg.retry-timeout", "2min")
-    found = sengu.explain(logs, design=slow)
-    assert found.rows[0]["kind"] == "unknown"
-    assert "not offered: its simulation has no failover" in found.rows[0]["inferred"][0]
+    explanation = sengu.explain(logs, design=slow)
+    assert explanation.rows[0]["kind"] == "unknown"
+    assert "not offered: its simulation has no failover" in explanation.rows[0]["inferred"][0]
 
 
 def test_one_servers_log_does_not_show_that_nobody_was_primary() -> None:
-    """Another server, whose log is missing, took over after 4 s; this one was away for 10 s."""
+    """A 10 s outage would be reported, although a server without a log took over after 4 s."""
     (row,) = sengu.explain(LOGS / "two-masters-lost" / "a" / "redis.log.xz").rows
     assert row["length"] == "unknown"
 

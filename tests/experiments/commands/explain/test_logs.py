@@ -1,4 +1,4 @@
-"""Log lines as they lie on servers: their times, forms and clocks, and what is no outage."""
+"""Reading raw logs: timestamps, formats, clock skew, and errors that are not an outage."""
 
 import bz2
 import gzip
@@ -19,23 +19,23 @@ BEGAN = datetime(2026, 3, 1, 12, 0, tzinfo=UTC)
 
 
 def at(seconds: float, form: str = "%Y-%m-%d %H:%M:%S") -> str:
-    """Return a time of the test as a log has it."""
+    """Format a time of the test as a log timestamp."""
     return (BEGAN + timedelta(seconds=seconds)).strftime(form)
 
 
 def failing(start: int, end: int, text: str = "could not save: Connection refused") -> str:
-    """Return the log of an application that fails each second of a time."""
-    return "".join(f"{at(one)} ERROR [main] shop: {text}\n" for one in range(start, end + 1))
+    """Return the log of an application that fails once a second during a period."""
+    return "".join(f"{at(item)} ERROR [main] shop: {text}\n" for item in range(start, end + 1))
 
 
 def spans(*files: Path) -> list[tuple[float, float]]:
-    """Return when nobody could write, s since the test began."""
-    found = sengu.explain(*files).incidents
+    """Return the write outages, in seconds since the start of the test."""
+    result = sengu.explain(*files).incidents
     began_s = BEGAN.timestamp()
     return [
         (round(a - began_s), round(b - began_s))
-        for one in found
-        for a, b in one.incident.interruptions
+        for item in result
+        for a, b in item.incident.interruptions
     ]
 
 
@@ -62,7 +62,7 @@ def test_every_form_of_a_time_is_the_same_time(text: str) -> None:
 
 
 def test_every_line_of_the_tables_can_be_found() -> None:
-    """A line whose words the search does not find would never be understood."""
+    """A pattern whose words the prefilter misses would never match."""
     for program in PROGRAMS:
         for line, literal, pattern in program.patterns:
             assert len(literal) > 3
@@ -78,45 +78,45 @@ def test_every_line_of_the_tables_can_be_found() -> None:
         ("shop.log.bz2", bz2.compress),
     ],
 )
-def test_packed_logs_are_read(tmp_path: Path, name: str, packed: object) -> None:
-    """Rotated logs are packed, and the outage of last night is in them."""
+def test_compressed_logs_are_read(tmp_path: Path, name: str, packed: object) -> None:
+    """Last night's outage is in rotated, compressed logs, and would be missed."""
     file = tmp_path / name
     file.write_bytes(packed(failing(60, 100).encode()))
     ((start, end),) = spans(file)
     assert (start, end) == (60, 100)
 
 
-def test_a_log_that_is_cut_off_is_read_up_to_there(tmp_path: Path) -> None:
-    """The disk was full or the host died while it wrote: what is there still counts."""
-    whole = gzip.compress(failing(60, 100).encode())
+def test_a_truncated_log_is_read_to_its_end(tmp_path: Path) -> None:
+    """The lines before a truncation, as after a full disk or a crash, would be lost."""
+    archive = gzip.compress(failing(60, 100).encode())
     file = tmp_path / "shop.log.gz"
-    file.write_bytes(whole[:-9])
+    file.write_bytes(archive[:-9])
     assert spans(file)[0][0] == 60
 
 
-def test_ordinary_failures_are_no_outage(tmp_path: Path) -> None:
-    """A mail that is refused now and then would be told as an outage of a day."""
+def test_routine_errors_are_not_an_outage(tmp_path: Path) -> None:
+    """An occasional refused mail would be reported as a day-long outage."""
     file = tmp_path / "shop.log"
     file.write_text(
-        "".join(failing(one, one, "no mail: Connection refused") for one in range(0, 3600, 90))
+        "".join(failing(item, item, "no mail: Connection refused") for item in range(0, 3600, 90))
     )
     assert spans(file) == []
 
 
-def test_several_incidents_are_told_apart(tmp_path: Path) -> None:
-    """Two outages of a night would be one of three hours."""
+def test_separate_incidents_stay_separate(tmp_path: Path) -> None:
+    """Two outages in one night would be reported as one of three hours."""
     file = tmp_path / "shop.log"
     file.write_text(failing(60, 100) + failing(9000, 9030))
     explained = sengu.explain(file)
-    assert [round(one.incident.down_s) for one in explained.incidents] == [40, 30]
+    assert [round(item.incident.down_s) for item in explained.incidents] == [40, 30]
     assert str(explained).startswith("Some or all writes failed for at least 40 s")
 
 
 def test_words_in_statements_are_no_events(tmp_path: Path) -> None:
-    """Somebody who saves "received promote request" in a table would cause a failover on paper."""
+    """A logged SQL statement with "received promote request" would count as a failover."""
     file = tmp_path / "postgresql.log"
-    said = "INSERT INTO notes VALUES ('LOG:  received promote request')"
-    file.write_text(f"{at(1)} UTC [7] LOG:  duration: 1 ms  statement: {said}\n" * 3)
+    message = "INSERT INTO notes VALUES ('LOG:  received promote request')"
+    file.write_text(f"{at(1)} UTC [7] LOG:  duration: 1 ms  statement: {message}\n" * 3)
     assert read_logs([file]).events == []
 
 
@@ -130,7 +130,7 @@ def test_words_in_statements_are_no_events(tmp_path: Path) -> None:
     ],
 )
 def test_any_prefix_of_postgresql_is_understood(tmp_path: Path, line: str) -> None:
-    """Everybody has another log_line_prefix, and some write CSV."""
+    """Logs with a custom log_line_prefix, or in CSV, would not be recognised."""
     file = tmp_path / "postgresql.log"
     file.write_text(line.format(at(5, "%Y-%m-%d %H:%M:%S.000")) + "\n")
     (event,) = read_logs([file]).events
@@ -165,13 +165,13 @@ def test_a_clock_is_corrected_only_by_two_pairs_and_a_majority(
             f"{stamp} {host} etcd[5]: {message.format(term)}\n" for term, stamp in enumerate(stamps)
         )
         (tmp_path / f"{host}.log").write_text("".join(lines))
-    found = sengu.explain(tmp_path)
-    assert (found.logs.clocks.ahead_s, found.logs.clocks.uncertain) == (ahead_s, uncertain)
-    assert ("order of lines is uncertain" in str(found)) == bool(uncertain)
+    result = sengu.explain(tmp_path)
+    assert (result.logs.clocks.ahead_s, result.logs.clocks.uncertain) == (ahead_s, uncertain)
+    assert ("order of lines is uncertain" in str(result)) == bool(uncertain)
 
 
 def test_the_year_comes_from_the_file(tmp_path: Path) -> None:
-    """No year stands in syslog; in January the logs of December are those of last year."""
+    """Syslog has no year, so December's lines would be misdated in January."""
     file = tmp_path / "syslog"
     file.write_text(
         "Dec 31 23:59:58 db1 patroni[5]: INFO: no action. I am (db1), the leader with the lock\n"
@@ -183,7 +183,7 @@ def test_the_year_comes_from_the_file(tmp_path: Path) -> None:
 
 
 def test_the_journal_is_read_in_its_own_form(tmp_path: Path) -> None:
-    """Hosts without rsyslog have nothing else than `journalctl -o export`."""
+    """Hosts without rsyslog, which have only `journalctl -o export`, would be unreadable."""
     entry = {
         "__REALTIME_TIMESTAMP": str(round((BEGAN.timestamp() + 7) * 1e6)),
         "_HOSTNAME": "db1",
@@ -211,9 +211,9 @@ def test_writes_that_wait_are_an_outage(tmp_path: Path) -> None:
     )
     waits = 'LOG:  standby "db2" is now a synchronous standby with priority 1'
     server.write_text(f"{at(52)} UTC [7] {waits}\n")
-    (found,) = sengu.explain(patroni, server).incidents
-    assert round(found.incident.down_s) == 37
-    assert found.advice[0].setting == "synchronous_mode_strict"
+    (result,) = sengu.explain(patroni, server).incidents
+    assert round(result.incident.down_s) == 37
+    assert result.advice[0].setting == "synchronous_mode_strict"
 
 
 @pytest.mark.parametrize(
@@ -264,7 +264,7 @@ def test_writes_that_wait_are_an_outage(tmp_path: Path) -> None:
 def test_forms_of_other_versions_are_understood(
     tmp_path: Path, line: str, expected: tuple[str, str, str]
 ) -> None:
-    """Who runs an older version, or containers, would hear that nothing has happened."""
+    """Logs of older versions or of containers would show no outage."""
     file = tmp_path / "syslog"
     file.write_text(line + "\n")
     changed = BEGAN.timestamp() + 60
@@ -275,27 +275,27 @@ def test_forms_of_other_versions_are_understood(
 
 
 def test_the_logs_of_patroni_are_enough(tmp_path: Path) -> None:
-    """Many have no other log at hand; they show the failover, but not its length."""
+    """A failover would be missed without other logs, or given a length that they do not show."""
     old, new = tmp_path / "db1" / "patroni.log", tmp_path / "db2" / "patroni.log"
     for file in (old, new):
         file.parent.mkdir()
     leads = "INFO: no action. I am ({}), the leader with the lock\n"
-    old.write_text("".join(f"{at(one)},000 {leads.format('db1')}" for one in (0, 10, 20)))
+    old.write_text("".join(f"{at(item)},000 {leads.format('db1')}" for item in (0, 10, 20)))
     new.write_text(
         f"{at(21)},000 INFO: no action. I am (db2), a secondary, and following a leader (db1)\n"
         f"{at(48)},000 WARNING: Request failed to db1: GET http://db1:8008/patroni (timed out)\n"
         f"{at(49)},000 INFO: promoted self to leader by acquiring session lock\n"
         f"{at(50)},000 {leads.format('db2')}"
     )
-    (found,) = sengu.explain(old, new).incidents
-    assert [reign.host for reign in found.incident.reigns] == ["db1", "db2"]
-    assert found.incident.moments["elected"] - BEGAN.timestamp() == 49
-    assert found.row()["length"] == "unknown"
-    assert found.incident.two_masters == []
+    (result,) = sengu.explain(old, new).incidents
+    assert [reign.host for reign in result.incident.reigns] == ["db1", "db2"]
+    assert result.incident.moments["elected"] - BEGAN.timestamp() == 49
+    assert result.row()["length"] == "unknown"
+    assert result.incident.two_masters == []
 
 
 def test_the_log_of_a_sentinel_is_enough(tmp_path: Path) -> None:
-    """It says when the master was missed, so the outage was longer than what it tells."""
+    """A failover would be missed; its log starts at detection, so the length is a lower bound."""
     file = tmp_path / "sentinel.log"
     form = "7:X %d %b %Y %H:%M:%S.000 #"
     file.write_text(
@@ -303,58 +303,61 @@ def test_the_log_of_a_sentinel_is_enough(tmp_path: Path) -> None:
         f"{at(6, form)} +odown master shop 10.0.0.1 6379 #quorum 2/2\n"
         f"{at(8, form)} +switch-master shop 10.0.0.1 6379 10.0.0.2 6379\n"
     )
-    (found,) = sengu.explain(file).incidents
-    assert found.incident.start_s - BEGAN.timestamp() <= 5
-    assert found.incident.end_s - BEGAN.timestamp() == pytest.approx(8, abs=2)
+    (result,) = sengu.explain(file).incidents
+    assert result.incident.start_s - BEGAN.timestamp() <= 5
+    assert result.incident.end_s - BEGAN.timestamp() == pytest.approx(8, abs=2)
 
 
-def test_a_cluster_without_a_master_stands_as_its_files_say(tmp_path: Path) -> None:
-    """Who adds the files of Galera to the logs of an outage would get no answer."""
+def test_a_cluster_without_a_master_uses_its_design_as_is(tmp_path: Path) -> None:
+    """Adding Galera's configuration to the logs would make the command fail."""
     (tmp_path / "shop.log").write_text(failing(5, 9))
     use = {"instances": ["x"], "stores": {"db": {"resolver": "hosts"}}}
     members = {"galera": {"db": ["a", "b", "c"]}, "applications": {"app": use}}
     design = sengu.design({"hosts": dict.fromkeys("abcx", "lan"), **members})
-    (found,) = sengu.explain(tmp_path, design=design).incidents
-    assert [*found.incident.stood.spec.hosts] == [*design.spec.hosts]
+    (result,) = sengu.explain(tmp_path, design=design).incidents
+    assert [*result.incident.stood.spec.hosts] == [*design.spec.hosts]
 
 
 def test_the_logs_of_galera_are_enough(tmp_path: Path) -> None:
-    """A cluster that stood still for 6 s would seem well, or to have had two masters."""
+    """A cluster that stalled for 6 s would appear healthy, or to have had two masters."""
     peer = "8d85358c-84d3"
     for number, host in enumerate(("db2", "db3")):
-        own = f"({number}dc45645-a3dc, 'tcp://0.0.0.0:4567')"
+        node = f"({number}dc45645-a3dc, 'tcp://0.0.0.0:4567')"
         state = f"evs::proto({number}dc45645-a3dc, OPERATIONAL, view_id(REG,{peer},3))"
         relays = "turning message relay requesting"
         lines = (
-            (7, f"{own} {relays} on, nonlive peers: tcp://10.77.0.1:4567 "),
+            (7, f"{node} {relays} on, nonlive peers: tcp://10.77.0.1:4567 "),
             (12, f"{state} suspecting node: {peer}"),
             (13, "New COMPONENT: primary = yes, bootstrap = no, my_idx = 0, memb_num = 2"),
             (13, f"forgetting {peer} (tcp://10.77.0.1:4567)"),
-            (13, f"{own} {relays} off"),
+            (13, f"{node} {relays} off"),
         )
-        text = (f"2026-12-23  1:53:{second:02d} 0 [Note] WSREP: {said}\n" for second, said in lines)
+        text = (
+            f"2026-12-23  1:53:{second:02d} 0 [Note] WSREP: {message}\n"
+            for second, message in lines
+        )
         (tmp_path / host).mkdir()
         (tmp_path / host / "error.log").write_text("".join(text))
-    (found,) = sengu.explain(tmp_path).incidents
-    assert found.incident.down_s == pytest.approx(6, abs=1)
-    assert "false-alarm" not in found.incident.stages
-    assert found.incident.two_masters == []
+    (result,) = sengu.explain(tmp_path).incidents
+    assert result.incident.down_s == pytest.approx(6, abs=1)
+    assert "false-alarm" not in result.incident.stages
+    assert result.incident.two_masters == []
 
 
-def test_an_outage_without_an_end_is_not_passed_over(tmp_path: Path) -> None:
-    """Somebody who looks while the disk is still full must not read that all is well."""
+def test_an_ongoing_outage_is_reported(tmp_path: Path) -> None:
+    """A disk that is still full would be reported as no outage."""
     file = tmp_path / "postgresql.log"
-    said = 'could not write to file "pg_wal/xlogtemp.7": No space left on device'
-    file.write_text(f"{at(1)} UTC [7] PANIC:  {said}\n")
+    message = 'could not write to file "pg_wal/xlogtemp.7": No space left on device'
+    file.write_text(f"{at(1)} UTC [7] PANIC:  {message}\n")
     text = str(sengu.explain(file))
     assert text.startswith("Writes may have failed; the logs do not show for how long")
     assert "a disk was full on this host" in text
 
 
 def test_an_application_may_write_as_patroni_does(tmp_path: Path) -> None:
-    """Half of all programs in Python write a time, a level and a colon."""
+    """A Python application with the default log format would be taken for Patroni."""
     file = tmp_path / "shop.log"
-    lines = [f"{at(one)},123 ERROR: could not save: Connection refused" for one in range(10, 41)]
+    lines = [f"{at(item)},123 ERROR: could not save: Connection refused" for item in range(10, 41)]
     file.write_text("\n".join([f"{at(1)},123 INFO: started", *lines]) + "\n")
     assert spans(file) == [(10, 40)]
 
@@ -371,12 +374,12 @@ def test_patroni_and_its_server_may_share_a_log(tmp_path: Path) -> None:
         f"{at(12)},100 {leads}\n"
     )
     assert spans(file) == [(5, 9)]
-    (found,) = sengu.explain(file).incidents
-    assert found.incident.cause.kind == "program killed"
+    (result,) = sengu.explain(file).incidents
+    assert result.incident.cause.kind == "program killed"
 
 
 def test_a_host_without_a_name_is_one_host(tmp_path: Path) -> None:
-    """The log of a single server was said to be about several."""
+    """The log of a single server would be attributed to several."""
     file = tmp_path / "postgresql.log"
     file.write_text(
         f"{at(5)} UTC [4] LOG:  server process (PID 7) was terminated by signal 9: Killed\n"
@@ -386,9 +389,13 @@ def test_a_host_without_a_name_is_one_host(tmp_path: Path) -> None:
 
 
 def test_requests_that_time_out_in_a_row_are_an_outage(tmp_path: Path) -> None:
-    """A small shop has few requests; brackets around a time are no thread of its own."""
-    told = "[{},186] ERROR in sessions: cannot store: TimeoutError: Timeout reading from 10.0.0.1\n"
-    (tmp_path / "shop.log").write_text("".join(told.format(at(second)) for second in (5, 11, 17)))
+    """Sparse timeouts would be missed, or a bracketed time would be taken for a thread name."""
+    template = (
+        "[{},186] ERROR in sessions: cannot store: TimeoutError: Timeout reading from 10.0.0.1\n"
+    )
+    (tmp_path / "shop.log").write_text(
+        "".join(template.format(at(second)) for second in (5, 11, 17))
+    )
     assert spans(tmp_path / "shop.log") == [(5, 17)]
 
 
@@ -398,14 +405,14 @@ def test_service_between_evenly_spaced_outages_is_not_counted(tmp_path: Path) ->
     assert spans(tmp_path / "shop.log") == [(0, 9), (16, 25), (32, 41)]
 
 
-def test_etcd_does_not_tell_the_zone_of_its_host(tmp_path: Path) -> None:
-    """It writes UTC everywhere; Patroni beside it has local time."""
+def test_etcd_does_not_reveal_the_zone_of_its_host(tmp_path: Path) -> None:
+    """Patroni's local times would be read as UTC, which etcd logs on every host."""
     etcd, patroni = tmp_path / "etcd.log", tmp_path / "patroni.log"
     etcd.write_text(
         f'{{"level":"warn","ts":"{at(0, "%Y-%m-%dT%H:%M:%S")}.0Z","caller":"etcdserver/raft.go",'
         '"msg":"leader failed to send out heartbeat on time; took too long"}\n'
     )
-    said = "INFO: demoted self because DCS is not accessible and I was a leader"
-    patroni.write_text(f"{at(9 * 3600 + 20)},000 {said}\n")
-    times = [one.at_s - BEGAN.timestamp() for one in read_logs([etcd, patroni], print).events]
+    message = "INFO: demoted self because DCS is not accessible and I was a leader"
+    patroni.write_text(f"{at(9 * 3600 + 20)},000 {message}\n")
+    times = [item.at_s - BEGAN.timestamp() for item in read_logs([etcd, patroni], print).events]
     assert times == [0, 20]

@@ -1,4 +1,4 @@
-"""Lines that look like an outage and are none, and lines of an outage that are easily missed."""
+"""Lines that look like an outage but are not, and outage lines that are easy to miss."""
 
 # ruff: noqa: E501  (lines of logs are long)
 
@@ -24,7 +24,7 @@ Files = Mapping[str, Iterable[str]]
 
 
 def at(seconds: float, form: str = "%Y-%m-%d %H:%M:%S") -> str:
-    """Return a time of the test as a log has it."""
+    """Format a time of the test as a log timestamp."""
     return (BEGAN + timedelta(seconds=seconds)).strftime(form)
 
 
@@ -43,24 +43,24 @@ def sentinel(seconds: float, text: str) -> str:
     return f"7:X {at(seconds, '%d %b %Y %H:%M:%S')}.000 # {text}"
 
 
-def leads(times: Iterable[int], host: str = "db1") -> list[str]:
-    """Return what the Patroni of a primary says while all is well."""
-    said = f"INFO: no action. I am ({host}), the leader with the lock"
-    return [f"{at(one)},000 {said}" for one in times]
+def leader_lines(times: Iterable[int], host: str = "db1") -> list[str]:
+    """Return the routine status lines of a primary's Patroni."""
+    message = f"INFO: no action. I am ({host}), the leader with the lock"
+    return [f"{at(item)},000 {message}" for item in times]
 
 
-def written(folder: Path, files: Files) -> list[Path]:
-    """Write some logs, as if they had been copied that day."""
+def write_logs(directory: Path, files: Files) -> list[Path]:
+    """Write log files, with a modification time later on the same day."""
     for name, lines in files.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text("\n".join(lines) + "\n")
-        os.utime(folder / name, (BEGAN.timestamp() + 40_000,) * 2)
-    return [folder / name for name in files]
+        (directory / name).parent.mkdir(parents=True, exist_ok=True)
+        (directory / name).write_text("\n".join(lines) + "\n")
+        os.utime(directory / name, (BEGAN.timestamp() + 40_000,) * 2)
+    return [directory / name for name in files]
 
 
-def explained(folder: Path, files: Files) -> Explanation:
-    """Return what is said of some logs."""
-    return sengu.explain(*written(folder, files), trials=1)
+def explain_logs(directory: Path, files: Files) -> Explanation:
+    """Write log files, and return their explanation."""
+    return sengu.explain(*write_logs(directory, files), trials=1)
 
 
 NOW, KEPT = at(7), at(7, "%Y-%m-%dT%H:%M:%S.000000000Z")
@@ -70,7 +70,7 @@ UID = "0f6b1c2d-3e4f-4a5b-8c7d-9e0f1a2b3c4d"
 
 
 def zap(caller: str, text: str, **fields: str) -> str:
-    """Return a line as etcd and many programs in Go write it."""
+    """Return a line in the zap format of etcd and many other Go programs."""
     return json.dumps({"level": "warn", "ts": KEPT, "caller": caller, "msg": text, **fields})
 
 
@@ -116,14 +116,14 @@ LINES: Mapping[str, tuple[str, str, str]] = {
     "an exporter": ("syslog", syslog(7, "db1 systemd[1]: Stopping postgres_exporter.service..."), "db1  ordered"),
     "dmesg": ("db1.txt", "[Sun Mar  1 12:00:07 2026] Out of memory: Killed process 9 (postgres) oom-kill", "db1 postgresql killed"),
 }  # fmt: skip
-"""A file, its line, and the host, program and meaning of that."""
+"""A file name and a line, with the expected host, program and meaning."""
 
 
 @pytest.mark.parametrize("name", LINES)
-def test_a_line_is_read_as_it_comes(tmp_path: Path, name: str) -> None:
-    """Who has another version, or keeps logs in another way, would hear that nothing happened."""
+def test_each_log_format_is_parsed(tmp_path: Path, name: str) -> None:
+    """Logs of another version or collector would show no outage."""
     file, line, expected = LINES[name]
-    event = read_logs(written(tmp_path, {file: [line]})).events[-1]
+    event = read_logs(write_logs(tmp_path, {file: [line]})).events[-1]
     assert f"{event.host} {program_of(event)} {event.line.means}" == expected
     assert event.at_s - BEGAN.timestamp() == pytest.approx(7)
 
@@ -131,8 +131,8 @@ def test_a_line_is_read_as_it_comes(tmp_path: Path, name: str) -> None:
 def test_containers_of_one_service_are_several_hosts(tmp_path: Path) -> None:
     """Three servers would be one that is master and replica at once."""
     names = ("db-1", "db-2", "redis-a-1", "sentinel-a-1", "redis-master-1")
-    lines = [f"{one} | {postgres(7, 'received promote request')}" for one in names]
-    hosts = [one.host for one in read_logs(written(tmp_path, {"all.log": lines})).events]
+    lines = [f"{item} | {postgres(7, 'received promote request')}" for item in names]
+    hosts = [item.host for item in read_logs(write_logs(tmp_path, {"all.log": lines})).events]
     assert hosts == ["db-1", "db-2", "a", "a", "redis-master"]
 
 
@@ -142,26 +142,26 @@ STANDBY = "database system is ready to accept read-only connections"
 
 QUIET: Mapping[str, Files] = {
     "a reload": {"db1.log": [postgres(5, 'configuration file "a.conf" contains errors; unaffected changes were applied')]},
-    "a check that always fails": {"syslog": [syslog(one, "db2 consul[7]: Check is now critical: check=primary") for one in ALL_DAY]},
-    "a login": {"syslog": [syslog(0, "db1 CRON[7]: x"), syslog(900, "db1 systemd[4711]: Startup finished in 62ms.")], "db1.log": leads(ALL_DAY)},
-    "failsafe mode": {"db1.log": sorted([*leads(ALL_DAY), *(f"{at(one)},500 {FAILSAFE}" for one in range(100, 160, 10))])},
+    "a check that always fails": {"syslog": [syslog(item, "db2 consul[7]: Check is now critical: check=primary") for item in ALL_DAY]},
+    "a login": {"syslog": [syslog(0, "db1 CRON[7]: x"), syslog(900, "db1 systemd[4711]: Startup finished in 62ms.")], "db1.log": leader_lines(ALL_DAY)},
+    "failsafe mode": {"db1.log": sorted([*leader_lines(ALL_DAY), *(f"{at(item)},500 {FAILSAFE}" for item in range(100, 160, 10))])},
     "a standby that is stopped": {"db2.log": [postgres(0, STANDBY), postgres(900, "received fast shutdown request"), postgres(960, STANDBY)]},
-    "a port scan": {"syslog": [syslog(one / 4, "db1 sshd[7]: error: read: Connection reset by peer") for one in range(40)]},
+    "a port scan": {"syslog": [syslog(item / 4, "db1 sshd[7]: error: read: Connection reset by peer") for item in range(40)]},
     "another service that is away": {
-        "web1/shop.log": [f"{at(one)} ERROR no mail sent: Connection refused" for one in range(100, 200)],
-        "db1/patroni.log": leads(ALL_DAY),
+        "web1/shop.log": [f"{at(item)} ERROR no mail sent: Connection refused" for item in range(100, 200)],
+        "db1/patroni.log": leader_lines(ALL_DAY),
     },
 }  # fmt: skip
 
 
 @pytest.mark.parametrize("name", QUIET)
-def test_what_only_looks_like_an_outage_is_none(tmp_path: Path, name: str) -> None:
-    """Somebody would look for the cause of hours without service that never were."""
-    assert explained(tmp_path, QUIET[name]).rows == []
+def test_harmless_lines_are_not_an_outage(tmp_path: Path, name: str) -> None:
+    """Users would investigate hours of downtime that never happened."""
+    assert explain_logs(tmp_path, QUIET[name]).rows == []
 
 
 @pytest.mark.parametrize(
-    "said",
+    "message",
     [
         "Exception on / [GET]\nTraceback (most recent call last):\npsycopg2.OperationalError: could not connect to server",
         "Connection to db:5432 refused. Check that the hostname and port are correct",
@@ -170,27 +170,27 @@ def test_what_only_looks_like_an_outage_is_none(tmp_path: Path, name: str) -> No
         "Retrying save in 30 seconds as it raised OperationalError: connection refused",
     ],
 )  # fmt: skip
-def test_the_errors_of_a_driver_are_found(tmp_path: Path, said: str) -> None:
-    """The outage would be missed, or begin as long before as the application is going to wait."""
-    lines = [f"{at(one)},000 ERROR {said}" for one in range(60, 101, 2)]
-    (found,) = explained(tmp_path, {"shop.log": lines}).incidents
-    assert found.incident.start_s - BEGAN.timestamp() == pytest.approx(60, abs=1)
-    assert found.incident.down_s == pytest.approx(40, abs=2)
+def test_the_errors_of_a_driver_are_found(tmp_path: Path, message: str) -> None:
+    """The outage would be missed, or backdated by an announced retry delay."""
+    lines = [f"{at(item)},000 ERROR {message}" for item in range(60, 101, 2)]
+    (result,) = explain_logs(tmp_path, {"shop.log": lines}).incidents
+    assert result.incident.start_s - BEGAN.timestamp() == pytest.approx(60, abs=1)
+    assert result.incident.down_s == pytest.approx(40, abs=2)
 
 
 def test_requests_with_a_thread_each_fail_together(tmp_path: Path) -> None:
-    """No thread of a large pool fails twice, and the outage would be none."""
+    """The outage would be missed, because no thread of a large pool fails twice."""
     lines = [
-        f"{at(one)} ERROR [exec-{one}] Communications link failure" for one in range(60, 81, 2)
+        f"{at(item)} ERROR [exec-{item}] Communications link failure" for item in range(60, 81, 2)
     ]
-    assert explained(tmp_path, {"shop.log": lines}).rows[0]["down_s"] == pytest.approx(20, abs=2)
+    assert explain_logs(tmp_path, {"shop.log": lines}).rows[0]["down_s"] == pytest.approx(20, abs=2)
 
 
 def test_an_application_in_go_is_no_etcd(tmp_path: Path) -> None:
     """Both write the same fields, and its errors would be lost."""
     line = zap("orders/save.go:12", "not saved", error="driver: bad connection")
-    lines = [line.replace(":07.", f":{one}.") for one in range(10, 40)]
-    assert len(explained(tmp_path, {"shop.log": lines}).incidents) == 1
+    lines = [line.replace(":07.", f":{item}.") for item in range(10, 40)]
+    assert len(explain_logs(tmp_path, {"shop.log": lines}).incidents) == 1
 
 
 FAILOVER = [
@@ -205,12 +205,14 @@ FAILOVER = [
 
 
 def test_words_that_no_table_has_count_while_servers_are_in_trouble(tmp_path: Path) -> None:
-    """Nobody knows every driver; and the time-out of Sentinel is not its default."""
-    failed = [f"{at(one)} ERROR cart: RedisTimeout: no answer" for one in range(60, 68)]
-    (found,) = explained(tmp_path, {"web1/shop.log": failed, "b/sentinel.log": FAILOVER}).incidents
-    assert not found.incident.inferred
-    assert found.incident.down_s == pytest.approx(8, abs=1.5)
-    assert found.incident.cause.where == ("10.0.0.1",)
+    """The errors of an unknown driver would be ignored during a failover."""
+    failed = [f"{at(item)} ERROR cart: RedisTimeout: no answer" for item in range(60, 68)]
+    (result,) = explain_logs(
+        tmp_path, {"web1/shop.log": failed, "b/sentinel.log": FAILOVER}
+    ).incidents
+    assert not result.incident.inferred
+    assert result.incident.down_s == pytest.approx(8, abs=1.5)
+    assert result.incident.cause.where == ("10.0.0.1",)
 
 
 def test_no_setting_is_guessed(tmp_path: Path) -> None:
@@ -218,9 +220,9 @@ def test_no_setting_is_guessed(tmp_path: Path) -> None:
     failed = [
         f"{at(second)} ERROR READONLY You can't write against a replica" for second in range(40, 68)
     ]
-    found = explained(tmp_path, {"web1/shop.log": failed, "b/sentinel.log": FAILOVER})
-    assert found.rows[0]["advice"] == []
-    assert any("add configuration files" in note for note in found.notes)
+    result = explain_logs(tmp_path, {"web1/shop.log": failed, "b/sentinel.log": FAILOVER})
+    assert result.rows[0]["advice"] == []
+    assert any("add configuration files" in note for note in result.notes)
 
 
 def test_an_unreachable_master_is_no_outage_of_known_length(tmp_path: Path) -> None:
@@ -229,7 +231,7 @@ def test_an_unreachable_master_is_no_outage_of_known_length(tmp_path: Path) -> N
         sentinel(900, "+sdown master shop 10.0.0.1 6379"),
         sentinel(940, "-sdown master shop 10.0.0.1 6379"),
     ]
-    (row,) = explained(tmp_path, {"a.log": seen}).rows
+    (row,) = explain_logs(tmp_path, {"a.log": seen}).rows
     assert (row["down_s"], row["length"]) == (0, "unknown")
 
 
@@ -243,67 +245,73 @@ def test_errors_of_the_first_start_are_no_part_of_an_outage(tmp_path: Path) -> N
         "db1/postgresql.log": [postgres(second, text) for second, text in server.items()],
         "web1/shop.log": [f"{at(second)} ERROR could not connect to server" for second in seconds],
     }
-    found = explained(tmp_path, files)
-    assert [(row["kind"], row["down_s"]) for row in found.rows] == [("program killed", 10)]
-    assert any("the cluster was starting" in note for note in found.notes)
+    result = explain_logs(tmp_path, files)
+    assert [(row["kind"], row["down_s"]) for row in result.rows] == [("program killed", 10)]
+    assert any("the cluster was starting" in note for note in result.notes)
 
 
-def test_no_cause_is_named_that_the_servers_do_not_bear_out(tmp_path: Path) -> None:
-    """Any fault fits the times of users, if it is played for just as long."""
+def test_no_cause_is_named_without_server_evidence(tmp_path: Path) -> None:
+    """Any fault of the right duration would be accepted, since it fits the client errors."""
     failed = [
-        f"{at(one)} ERROR FATAL: the database system is starting up" for one in range(100, 160)
+        f"{at(item)} ERROR FATAL: the database system is starting up" for item in range(100, 160)
     ]
-    found = explained(tmp_path, {"web1/shop.log": failed, "db1/patroni.log": leads(ALL_DAY)})
-    assert found.rows[0]["kind"] == "unknown"
-    assert '"the database system is ..."' in found.rows[0]["observed"][0]
+    result = explain_logs(
+        tmp_path, {"web1/shop.log": failed, "db1/patroni.log": leader_lines(ALL_DAY)}
+    )
+    assert result.rows[0]["kind"] == "unknown"
+    assert '"the database system is ..."' in result.rows[0]["observed"][0]
 
 
 def test_a_server_without_a_connection_left_is_the_cause(tmp_path: Path) -> None:
     """No host has failed, and the log says it outright."""
-    said = "FATAL:  sorry, too many clients already"
+    message = "FATAL:  sorry, too many clients already"
     files = {
-        "web1/shop.log": [f"{at(one)} ERROR {said.replace('  ', ' ')}" for one in range(100, 160)],
-        "db1/postgresql.log": [postgres(one, said) for one in range(100, 160)],
+        "web1/shop.log": [
+            f"{at(item)} ERROR {message.replace('  ', ' ')}" for item in range(100, 160)
+        ],
+        "db1/postgresql.log": [postgres(item, message) for item in range(100, 160)],
     }
-    (row,) = explained(tmp_path, files).rows
+    (row,) = explain_logs(tmp_path, files).rows
     assert (row["kind"], row["setting"]) == ("no connections", "max_connections")
 
 
 def test_files_of_var_log_do_not_spoil_the_configuration(tmp_path: Path) -> None:
-    """A log without times was taken for configuration that is not sound."""
+    """A log without timestamps would be taken for invalid configuration."""
     files = {"b/sentinel.log": FAILOVER, "b/apt/term.log": ["Log started: x: [", "a: b: c"]}
-    assert not any("not used" in one for one in explained(tmp_path, files).notes)
+    assert not any("not used" in item for item in explain_logs(tmp_path, files).notes)
 
 
 def test_local_time_without_a_zone_is_that_of_postgresql(tmp_path: Path) -> None:
-    """The outage would be told an hour late."""
+    """The outage would be reported an hour late."""
     files = {
         "db1/postgresql.log": [f"{at(3600 + 590)} CET [7] LOG:  checkpoint starting: time"],
-        "db1/patroni.log": leads(range(3600, 4200, 10)),
+        "db1/patroni.log": leader_lines(range(3600, 4200, 10)),
     }
-    assert read_logs(written(tmp_path, files)).events[0].at_s == BEGAN.timestamp()
+    assert read_logs(write_logs(tmp_path, files)).events[0].at_s == BEGAN.timestamp()
 
 
 def test_one_sentinel_that_refuses_a_client_is_no_outage(tmp_path: Path) -> None:
-    """The client asks the next one."""
-    said = "WARN Cannot reconnect to [10.0.5.33:26379]: Connection refused"
-    files = {"web1/shop.log": [f"{at(one)} {said}" for one in range(0, 12, 2)]}
-    assert not explained(tmp_path, files).incidents
+    """An outage would be reported, although the client simply asks the next Sentinel."""
+    message = "WARN Cannot reconnect to [10.0.5.33:26379]: Connection refused"
+    files = {"web1/shop.log": [f"{at(item)} {message}" for item in range(0, 12, 2)]}
+    assert not explain_logs(tmp_path, files).incidents
 
 
 def test_what_server_and_clients_both_name_is_the_cause(tmp_path: Path) -> None:
-    """Pools keep their connections, so that the play has no outage; after a restart they have none."""
-    said = "remaining connection slots are reserved for non-replication superuser connections"
+    """A stated cause would be rejected because simulated pools keep their connections."""
+    message = "remaining connection slots are reserved for non-replication superuser connections"
     files = {
-        "db1/postgresql.log": [postgres(one, f"FATAL:  {said}") for one in range(45)],
-        "web1/shop.log": [f"{at(one)} ERROR not saved: FATAL: {said}" for one in range(12, 45)],
+        "db1/postgresql.log": [postgres(item, f"FATAL:  {message}") for item in range(45)],
+        "web1/shop.log": [
+            f"{at(item)} ERROR not saved: FATAL: {message}" for item in range(12, 45)
+        ],
     }
-    (found,) = explained(tmp_path, files).incidents
-    assert found.incident.cause[:2] == ("no connections", ("db1",))
+    (result,) = explain_logs(tmp_path, files).incidents
+    assert result.incident.cause[:2] == ("no connections", ("db1",))
 
 
 def test_the_proxy_is_updated_when_it_has_the_new_master(tmp_path: Path) -> None:
-    """It has a section for the replicas, too."""
+    """An UP in the replicas' backend would be taken for the end of the failover."""
     files = {
         "db2/patroni.log": [
             f"{at(0)},000 WARNING: Request failed to db1: GET http://db1:8008/patroni",
@@ -315,20 +323,22 @@ def test_the_proxy_is_updated_when_it_has_the_new_master(tmp_path: Path) -> None
             syslog(6, "lb1 haproxy[7]: Server primary/db2 is UP, reason: Layer7 check passed"),
         ],
     }
-    events, began_s = read_logs(written(tmp_path, files)).events, BEGAN.timestamp()
+    events, began_s = read_logs(write_logs(tmp_path, files)).events, BEGAN.timestamp()
     assert find_moments(events, "db1")["published"] == began_s + 6
 
 
 def test_clients_alone_may_name_the_cause(tmp_path: Path) -> None:
     """Redis logs nothing when it refuses writes for its ``maxmemory``."""
-    said = "ERROR not saved: OOM command not allowed when used memory > 'maxmemory'."
-    found = explained(tmp_path, {"web1/shop.log": [f"{at(one)} {said}" for one in range(30)]})
-    assert found.rows[0]["kind"] == "memory full"
-    assert "reached its maxmemory" in str(found)
+    message = "ERROR not saved: OOM command not allowed when used memory > 'maxmemory'."
+    result = explain_logs(
+        tmp_path, {"web1/shop.log": [f"{at(item)} {message}" for item in range(30)]}
+    )
+    assert result.rows[0]["kind"] == "memory full"
+    assert "reached its maxmemory" in str(result)
 
 
 def test_a_reload_after_which_no_server_is_left_is_the_cause(tmp_path: Path) -> None:
-    """The check asks a wrong port; the servers are well all the time."""
+    """A reload with a wrong check port would be blamed on the healthy servers."""
     proxy = {
         0: "[NOTICE]   (56) : Reloading HAProxy",
         1: "[NOTICE]   (56) : New worker (76) forked",
@@ -337,14 +347,16 @@ def test_a_reload_after_which_no_server_is_left_is_the_cause(tmp_path: Path) -> 
         40: "[NOTICE]   (56) : Reloading HAProxy",
         41: "[NOTICE]   (56) : New worker (89) forked",
     }
-    said = "ERROR not saved: server closed the connection unexpectedly"
+    message = "ERROR not saved: server closed the connection unexpectedly"
     files = {
-        "db1/patroni.log": leads(range(-100, 100, 10)),
-        "lb1/haproxy.log": [syslog(one, f"lb1 haproxy[56]: {text}") for one, text in proxy.items()],
-        "web1/shop.log": [f"{at(one)} {said}" for one in range(3, 42)],
+        "db1/patroni.log": leader_lines(range(-100, 100, 10)),
+        "lb1/haproxy.log": [
+            syslog(item, f"lb1 haproxy[56]: {text}") for item, text in proxy.items()
+        ],
+        "web1/shop.log": [f"{at(item)} {message}" for item in range(3, 42)],
     }
-    (found,) = explained(tmp_path, files).incidents
-    assert found.incident.cause[:2] == ("bad change", ("lb1",))
+    (result,) = explain_logs(tmp_path, files).incidents
+    assert result.incident.cause[:2] == ("bad change", ("lb1",))
     del files["web1/shop.log"]
     files["lb1/haproxy.log"] = files["lb1/haproxy.log"][:2]
-    assert not explained(tmp_path / "well", files).incidents
+    assert not explain_logs(tmp_path / "well", files).incidents

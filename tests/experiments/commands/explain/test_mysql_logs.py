@@ -1,4 +1,4 @@
-"""Outages of MySQL and MariaDB, told from the servers' own logs."""
+"""Outages of MySQL and MariaDB, explained from the servers' own logs."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ LOGS = Path(__file__).parent / "mysql-logs"
         ("mysql-group-partition", "network cut", "b", 21.7),
     ],
 )
-def test_real_servers_tell_what_struck_them(name: str, kind: str, host: str, down_s: float) -> None:
+def test_real_server_logs_show_the_fault(name: str, kind: str, host: str, down_s: float) -> None:
     """MariaDB logs whole seconds, and stops once more when the node is back."""
-    found = sengu.explain(LOGS / name, trials=1)
-    (incident,) = (one.incident for one in found.incidents)
+    explanation = sengu.explain(LOGS / name, trials=1)
+    (incident,) = (report.incident for report in explanation.incidents)
     assert (incident.cause.kind, incident.cause.where) == (kind, (host,))
     assert 2 <= incident.down_s <= down_s
-    assert str(found).startswith("Writes could not commit for at least ")
+    assert str(explanation).startswith("Writes could not commit for at least ")
 
 
 def test_a_group_never_has_two_primaries(tmp_path: Path) -> None:

@@ -20,49 +20,54 @@ def at(seconds: float) -> datetime:
     return BEGIN + timedelta(seconds=seconds)
 
 
-def said(seconds: float, pod: str, message: str, **more: object) -> tuple[float, str]:
-    own = {"controllerGroup": "postgresql.cnpg.io"} if pod == OPERATOR else {"logging_pod": pod}
+def json_line(seconds: float, pod: str, message: str, **fields: object) -> tuple[float, str]:
+    identity = (
+        {"controllerGroup": "postgresql.cnpg.io"} if pod == OPERATOR else {"logging_pod": pod}
+    )
     entry = {"level": "info", "ts": f"{at(seconds):%Y-%m-%dT%H:%M:%S.%fZ}", "msg": message}
-    return seconds, f"[pod/{pod}/postgres] {json.dumps(entry | own | more, separators=(',', ':'))}"
+    return (
+        seconds,
+        f"[pod/{pod}/postgres] {json.dumps(entry | identity | fields, separators=(',', ':'))}",
+    )
 
 
 def postgres(seconds: float, pod: str, message: str, level: str = "LOG") -> tuple[float, str]:
     record = {"error_severity": level, "sql_state_code": "00000", "message": message}
-    return said(seconds, pod, "record", logger="postgres", record=record)
+    return json_line(seconds, pod, "record", logger="postgres", record=record)
 
 
 def usual(pod: str, until_s: int) -> Lines:
     step = "checkpoint" if pod == "orders-1" else "restartpoint"
-    return (postgres(one, pod, f"{step} starting: time") for one in range(-3000, until_s, 300))
+    return (postgres(item, pod, f"{step} starting: time") for item in range(-3000, until_s, 300))
 
 
 def taken_over(seconds: float, lease_s: float) -> Lines:
-    yield said(seconds, "orders-2", "Acquiring primary lease")
+    yield json_line(seconds, "orders-2", "Acquiring primary lease")
     seconds += lease_s
-    yield said(seconds, "orders-2", "Setting myself as primary")
+    yield json_line(seconds, "orders-2", "Setting myself as primary")
     yield postgres(seconds + 0.1, "orders-2", "received promote request")
     yield postgres(seconds + 0.5, "orders-2", "database system is ready to accept connections")
-    yield said(seconds + 1.0, "orders-2", "Finished setting myself as primary")
+    yield json_line(seconds + 1.0, "orders-2", "Finished setting myself as primary")
     streams = "started streaming WAL from primary at 0/7000000 on timeline 2"
     yield postgres(seconds + 2.0, "orders-3", streams)
-    yield from (one for pod in ("orders-2", "orders-3") for one in usual(pod, 900))
+    yield from (item for pod in ("orders-2", "orders-3") for item in usual(pod, 900))
 
 
 def node_lost() -> Lines:
     yield from usual("orders-1", 0)
     for pod in ("orders-2", "orders-3"):
         yield postgres(5, pod, "terminating walreceiver due to timeout", "FATAL")
-    yield said(48.0, OPERATOR, "Current primary isn't healthy, initiating a failover")
-    yield said(49.0, OPERATOR, "Failing over", newPrimary="orders-2")
+    yield json_line(48.0, OPERATOR, "Current primary isn't healthy, initiating a failover")
+    yield json_line(49.0, OPERATOR, "Failing over", newPrimary="orders-2")
     yield from taken_over(49.2, 16)
 
 
 def node_drained() -> Lines:
     yield from usual("orders-1", 0)
-    told = "Current primary is running on unschedulable node, triggering a switchover"
-    yield said(0.0, OPERATOR, told)
-    told = "This is the former primary instance. Shutting it down to allow it to be demoted."
-    yield said(0.3, "orders-1", told)
+    message = "Current primary is running on unschedulable node, triggering a switchover"
+    yield json_line(0.0, OPERATOR, message)
+    message = "This is the former primary instance. Shutting it down to allow it to be demoted."
+    yield json_line(0.3, "orders-1", message)
     yield postgres(0.5, "orders-1", "received fast shutdown request")
     yield postgres(0.9, "orders-1", "database system is shut down")
     yield from taken_over(0.4, 1.5)
@@ -75,14 +80,14 @@ def patroni(seconds: float, pod: str, message: str, level: str = "INFO") -> tupl
 def api_away() -> Lines:
     leads = "no action. I am (orders-0), the leader with the lock"
     follows = "no action. I am (orders-1), a secondary, and following a leader (orders-0)"
-    for one in (*range(-595, 0, 10), *range(130, 600, 10)):
-        yield from (patroni(one, "orders-0", leads), patroni(one, "orders-1", follows))
+    for item in (*range(-595, 0, 10), *range(130, 600, 10)):
+        yield from (patroni(item, "orders-0", leads), patroni(item, "orders-1", follows))
     for pod in ("orders-0", "orders-1"):
         failed = "ObjectCache.run K8sConnectionFailed('No more API server nodes in the cluster')"
-        yield from (patroni(one, pod, failed, "ERROR") for one in range(10, 120, 11))
-        for one in range(15, 120, 10):
-            yield patroni(one, pod, "Error communicating with DCS", "ERROR")
-            yield patroni(one + 0.5, pod, "DCS is not accessible")
+        yield from (patroni(item, pod, failed, "ERROR") for item in range(10, 120, 11))
+        for item in range(15, 120, 10):
+            yield patroni(item, pod, "Error communicating with DCS", "ERROR")
+            yield patroni(item + 0.5, pod, "DCS is not accessible")
     yield patroni(15, "orders-0", "demoting self because DCS is not accessible and I was a leader")
     yield patroni(15, "orders-0", "Demoting self (offline)")
     yield patroni(121, "orders-0", "promoted self to leader because I had the session lock")
@@ -92,14 +97,14 @@ def api_away() -> Lines:
     ("lines", "kind", "down_s"),
     [(node_lost, "host lost", 0), (node_drained, "planned work", 0), (api_away, "unknown", 106)],
 )
-def test_the_logs_of_pods_tell_what_happened(
+def test_pod_logs_show_the_fault(
     lines: Callable[[], Lines], kind: str, down_s: float, tmp_path: Path
 ) -> None:
-    """They were those of an unknown program, or of a Patroni with an etcd that nobody has."""
-    (tmp_path / "pods.log").write_text("".join(f"{one}\n" for _, one in sorted(lines())))
-    found = sengu.explain(tmp_path)
-    (incident,) = (one.incident for one in found.incidents)
+    """Pod logs would go unrecognised, or be blamed on an etcd that the cluster does not have."""
+    (tmp_path / "pods.log").write_text("".join(f"{item}\n" for _, item in sorted(lines())))
+    explanation = sengu.explain(tmp_path)
+    (incident,) = (item.incident for item in explanation.incidents)
     assert incident.down_s == pytest.approx(down_s, abs=8)
-    assert "etcd" not in str(found)
+    assert "etcd" not in str(explanation)
     assert incident.cause.kind == kind
-    assert ("DCS" in str(found)) if kind == "unknown" else ("promoted" in incident.moments)
+    assert ("DCS" in str(explanation)) if kind == "unknown" else ("promoted" in incident.moments)

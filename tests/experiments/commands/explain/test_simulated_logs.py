@@ -28,7 +28,7 @@ SYSTEMS: dict[str, dict[str, Any]] = {
 
 
 def explain_fault(
-    folder: Path, system: str, fault: str, form: Form
+    directory: Path, system: str, fault: str, form: Form
 ) -> tuple[dict[str, Any], float]:
     """Return the report on a simulated fault, and the true length of its outage."""
     common = {"hosts": HOSTS, "haproxy": ["lb1"], "applications": {"shop": "web1"}}
@@ -37,8 +37,8 @@ def explain_fault(
     trial = run_trial(order, listener.attach)
     zones = dict.fromkeys(HOSTS, Zone(1.0, " CET"))
     layout = LogLayout(datetime(2026, 3, 1, 2, tzinfo=UTC), form=form, before_s=600.0, zones=zones)
-    write_logs(trial, listener, folder, layout)
-    (row,) = sengu.explain(folder).rows
+    write_logs(trial, listener, directory, layout)
+    (row,) = sengu.explain(directory).rows
     return row, trial.class_seconds()["down"]
 
 
