@@ -1,4 +1,4 @@
-"""Reader for ``dnsmasq.conf``."""
+"""Detect and parse ``dnsmasq.conf``, so that its options can be accounted for."""
 
 from __future__ import annotations
 

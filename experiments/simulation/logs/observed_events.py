@@ -204,6 +204,11 @@ def _candidates(trace: Sequence[Record], programs: Programs) -> Iterator[Record]
 def _proxies(trial: Trial, trace: Iterable[Record]) -> Iterator[Record]:
     """Yield an event whenever a HAProxy backend loses its last server."""
     masters = {store.first_master.address for store in trial.world.stores.values()}
+    masters |= {  # every node of Galera accepts writes
+        address
+        for address, history in trial.servers.items()
+        if any(start_ns <= trial.start_ns < end_ns for start_ns, end_ns in history.accepting)
+    }
     up: dict[tuple[str, str], set[str]] = {}
     for record in trace:
         if record.event not in ("UP", "DOWN") or "server" not in dict(record.fields):

@@ -50,7 +50,6 @@ from sengu.models.base.files.formats.mappings import is_yaml
 from sengu.models.base.files.gaps import Gap, collect_gaps, is_within, report_gap
 from sengu.models.base.files.local_scripts import read_local_script
 
-
 _SHARED: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")
 """Formats of many programs: a broken file stops the run only if it is named after a known one."""
 

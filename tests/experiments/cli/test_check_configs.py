@@ -178,7 +178,7 @@ def test_a_broken_file_costs_no_findings_of_others(capsys: pytest.CaptureFixture
     Path("other.conf").write_text("sentinel monitor shop\n")
     code, out, err = checked(capsys, "redis.conf", "other.conf", "sentinel.conf")
     assert (code, FOUND in out) == (2, True)
-    assert "other.conf:1: error: Redis does not start" in out
+    assert "other.conf:1: error: Redis refuses this line" in out
     assert err.startswith("redis.conf:1:1: a quote is never closed")
 
 
