@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+from sengu.models.assembly.configs.repository import is_named_after
 from sengu.models.base.files.gaps import Gap, is_within, report_gap
 
 _VENDORED: Final = ("node_modules", "__pycache__", "site-packages")
@@ -56,7 +57,8 @@ class DirectoryWalk:
     def _should_follow(self, link: Path) -> bool:
         target = os.path.realpath(link)
         if not os.path.exists(link):
-            _skip(str(link), "a broken link", is_minor=True)
+            if link.suffix in ("", ".conf", ".cnf", ".cfg") or is_named_after(str(link)):
+                _skip(str(link), "a broken link", is_minor=True)
             return False
         above = (os.path.realpath(parent) for parent in link.parents)
         if not os.path.isdir(link) or any(is_within(parent, (target,)) for parent in above):

@@ -79,7 +79,8 @@ def is_compose(document: Directive) -> bool:
 
 def is_rendered(text: str) -> bool:
     """Return whether a text is the output of ``docker compose config``."""
-    return _RENDERED.match(text) is not None
+    is_source = re.search(r"(?<!\$)\$\{|^ {0,4}#|^ +(?:env_file|extends):", text, re.MULTILINE)
+    return not is_source and ": null" in text and _RENDERED.match(text) is not None
 
 
 def default_overrides(file: str) -> list[str]:

@@ -27,7 +27,8 @@ _TASK_KEYWORDS: Final = re.compile(
 _HARMLESS_MODULES: Final = re.compile(
     r"apt\w*|yum\w*|dnf\w*|apk|zypper\w*|deb\w*|rpm_key|package\w*|pip|gem|make|git|get_url|unarchive"
     r"|service\w*|systemd\w*|sysvinit|supervisorctl|user|group|authorized_key|file|stat|find|slurp"
-    r"|fetch|tempfile|acl|debug|assert|fail|pause|ping|wait_for\w*|uri|setup|gather_facts|cron|sysctl"
+    r"|getent|fetch|tempfile|acl"
+    r"|debug|assert|fail|pause|ping|wait_for\w*|uri|setup|gather_facts|cron|sysctl"
     r"|ufw|firewalld|iptables|se(?:linux|boolean|port|fcontext)\w*|pam_limits|mount|hostname|timezone"
     r"|reboot|locale_gen|modprobe|alternatives|openss[lh]\w+|x509\w+|\w+_(?:user|db|info|facts|privs)"
     r"|postgresql_(?:ext|ping|query|owner|schema)|docker_(?:image|network|volume|login)\w*"
@@ -49,9 +50,10 @@ _EDITS_FILES: Final = re.compile(
     r"'(?:[\w.]*\.)?(?:template|copy|lineinfile|blockinfile|replace|ini_file)':"
 )
 _SETTINGS: Final = re.compile(
-    r"inventory\w*|\w+_paths?|library|host_key\w+|remote_\w+|\w+_(?:user|file|tmp|warnings)|retry\w+"
+    r"inventory\w*|\w+_paths?|library|host_key\w+|remote_\w+|\w+_(?:user|file|tmp|warnings?)|retry\w+"
     r"|forks|timeout|\w*callback\w*|interpreter\w*|gather\w*|fact_\w+|nocows|\w*color|pipelining"
     r"|vault\w+|ansible_managed|transport|ask_\w+|display_\w+|(?:filter|lookup|action|strategy)\w*"
+    r"|\w+_connections"
     r"|allow_\w+|any_errors_fatal|\w*poll_interval|force_\w+|verbosity|no_log|executable|user|become\w*"
 )
 
