@@ -1,5 +1,5 @@
-"""MySQL server 5.6 to 8.4: replication by GTID, semi-sync, crash recovery, and what is lost.
+"""MySQL 5.6 to 8.4: GTID replication, semi-sync, crash recovery and lost writes.
 
-Source: the MySQL Reference Manuals (server system variables, replication options,
-GTIDs, semisynchronous replication), and the bugs and worklogs that are named where they matter.
+Source: the MySQL Reference Manuals (server system variables, replication options, GTIDs and
+semisynchronous replication), and the bugs and worklogs cited in the code.
 """

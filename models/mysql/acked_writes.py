@@ -1,8 +1,8 @@
-"""Lost writes: an acknowledged write survives if the last promoted server has it.
+"""Accounting of lost writes: an acknowledged write survives if the last promoted server has it.
 
-That server is called *authoritative* here. What it has not received is lost at its promotion. What
-an old master acknowledges from then on is lost at once. A lost write is counted once, and stays
-lost if a server that still has it is promoted later: clients have missed it meanwhile.
+That server is the *authoritative* one. Whatever it has not received at its promotion is lost, as is
+every write that an old master acknowledges afterwards. A lost write is counted once. It stays lost
+even if a server that has it is promoted later, because clients have missed it meanwhile.
 """
 
 from __future__ import annotations
@@ -20,10 +20,10 @@ Interval = tuple[float, float]
 
 
 class Balance(NamedTuple):
-    """Acknowledged writes by what became of them; ``acked_writes`` is the sum of the other three.
+    """Acknowledged writes by outcome; ``acked_writes`` is the sum of the other three.
 
-    ``surviving_writes``: on the authoritative server and on another one. ``at_risk_writes``: on the
-    authoritative server alone.
+    ``surviving_writes`` are on the authoritative server and at least one other. ``at_risk_writes``
+    are only on the authoritative server.
     """
 
     acked_writes: float
@@ -32,15 +32,15 @@ class Balance(NamedTuple):
     lost_writes: float
 
 
-def _join(intervals: list[Interval]) -> list[Interval]:
-    """Return the same points as separate intervals in order."""
-    joined: list[Interval] = []
+def _merge(intervals: list[Interval]) -> list[Interval]:
+    """Merge overlapping intervals, and return them in order."""
+    merged: list[Interval] = []
     for start, end in sorted(intervals):
-        if joined and start <= joined[-1][1]:
-            joined[-1] = (joined[-1][0], max(joined[-1][1], end))
+        if merged and start <= merged[-1][1]:
+            merged[-1] = (merged[-1][0], max(merged[-1][1], end))
         elif end > start:
-            joined.append((start, end))
-    return joined
+            merged.append((start, end))
+    return merged
 
 
 def _length(intervals: list[Interval], below: float = float("inf")) -> float:
@@ -48,10 +48,10 @@ def _length(intervals: list[Interval], below: float = float("inf")) -> float:
 
 
 class AckedWrites:
-    """The acknowledged writes of one replication group, and which of them are lost.
+    """The acknowledged and the lost writes of one replication group.
 
-    ``authoritative`` is the server whose data counts. ``counts`` has each stream's transactions,
-    ``number_before`` the number before its first one.
+    ``authoritative`` is the server whose data survives. ``counts`` has each stream's transaction
+    count, and ``number_before`` the GTID number that precedes its first transaction.
     """
 
     def __init__(self, kernel: Kernel) -> None:
@@ -61,113 +61,121 @@ class AckedWrites:
         self.number_before: dict[Stream, float] = {}
         self._lost: dict[Stream, list[Interval]] = {}
         self._listeners: dict[str, Callable[[float], object]] = {}
-        self._untold: dict[str, float] = {}
+        self._unreported: dict[str, float] = {}
 
     def open(self, stream: Stream, number_before: float = 0.0) -> TransactionCount:
-        """Begin a stream whose first transaction has the number after ``number_before``."""
+        """Open a stream whose first transaction has the number ``number_before`` + 1."""
         self.counts[stream] = TransactionCount()
         self.number_before[stream] = number_before
         self._lost[stream] = []
         return self.counts[stream]
 
     def on_loss(self, source: str, listener: Callable[[float], object]) -> None:
-        """Call ``listener(count)`` when writes are lost that ``source`` had acknowledged."""
+        """Call ``listener(count)`` when writes that ``source`` acknowledged are lost."""
         self._listeners[source] = listener
-        self._untold[source] = 0.0
+        self._unreported[source] = 0.0
 
-    def highest_number(self, held: GtidSet, source: str) -> float:
-        """Return the highest transaction number of ``source`` in ``held`` (GTID's last part)."""
+    def highest_number(self, gtids: GtidSet, source: str) -> float:
+        """Return the highest transaction number of ``source`` in a GTID set."""
         return max(
             (
-                self.number_before[stream] + held.count(stream)
-                for stream in held.streams()
+                self.number_before[stream] + gtids.count(stream)
+                for stream in gtids.streams()
                 if stream.source == source and stream.kind == "acked"
             ),
             default=0.0,
         )
 
-    # Whose data counts -------------------------------------------------------------------------
+    # The authoritative server ------------------------------------------------------------------
 
     def promoted(self, server: Transactions) -> None:
-        """Make ``server`` the authoritative one. What it lacks is lost."""
+        """Make ``server`` authoritative. The writes that it lacks are lost."""
         self.count_losses()
         self.authoritative = server
         self.count_losses()
 
     def went_back_to(self, server: Transactions) -> None:
-        """Make ``server`` the authoritative one again. What it has is not lost after all."""
-        held = server.received_now()
+        """Make ``server`` authoritative again. The writes that it has no longer count as lost."""
+        gtids = server.received_now()
         for stream in self._streams():
-            count = held.count(stream)
+            count = gtids.count(stream)
             self._lost[stream] = [
                 (max(low, count), high) for low, high in self._lost[stream] if high > count
             ]
         self.authoritative = server
         self.count_losses()
 
-    def _held(self) -> GtidSet | None:
+    def _authoritative_set(self) -> GtidSet | None:
         return None if self.authoritative is None else self.authoritative.received_now()
 
-    def _lost_now(self, stream: Stream, held: GtidSet | None) -> list[Interval]:
-        """Return what is lost of a stream by now; the authoritative server has ``held``."""
-        known = self._lost[stream]
-        if self.authoritative is None or held is None:
-            return known
+    def _lost_now(self, stream: Stream, gtids: GtidSet | None) -> list[Interval]:
+        """Return the lost intervals of a stream, given the authoritative server's ``gtids``."""
+        lost = self._lost[stream]
+        if self.authoritative is None or gtids is None:
+            return lost
         acked = self.counts[stream].at(self.kernel.now)
-        kept = min(acked, held.count(stream))
-        if kept == acked and not self.authoritative.skipped:
-            return known
+        surviving = min(acked, gtids.count(stream))
+        if surviving == acked and not self.authoritative.skipped:
+            return lost
         skipped = [
-            (0.0, min(count, acked)) for of, count in self.authoritative.skipped if of == stream
+            (0.0, min(count, acked))
+            for other, count in self.authoritative.skipped
+            if other == stream
         ]
-        return _join([*known, *skipped, (kept, acked)])
+        return _merge([*lost, *skipped, (surviving, acked)])
 
     def _streams(self) -> list[Stream]:
         return [stream for stream in self.counts if stream.kind == "acked"]
 
     @property
     def lost(self) -> float:
-        """Acknowledged writes lost up to now."""
-        held = self._held()
-        return sum(_length(self._lost_now(stream, held)) for stream in self._streams())
+        """The number of acknowledged writes lost so far."""
+        gtids = self._authoritative_set()
+        return sum(_length(self._lost_now(stream, gtids)) for stream in self._streams())
 
     def count_losses(self) -> None:
         """Count the writes lost so far, and notify the listeners."""
-        held = self._held()
+        gtids = self._authoritative_set()
         for stream in self._streams():
             before = _length(self._lost[stream])
-            self._lost[stream] = self._lost_now(stream, held)
+            self._lost[stream] = self._lost_now(stream, gtids)
             self._notify(stream.source, _length(self._lost[stream]) - before)
 
     def _notify(self, source: str, count: float) -> None:
-        # Less than half a write is kept back until there is more.
-        self._untold[source] = self._untold.get(source, 0.0) + count
-        if self._untold[source] >= 0.5 and source in self._listeners:
-            count, self._untold[source] = self._untold[source], 0.0
+        # Accumulate fractions until they reach half a write.
+        self._unreported[source] = self._unreported.get(source, 0.0) + count
+        if self._unreported[source] >= 0.5 and source in self._listeners:
+            count, self._unreported[source] = self._unreported[source], 0.0
             self._listeners[source](count)
 
     @property
     def acked(self) -> float:
-        """Writes that masters have acknowledged up to now."""
+        """The number of writes acknowledged so far."""
         return sum(self.counts[stream].at(self.kernel.now) for stream in self._streams())
 
     def missing(self, server: Transactions, others: Iterable[Transactions]) -> float:
-        """Return how many acknowledged writes that server has and none of the others."""
-        held, kept = server.received_now(), [one.received_now() for one in others]
+        """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
+        gtids, other_sets = server.received_now(), [other.received_now() for other in others]
         return sum(
-            max(0.0, held.count(stream) - max((one.count(stream) for one in kept), default=0.0))
+            max(
+                0.0,
+                gtids.count(stream)
+                - max((other.count(stream) for other in other_sets), default=0.0),
+            )
             for stream in self._streams()
         )
 
     def balance(self, others: tuple[Transactions, ...]) -> Balance:
-        """Return the acknowledged writes by what became of them. ``others``: all other servers."""
-        held = self._held() or GtidSet()
+        """Return the acknowledged writes by outcome; ``others`` are all the other servers."""
+        gtids = self._authoritative_set() or GtidSet()
         sets = [other.received_now() for other in others if other is not self.authoritative]
-        safe = alone = 0.0
+        safe = at_risk = 0.0
         for stream in self._streams():
-            lost = self._lost_now(stream, held)
-            here = min(held.count(stream), self.counts[stream].at(self.kernel.now))
-            twice = min(here, max((each.count(stream) for each in sets), default=0.0))
-            safe += twice - _length(lost, below=twice)
-            alone += (here - _length(lost, below=here)) - (twice - _length(lost, below=twice))
-        return Balance(self.acked, safe, alone, self.lost)
+            lost = self._lost_now(stream, gtids)
+            present = min(gtids.count(stream), self.counts[stream].at(self.kernel.now))
+            copied = min(present, max((other.count(stream) for other in sets), default=0.0))
+            safe += copied - _length(lost, below=copied)
+            at_risk += (present - _length(lost, below=present)) - (
+                copied - _length(lost, below=copied)
+            )
+        return Balance(self.acked, safe, at_risk, self.lost)

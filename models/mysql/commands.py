@@ -8,11 +8,11 @@ from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.mysql.runbook import MySqlRunbook
 from sengu.models.mysql.server import MySqlServer
 
-MySqlCalled: TypeAlias = ServerTarget[MySqlServer, MySqlRunbook]
+MySqlTarget: TypeAlias = ServerTarget[MySqlServer, MySqlRunbook]
 
 
-def _slave_status(at: MySqlCalled) -> dict[str, str] | None:
-    server = at.server
+def _slave_status(target: MySqlTarget) -> dict[str, str] | None:
+    server = target.server
     if server.master is None:
         return None
     return {
@@ -22,66 +22,71 @@ def _slave_status(at: MySqlCalled) -> dict[str, str] | None:
     }
 
 
-def _read_only(at: MySqlCalled, setting: str) -> None:
-    at.server.set_read_only(setting.lower() in ("on", "1"))
+def _set_read_only(target: MySqlTarget, setting: str) -> None:
+    target.server.set_read_only(setting.lower() in ("on", "1"))
 
 
-def _change_master(at: MySqlCalled, host: str) -> None:
-    at.server.change_master(at.other(at.runbook.store.server_on(host), host))
+def _change_master(target: MySqlTarget, host: str) -> None:
+    target.server.change_master(target.other(target.runbook.store.server_on(host), host))
 
 
-_OF_5_7: Final = (
-    Command("SELECT 1", lambda at: 1, "`1`"),
-    Command("SELECT @@read_only", lambda at: int(at.server.read_only), "`1` if it is read-only"),
+_COMMANDS_5_7: Final = (
+    Command("SELECT 1", lambda target: 1, "`1`"),
+    Command(
+        "SELECT @@read_only", lambda target: int(target.server.read_only), "`1` if it is read-only"
+    ),
     Command(
         "SHOW SLAVE STATUS",
         _slave_status,
         "`None` for a master, else a dict with `Master_Host`, `Slave_IO_Running` and "
         "`Slave_SQL_Running`",
     ),
-    Command("SET GLOBAL read_only = <on>", _read_only, "`None`", acts=True),
-    Command("STOP SLAVE", lambda at: at.server.stop_slave(), "`None`", acts=True),
-    Command("START SLAVE", lambda at: at.server.start_slave(), "`None`", acts=True),
+    Command("SET GLOBAL read_only = <on>", _set_read_only, "`None`", acts=True),
+    Command("STOP SLAVE", lambda target: target.server.stop_slave(), "`None`", acts=True),
+    Command("START SLAVE", lambda target: target.server.start_slave(), "`None`", acts=True),
     Command(
         "RESET SLAVE ALL",
-        lambda at: at.server.reset_slave_all(),
-        "`None`; a master",
+        lambda target: target.server.reset_slave_all(),
+        "`None`; it becomes a master",
         acts=True,
     ),
     Command(
         "CHANGE MASTER TO MASTER_HOST='<host>'",
         _change_master,
-        "`None`; it follows that one after `START SLAVE`",
+        "`None`; it replicates from that host after `START SLAVE`",
         acts=True,
     ),
 )
 
 
-def _replica_status(at: MySqlCalled) -> dict[str, str] | None:
-    found = _slave_status(at)
-    words = {
-        key.replace("Master", "Source").replace("Slave", "Replica"): key for key in found or ()
+def _replica_status(target: MySqlTarget) -> dict[str, str] | None:
+    status = _slave_status(target)
+    renames = {
+        key.replace("Master", "Source").replace("Slave", "Replica"): key for key in status or ()
     }
-    return found and {new: found[old] for new, old in words.items()}
+    return status and {new: status[old] for new, old in renames.items()}
 
 
 MYSQL_COMMANDS: Final = (
-    *_OF_5_7,
+    *_COMMANDS_5_7,
     Command(
         "SHOW REPLICA STATUS",
         _replica_status,
         "the same as `SHOW SLAVE STATUS`, with `Source_Host`, `Replica_IO_Running` and "
         "`Replica_SQL_Running`",
     ),
-    Command("STOP REPLICA", lambda at: at.server.stop_slave(), "`None`", acts=True),
-    Command("START REPLICA", lambda at: at.server.start_slave(), "`None`", acts=True),
+    Command("STOP REPLICA", lambda target: target.server.stop_slave(), "`None`", acts=True),
+    Command("START REPLICA", lambda target: target.server.start_slave(), "`None`", acts=True),
     Command(
-        "RESET REPLICA ALL", lambda at: at.server.reset_slave_all(), "`None`; a source", acts=True
+        "RESET REPLICA ALL",
+        lambda target: target.server.reset_slave_all(),
+        "`None`; it becomes a source",
+        acts=True,
     ),
     Command(
         "CHANGE REPLICATION SOURCE TO SOURCE_HOST='<host>'",
         _change_master,
-        "`None`; it follows that one after `START REPLICA`",
+        "`None`; it replicates from that host after `START REPLICA`",
         acts=True,
     ),
 )

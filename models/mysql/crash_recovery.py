@@ -1,13 +1,12 @@
 """Crash recovery of mysqld: its duration, and the log tails that are lost.
 
-Source: the MySQL manual on ``sync_binlog`` and ``innodb_flush_log_at_trx_commit``. A normal stop
-costs nothing. If only mysqld dies, the page cache of the system survives, and both logs are whole
-(unless ``innodb_flush_log_at_trx_commit`` is 0: then up to a second is still in mysqld's memory). A
-power loss also takes what was not synced: from the binary log, and from InnoDB's log unless that is
-flushed at each commit.
+Source: the MySQL manual on ``sync_binlog`` and ``innodb_flush_log_at_trx_commit``. A clean shutdown
+loses nothing. If only mysqld dies, the page cache survives and both logs are complete, except that
+``innodb_flush_log_at_trx_commit`` 0 loses up to a second. A power loss also takes the unsynced
+tails of the binary log and, unless it is flushed at each commit, of InnoDB's log.
 
-With ``sync_binlog`` 0 the tables may so keep what the binary log has lost. Slaves never get those
-transactions. Left out: what a slave's own power loss does to its relay log.
+With ``sync_binlog`` 0, the tables can thus keep transactions that the binary log has lost, and
+replicas never receive them. The effect of a power loss on a replica's relay log is not modelled.
 """
 
 from __future__ import annotations
@@ -23,29 +22,29 @@ if TYPE_CHECKING:
 
 
 class CrashRecovery(Entity):
-    """Crash recovery of one server. ``running``: InnoDB recovers, and the port refuses."""
+    """Crash recovery of one server. While it is ``running``, connections are refused."""
 
     server: Final[MySqlServer]
     running: bool = state(False)
     crashed: bool = hidden(False)
-    ending: Final[Timer]
+    timer: Final[Timer]
 
     def __init__(self, server: MySqlServer) -> None:
         super().__init__(server.kernel, f"{server.address}/recovery")
         self.server = server
-        self.ending = Timer(self.kernel, self.path)
+        self.timer = Timer(self.kernel, self.path)
 
     def stopped(self) -> None:
-        """Note how the process ended, and shorten the logs accordingly."""
-        self.ending.clear()
+        """Record whether the process crashed, and truncate the logs accordingly."""
+        self.timer.clear()
         process = self.server.process
-        # A recovery that is cut short has to be done again. ``enabled`` is off after a normal stop.
+        # An interrupted recovery must be repeated. A clean shutdown clears ``enabled``.
         self.crashed = process.enabled or process.host.down > 0 or self.running
         self.running = False
         if self.crashed:
-            self._lose_log_ends(power_lost=process.host.down > 0)
+            self._lose_log_tails(power_lost=process.host.down > 0)
 
-    def _lose_log_ends(self, *, power_lost: bool) -> None:
+    def _lose_log_tails(self, *, power_lost: bool) -> None:
         spec, now = self.server.spec, self.kernel.now
         logged_ns, data_ns, commits = now, now, 0.0
         level = spec.innodb_flush_log_at_trx_commit
@@ -57,16 +56,16 @@ class CrashRecovery(Entity):
         elif power_lost and spec.commits_per_sync > 1:
             commits = self._uniform("unsynced-commits") * spec.commits_per_sync
         own_count = self.server.own_count
-        had, held = own_count.at(now), own_count.at(data_ns)
+        acked, in_tables = own_count.at(now), own_count.at(data_ns)
         logged = max(0.0, own_count.at(logged_ns) - commits)
-        if self.server.lose_ends(logged=logged, held=held):
-            self.server.log_ends_lost(binlog=had - logged, tables=had - held)
+        if self.server.lose_ends(logged=logged, in_tables=in_tables):
+            self.server.log_ends_lost(binlog=acked - logged, tables=acked - in_tables)
 
     def _uniform(self, purpose: str) -> float:
         return self.kernel.stream(self.server.path, purpose).uniform()
 
     def started(self) -> None:
-        """Recover if the last run ended in a crash, else open the port at once."""
+        """Start recovery if the last run crashed; otherwise open the port at once."""
         if not self.crashed:
             self.server.ready()
             return
@@ -75,9 +74,9 @@ class CrashRecovery(Entity):
         lasts_ns = round(drawn_ns * self.server.process.host.slow_factor)
         self.running = True
         self.server.record("crash-recovery-started")
-        self.ending.set(self.kernel.now + lasts_ns, self._done)
+        self.timer.set(self.kernel.now + lasts_ns, self._on_recovered)
 
-    def _done(self) -> None:
+    def _on_recovered(self) -> None:
         self.running = False
         self.server.record("ready-for-connections")
         self.server.ready()

@@ -1,8 +1,8 @@
-"""GTID sets as counts: how many transactions of each source a server has, and had.
+"""GTID sets, represented as a transaction count per source.
 
-Binary logs are sent and applied in order. So a server always has the first so many transactions of
-a source, and a set needs one number for each source. Writes are not simulated one by one: clients
-have a rate, and a count is the integral of that rate.
+Binary logs are sent and applied in order, so a server always has a prefix of each source's
+transactions, and one number per source describes it. Writes are modelled as a rate, and a count is
+the integral of that rate.
 """
 
 from __future__ import annotations
@@ -16,17 +16,16 @@ from sengu.sim.clock import to_seconds
 
 Kind = Literal["acked", "unacked"]
 
-# A position is a sum of rate times time; two that were computed in two ways are one transaction.
+# Tolerance for counts that are equal but were accumulated in different ways.
 _ROUNDING = 1e-6
 
 
 class Stream(NamedTuple):
-    """Transactions of one source, numbered from 1.
+    """A sequence of transactions from one source (a server UUID), numbered from 1.
 
-    A source is a server UUID. Its transactions are kept apart by what their loss means. ``acked``:
-    acknowledged to a client. ``unacked``: committed by a server that crashed before it could
-    acknowledge. ``epoch`` goes up when the source loses the end of its binary log and uses the same
-    numbers again.
+    ``kind`` is ``acked`` if they were acknowledged to clients, and ``unacked`` if the server
+    committed them but crashed before acknowledging. ``epoch`` increases when the source loses the
+    tail of its binary log and reuses those numbers.
     """
 
     source: str
@@ -35,12 +34,12 @@ class Stream(NamedTuple):
 
 
 def whole(count: float) -> int:
-    """Return how many transactions a count (a sum of rate times time) stands for."""
+    """Return the number of whole transactions in a continuous count."""
     return floor(count + _ROUNDING)
 
 
 class GtidSet:
-    """An immutable set: the first so many transactions of each stream."""
+    """An immutable GTID set, which contains a prefix of each stream."""
 
     __slots__ = ("_counts",)
 
@@ -54,30 +53,32 @@ class GtidSet:
         return hash(frozenset(self._counts.items()))
 
     def __repr__(self) -> str:
-        words = (f"{s.source}/{s.epoch}/{s.kind}:{count:g}" for s, count in self._counts.items())
-        return f"GtidSet({', '.join(words)})"
+        entries = (
+            f"{key.source}/{key.epoch}/{key.kind}:{count:g}" for key, count in self._counts.items()
+        )
+        return f"GtidSet({', '.join(entries)})"
 
     def count(self, stream: Stream) -> float:
         """Return how many transactions of ``stream`` are in the set."""
         return self._counts.get(stream, 0.0)
 
     def streams(self) -> tuple[Stream, ...]:
-        """Return the streams of which anything is in the set, sorted."""
+        """Return the streams that have transactions in the set, sorted."""
         return tuple(sorted(self._counts))
 
     def with_count(self, stream: Stream, count: float) -> GtidSet:
-        """Return the set with ``count`` transactions of ``stream`` in place of its own."""
+        """Return a copy in which ``stream`` has ``count`` transactions."""
         return GtidSet({**self._counts, stream: count})
 
     def union(self, other: GtidSet) -> GtidSet:
-        """Return what is in either set."""
+        """Return the union of the two sets."""
         counts = dict(self._counts)
         for stream, count in other._counts.items():
             counts[stream] = max(count, counts.get(stream, 0.0))
         return GtidSet(counts)
 
     def towards(self, later: GtidSet, share: float) -> GtidSet:
-        """Return the set that is ``share`` (0 to 1) of the way from this one to ``later``."""
+        """Interpolate linearly between this set (``share`` 0) and ``later`` (``share`` 1)."""
         if share >= 1.0:
             return later
         streams = self._counts.keys() | later._counts.keys()
@@ -101,10 +102,10 @@ EMPTY = GtidSet()
 
 
 class TransactionCount:
-    """The transaction count of a stream over time; starts at 0 and never falls.
+    """The transaction count of a stream over time. It starts at 0 and never decreases.
 
-    The past is needed because a slave has what its master had a moment earlier. It also makes the
-    order irrelevant in which others react to one event.
+    The history is needed because a replica has what its master had a moment earlier. It also makes
+    results independent of the order of reactions to one event.
     """
 
     __slots__ = ("_positions", "_rates_per_s", "_since_ns")
@@ -116,19 +117,19 @@ class TransactionCount:
 
     @property
     def rate_per_s(self) -> float:
-        """The present rate, transactions a second."""
+        """The current rate, in transactions per second."""
         return self._rates_per_s[-1]
 
     def at(self, at_ns: int) -> float:
-        """Return the count at a time (ns) that is not in the future; 0 before the start."""
+        """Return the count at a past or present time, or 0 before the start."""
         step = bisect_right(self._since_ns, at_ns) - 1
         if step < 0:
             return 0.0
-        passed_s = to_seconds(at_ns - self._since_ns[step])
-        return self._positions[step] + self._rates_per_s[step] * passed_s
+        elapsed_s = to_seconds(at_ns - self._since_ns[step])
+        return self._positions[step] + self._rates_per_s[step] * elapsed_s
 
     def set_rate(self, now_ns: int, rate_per_s: float) -> None:
-        """Grow at this rate from now (ns) on."""
+        """Change the rate from ``now_ns`` on."""
         if rate_per_s == self._rates_per_s[-1]:
             return
         position = self.at(now_ns)

@@ -1,14 +1,15 @@
-"""The I/O thread of a slave: connect to the master, receive, notice that the connection is gone.
+"""A replica's I/O thread: connecting to the master, receiving, and detecting a lost connection.
 
-The end of the master's process is noticed at once, silence after ``slave_net_timeout``. A slave
-only reads, so it sends nothing that a rebooted master could answer with a reset. After a power loss
-of the master it therefore believes itself connected until ``slave_net_timeout`` has passed: an hour
-in 5.6.
+It notices the end of the master's process at once, and silence after ``slave_net_timeout``. A
+replica only reads, so it sends nothing that a rebooted master could answer with a reset. After the
+master loses power, the replica therefore considers itself connected until ``slave_net_timeout``,
+which is an hour in 5.6.
 
-A master that refuses is tried again every MASTER_CONNECT_RETRY. A silent one keeps each attempt
-waiting, and the attempt succeeds with the first SYN after the path has healed. Simplified: silence
-begins with the cut (really a heartbeat of the master may be missed earlier, by up to half of
-``slave_net_timeout``), and the timers of a hung process go on.
+A refused connection is retried every MASTER_CONNECT_RETRY. An attempt on a silent master stays
+pending, and succeeds with the first SYN after the partition heals.
+
+The model counts the silence from the start of the partition; in reality it counts from the last
+heartbeat, up to half of ``slave_net_timeout`` earlier. The timers of a hung process keep running.
 """
 
 from __future__ import annotations
@@ -31,10 +32,10 @@ if TYPE_CHECKING:
 
 
 def attempt_ns(syns_ns: tuple[int, ...], timeout_ns: int) -> int:
-    """Return how long an attempt waits for a silent master, ns; ``timeout_ns`` at most.
+    """Return the duration of an attempt on a silent master in ns, capped at ``timeout_ns``.
 
-    After the last SYN Linux waits twice as long as before it: 127 s in all, and 131 s with the
-    linear retries of Linux 6.5 (``tcp_syn_retries`` and ``tcp_syn_linear_timeouts`` in
+    After the last SYN, Linux waits twice the previous gap. That makes 127 s in total, or 131 s with
+    the linear retries of Linux 6.5 (``tcp_syn_retries`` and ``tcp_syn_linear_timeouts`` in
     ``ip-sysctl``).
     """
     last_gap_ns = syns_ns[-1] - syns_ns[-2] if len(syns_ns) > 1 else syns_ns[-1]
@@ -47,17 +48,18 @@ Running = Literal["No", "Connecting", "Yes"]
 PathState = Literal["open", "cut", "down"]
 Attempt = Literal["idle", "answered", "refused", "silent"]
 
-# A sender whose last retransmission is lost gives the connection up.
+# A sender closes the connection once its last retransmission is lost.
 _LAST_TRY_NS: Final = retransmissions_ns()[0][-1]
 
 
 class IoThread(Entity):
-    """The I/O thread of one slave.
+    """The I/O thread of one replica.
 
-    ``running`` is what SHOW SLAVE STATUS says; ``flows``, whether the master's events arrive.
-    ``tcp_carries`` is off from a cut until TCP sends again after the heal. ``master_end_gone``: the
-    master no longer has this connection. ``retries_for``: for which kind of attempt the retries are
-    timed.
+    Attributes:
+        running: its status in SHOW SLAVE STATUS.
+        tcp_carries: false from the start of a partition until the first retransmission after it.
+        master_end_gone: whether the master has dropped this connection.
+        retries_for: the kind of attempt that the retry schedule was computed for.
     """
 
     server: Final[MySqlServer]
@@ -70,7 +72,7 @@ class IoThread(Entity):
     master_end_gone: bool = hidden(False)
     cut_at_ns: int = hidden(0)
     retries_for: Attempt = hidden("idle")
-    resuming: Final[Timer]
+    resume_timer: Final[Timer]
 
     def __init__(self, server: MySqlServer) -> None:
         kernel = server.kernel
@@ -78,7 +80,7 @@ class IoThread(Entity):
         self.server = server
         self.net_timeout = Alarm(kernel, f"{self.path}/slave-net-timeout")
         self.retry_limit = Alarm(kernel, f"{self.path}/master-retry-count")
-        self.resuming = Timer(kernel, f"{self.path}/carry")
+        self.resume_timer = Timer(kernel, f"{self.path}/carry")
         grid = Regular(0, server.spec.master_connect_retry)
         self.retry = Ticker(kernel, f"{self.path}/retry", grid, self._may_connect, self._connect)
         up: PathState = "open"
@@ -88,17 +90,19 @@ class IoThread(Entity):
         Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._flows_changed, False)
         Watch(kernel, f"{self.path}/silent", lambda: self._silent, self._silent_changed, False)
         Watch(kernel, f"{self.path}/broken", lambda: self._broken, self._broken_changed, False)
-        Watch(kernel, f"{self.path}/tired", lambda: self.retry_limit.due, self._give_up, False)
+        Watch(
+            kernel, f"{self.path}/tired", lambda: self.retry_limit.due, self._on_retry_limit, False
+        )
 
-    # What is true of the connection now --------------------------------------------------------
+    # Current state -----------------------------------------------------------------------------
 
     def _route(self, master: MySqlServer) -> Route:
-        here, there = self.server.process.host.name, master.process.host.name
-        return self.server.network.route(here, there)
+        own_host, master_host = self.server.process.host.name, master.process.host.name
+        return self.server.network.route(own_host, master_host)
 
     @computed
     def _path_state(self) -> PathState:
-        """Whether packets pass between the two hosts."""
+        """The state of the network path between the two hosts."""
         master = self.server.master
         if master is None:
             return "open"
@@ -137,7 +141,7 @@ class IoThread(Entity):
 
     @property
     def _broken(self) -> bool:
-        """Whether it knows that its connection is gone: closed, or silent too long."""
+        """Whether it has detected the loss of its connection, by a close or a timeout."""
         if self.running != "Yes" or not self.server.process.running:
             return False
         closed = self._path_state == "open" and self.tcp_carries and not self._same_peer
@@ -149,38 +153,38 @@ class IoThread(Entity):
         master = self.server.master
         if self.running != "Connecting" or master is None or not self.server.process.running:
             return "idle"
-        found = call_now(
+        outcome = call_now(
             self.server.network,
             self.server.process.host.name,
             master.process,
             arrives=self._path_state == "open",
-            listening=master.listening and not (master.refuses_logins or self._in_a_ring(master)),
+            listening=master.listening and not (master.refuses_logins or self._forms_ring(master)),
         )
-        return "silent" if found == "hung" else found
+        return "silent" if outcome == "hung" else outcome
 
-    def _in_a_ring(self, master: MySqlServer) -> bool:
-        """Whether the master itself replicates from this server, directly or through others."""
+    def _forms_ring(self, master: MySqlServer) -> bool:
+        """Return whether the master replicates from this server, directly or indirectly."""
         seen = [self.server]
-        above: MySqlServer | None = master
-        while above is not None and above not in seen:
-            seen.append(above)
-            above = above.master
-        return above is self.server
+        upstream: MySqlServer | None = master
+        while upstream is not None and upstream not in seen:
+            seen.append(upstream)
+            upstream = upstream.master
+        return upstream is self.server
 
     # Connecting --------------------------------------------------------------------------------
 
     def start(self) -> None:
-        """START SLAVE: connect now, or go on trying."""
+        """Handle START SLAVE: connect now, or keep retrying."""
         if self.running != "No" or self.server.master is None:
             return
         self._connect_or_retry()
 
     def stop(self) -> None:
-        """STOP SLAVE, or the end of the process: keep what has been received."""
-        self._end("No")
+        """Handle STOP SLAVE or the end of the process. The relay log is preserved."""
+        self._disconnect("No")
 
     def _connect_or_retry(self) -> None:
-        self._set("Connecting")
+        self._set_status("Connecting")
         spec = self.server.spec
         self.retry_limit.arm(self.kernel.now + spec.retry_count * spec.master_connect_retry)
         self.retries_for = attempt = self._attempt
@@ -193,17 +197,17 @@ class IoThread(Entity):
             self.retry.regrid(self._grid(self.kernel.now + spec.master_connect_retry, attempt))
 
     def _grid(self, first_ns: int, attempt: Attempt) -> Grid:
-        """Return the moments of the attempts from ``first_ns`` on."""
+        """Return the schedule of connection attempts from ``first_ns`` on."""
         spec, master = self.server.spec, self.server.master
         if attempt != "silent" or master is None:
             return Regular(first_ns, spec.master_connect_retry)
         syns_ns = self._route(master).syns_ns
-        lasts_ns = attempt_ns(syns_ns, spec.net_timeout_ns)
-        tried_ns = tuple(after_ns for after_ns in syns_ns if after_ns < lasts_ns)
-        return Stepped(first_ns, tried_ns, lasts_ns + spec.master_connect_retry)
+        duration_ns = attempt_ns(syns_ns, spec.net_timeout_ns)
+        tried_ns = tuple(after_ns for after_ns in syns_ns if after_ns < duration_ns)
+        return Stepped(first_ns, tried_ns, duration_ns + spec.master_connect_retry)
 
     def _attempt_changed(self, attempt: Attempt) -> None:
-        """Time the retries anew, after the attempt or the wait that is under way."""
+        """Recompute the retry schedule, starting after the current attempt or wait."""
         if attempt not in ("idle", self.retries_for):
             self.retries_for = attempt
             self.retry.regrid(self._grid(self.retry.grid.after(self.kernel.now), attempt))
@@ -218,41 +222,41 @@ class IoThread(Entity):
         self.net_timeout.disarm()
         if self._has_more_than(master):
             # Last_IO_Errno, with the text of ER_SLAVE_HAS_MORE_GTIDS_THAN_MASTER.
-            self._set("No", last_error=1236)
+            self._set_status("No", last_error=1236)
             return
         self.incarnation = master.process.incarnation
-        self.resuming.clear()
+        self.resume_timer.clear()
         self.master_end_gone = False
         self.tcp_carries = True
-        self._set("Yes")
+        self._set_status("Yes")
         self.server.start_receiving()
 
     def _has_more_than(self, master: MySqlServer) -> bool:
-        """Whether this slave has more of the master's own transactions than the master has logged.
+        """Return whether this replica has transactions of the master that the master has lost.
 
-        Such a slave is refused since 5.6.23 and 5.7.6 (mysql bug 72635). But if the master has used
-        the lost numbers again, nobody notices, and the slave never gets the new transactions with
-        those numbers.
+        Since 5.6.23 and 5.7.6, such a replica is rejected (mysql bug 72635). If the master has
+        already reused the lost numbers, however, the mismatch goes unnoticed, and the replica skips
+        the new transactions with those numbers.
         """
         acked_writes, source = self.server.acked_writes, master.address
-        mine, theirs = self.server.received_now(), master.offered_at(self.kernel.now)
-        highest = acked_writes.highest_number(mine, source)
-        if whole(highest) > whole(acked_writes.highest_number(theirs, source)):
+        received, offered = self.server.received_now(), master.offered_at(self.kernel.now)
+        highest = acked_writes.highest_number(received, source)
+        if whole(highest) > whole(acked_writes.highest_number(offered, source)):
             return True
-        again = highest - acked_writes.number_before[master.own]
-        if mine.count(master.own) == 0.0 and again > 0.0:
-            self.server.skip(master.own, again)
-            self.server.record("numbers-skipped", source=source, count=round(again))
+        reused = highest - acked_writes.number_before[master.own]
+        if received.count(master.own) == 0.0 and reused > 0.0:
+            self.server.skip(master.own, reused)
+            self.server.record("numbers-skipped", source=source, count=round(reused))
         return False
 
-    # Losing it ---------------------------------------------------------------------------------
+    # Disconnecting -----------------------------------------------------------------------------
 
     def _path_changed(self, path_state: PathState) -> None:
-        """After a heal TCP goes on when the master sends again, if it still has the connection."""
+        """Resume after a partition at the master's next retransmission, if it still sends any."""
         if path_state != "open":
             if self.tcp_carries:
                 self.cut_at_ns = self.kernel.now
-            self.resuming.clear()
+            self.resume_timer.clear()
             self.tcp_carries = False
             self.master_end_gone = self.master_end_gone or path_state == "down"
             return
@@ -262,9 +266,9 @@ class IoThread(Entity):
             self.master_end_gone = True
         if self.running == "Yes" and not self.master_end_gone:
             at_ns = resumes_at(self.kernel.now, self.cut_at_ns, None)
-            self.resuming.set(at_ns, self._tcp_resumes)
+            self.resume_timer.set(at_ns, self._resume_tcp)
 
-    def _tcp_resumes(self) -> None:
+    def _resume_tcp(self) -> None:
         self.tcp_carries = True
 
     def _flows_changed(self, flows: bool) -> None:
@@ -280,23 +284,23 @@ class IoThread(Entity):
             self.net_timeout.disarm()
 
     def _broken_changed(self, broken: bool) -> None:
-        """Reconnect: at once, and then every MASTER_CONNECT_RETRY."""
+        """Reconnect at once, and then every MASTER_CONNECT_RETRY."""
         if broken:
-            self._end("Connecting")
+            self._disconnect("Connecting")
             self._connect_or_retry()
 
-    def _give_up(self, due: bool) -> None:
+    def _on_retry_limit(self, due: bool) -> None:
         if due and self.running == "Connecting":
-            self._end("No")
+            self._disconnect("No")
 
-    def _end(self, running: Running) -> None:
+    def _disconnect(self, running: Running) -> None:
         self.server.stop_receiving()
-        self.resuming.clear()
+        self.resume_timer.clear()
         self.net_timeout.disarm()
         self.retry_limit.disarm()
-        self._set(running)
+        self._set_status(running)
 
-    def _set(self, running: Running, **fields: object) -> None:
+    def _set_status(self, running: Running, **fields: object) -> None:
         if running != self.running:
             self.running = running
             self.server.record("Slave_IO_Running", value=running, **fields)

@@ -1,6 +1,6 @@
-"""The runbooks of a MySQL group: what mysqlrpladmin, mysqlreplicate and an operator's scripts do.
+"""The runbook of a MySQL group, modelled on mysqlrpladmin, mysqlreplicate and manual scripts.
 
-The statements are those of the MySQL 5.7 Reference Manual: RESET SLAVE, KILL, MASTER_POS_WAIT().
+The statements follow the MySQL 5.7 Reference Manual: RESET SLAVE, KILL and MASTER_POS_WAIT().
 """
 
 from __future__ import annotations
@@ -22,9 +22,9 @@ from sengu.sim.state import hidden
 
 
 class MySqlRunbook(RunbookOf[MySqlStore]):
-    """Scripts are run on the host of the server that is being promoted.
+    """An operator's actions on a MySQL group. Scripts run on the host that is being promoted.
 
-    ``stopped``: the server at which somebody has stopped writes for a swap.
+    ``stopped`` is the server on which writes were stopped for a switchover.
     """
 
     consul: Final[ConsulCluster | None]
@@ -35,23 +35,23 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         self.consul = clusters.get("consul")
 
     def for_version(self, command: str) -> str:
-        """Return a command as the version of the servers understands it."""
+        """Translate a statement into the syntax of the servers' version."""
         return in_words_of(command, self.store.spec.version)
 
     def promotable_replicas(self) -> list[MySqlServer]:
-        """Return the slaves that run, without those that are known not to work."""
+        """Return the running replicas, excluding those known to be broken."""
         return [
-            one
-            for one in self.store.servers.values()
-            if not one.is_master and _up(one) and not one.process.latent_noticed
+            server
+            for server in self.store.servers.values()
+            if not server.is_master and _is_up(server) and not server.process.latent_noticed
         ]
 
     def in_sync(self) -> list[MySqlServer]:
-        """Return those of them that receive the writes of a master."""
-        return [one for one in self.promotable_replicas() if self.store.group.in_sync(one)]
+        """Return the promotable replicas that are receiving a master's writes."""
+        return [slave for slave in self.promotable_replicas() if self.store.group.in_sync(slave)]
 
     def caught_up(self, server: Server) -> bool:
-        """Whether all that its master has is in its tables (SHOW SLAVE STATUS: the GTID sets)."""
+        """Return whether a replica has applied all of its master's transactions."""
         slave = self.store.servers[server.address]
         master, now = slave.master, self.kernel.now
         if master is None or not slave.io_thread.flows or not slave.sql_running:
@@ -62,74 +62,75 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         return not master.offered_at(now).beyond(master.offered_at(now - behind_ns))
 
     def start_as_replica(self, server: Server) -> None:
-        """Start it, and have it refuse writes: this alone makes it no slave."""
+        """Start a server read-only. That alone does not make it a replica."""
         server.process.start()
         self.store.servers[server.address].set_read_only(True)
 
     def prepare_replica(self) -> None:
-        """SET GLOBAL read_only at the slaves as my.cnf has it, for a program that promotes them.
+        """Set read_only as the next failover needs it.
 
-        Where operators do that, they write it into the files: who boots as a slave must refuse
-        writes, and the master must not.
+        With a manager, the replicas get the value in my.cnf. With manual failover, the value is
+        persisted, so that replicas restart read-only and the master does not.
         """
         if not self.manager.programs:
-            for one in self.store.servers.values():
-                if one.process.running:
-                    read_only = not one.is_master
-                    writes = partial(one.set_read_only, read_only, written=True)
-                    self.execute(writes, self._written(one, read_only))
+            for server in self.store.servers.values():
+                if server.process.running:
+                    read_only = not server.is_master
+                    effect = partial(server.set_read_only, read_only, written=True)
+                    self.execute(effect, self._persist_command(server, read_only))
             return
         read_only = self.store.spec.starts_read_only
         for slave in self.promotable_replicas():
             if slave.read_only != read_only:
-                sets = f'{_cli(slave)} -e "SET GLOBAL read_only = {int(read_only)}"'
-                self.execute(partial(slave.set_read_only, read_only), sets)
+                command = f'{_cli(slave)} -e "SET GLOBAL read_only = {int(read_only)}"'
+                self.execute(partial(slave.set_read_only, read_only), command)
 
-    def _written(self, server: MySqlServer, read_only: bool) -> str:
-        """``SET PERSIST`` came with 8.0; before, that is a file that is read last."""
+    def _persist_command(self, server: MySqlServer, read_only: bool) -> str:
+        """Return the command that persists read_only: ``SET PERSIST``, or a file before 8.0."""
         if self.store.spec.version.startswith("8"):
             return f'{_cli(server)} -e "SET PERSIST read_only = {int(read_only)}"'
         text = f'printf "[mysqld]\\nread_only = {int(read_only)}\\n"'
         return f"ssh {server.process.host.name} '{text} > /etc/mysql/mysql.conf.d/zz-role.cnf'"
 
     def stop_writes(self) -> None:
-        """SET GLOBAL read_only at the master; its slaves catch up meanwhile."""
+        """Make the master read-only, so that its replicas can catch up."""
         for server in self.store.servers.values():
             if server.accepts_writes:
                 self.stopped = server
-                refuses, back = (f'{_cli(server)} -e "SET GLOBAL read_only = {n}"' for n in (1, 0))
-                self.execute(partial(server.set_read_only, True), refuses, undo=back)
+                command, undo = (
+                    f'{_cli(server)} -e "SET GLOBAL read_only = {value}"' for value in (1, 0)
+                )
+                self.execute(partial(server.set_read_only, True), command, undo=undo)
 
     def resume_writes(self) -> None:
-        """Take that back."""
+        """Make the stopped master writable again."""
         server, self.stopped = self.stopped, None
-        if server is not None and server.is_master and _up(server):
-            accepts = f'{_cli(server)} -e "SET GLOBAL read_only = 0"'
-            self.execute(partial(server.set_read_only, False), accepts)
+        if server is not None and server.is_master and _is_up(server):
+            command = f'{_cli(server)} -e "SET GLOBAL read_only = 0"'
+            self.execute(partial(server.set_read_only, False), command)
 
     def promote(self, server: Server) -> None:
-        """Make it the master and the others that run its slaves, and give them the names.
-
-        An operator lets the new master write and the old one not.
-        """
+        """Make a server the writable master, repoint the others, and update the names."""
         master = self.store.servers[server.address]
         host = master.process.host.name
         published, api = self.store.spec.published, self._api(master)
         if published is not None and api is not None:
-            takes = partial(deregister_master_db, api, published, lambda code: None)
-            self.execute(takes, f"ssh {host} ./deregister-master-db.sh")
-        promotes = _PROMOTES if self._has_gtids else _PROMOTES_AT
-        accepts = (one.format(host) for one in promotes)
-        self.execute(partial(_accept, master), *self._catches_up(master), *accepts)
+            deregister = partial(deregister_master_db, api, published, lambda code: None)
+            self.execute(deregister, f"ssh {host} ./deregister-master-db.sh")
+        templates = _PROMOTE if self._has_gtids else _PROMOTE_AT_POSITION
+        commands = (template.format(host) for template in templates)
+        self.execute(partial(_make_master, master), *self._catch_up_commands(master), *commands)
         for other in self.store.servers.values():
-            if other is not master and _up(other):
-                place = "MASTER_AUTO_POSITION=1" if self._has_gtids else "$AT"
-                follows = _FOLLOWS.format(other.process.host.name, host, place)
-                self.execute(partial(_follow, other, master), follows)
+            if other is not master and _is_up(other):
+                position = "MASTER_AUTO_POSITION=1" if self._has_gtids else "$AT"
+                command = _FOLLOW.format(other.process.host.name, host, position)
+                self.execute(partial(_follow, other, master), command)
         if published is not None and api is not None:
-            named = partial(self._name_slave, master)
-            gives = partial(register_master_db, api, published, host, lambda code: named())
-            self.execute(gives, f"ssh {host} ./register-master-db.sh {host}")
+            publish_slave = partial(self._publish_slave, master)
+            register = partial(
+                register_master_db, api, published, host, lambda code: publish_slave()
+            )
+            self.execute(register, f"ssh {host} ./register-master-db.sh {host}")
         self.manager.restart(master)
         self.typed_last = self.manager.restart_commands(master)
 
@@ -137,42 +138,44 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
     def _has_gtids(self) -> bool:
         return bool(self.store.spec.gtid_mode)
 
-    def _catches_up(self, master: MySqlServer) -> list[str]:
-        """Wait until it has all that the old master has, which :meth:`caught_up` sees here."""
+    def _catch_up_commands(self, master: MySqlServer) -> list[str]:
+        """Return the commands that wait for catch-up; :meth:`caught_up` simulates their effect."""
         old = self.stopped
-        if old is None or old is master or not _up(old):
+        if old is None or old is master or not _is_up(old):
             return []
         if not self._has_gtids:
-            place = f"$({_cli(old)} -Ne 'SHOW MASTER STATUS' | {_QUOTED})"
-            return [f'{_cli(master)} -e "SELECT MASTER_POS_WAIT({place})"']
-        # Those of two masters stand on two lines; without --raw there is a \\n between them.
+            position = f"$({_cli(old)} -Ne 'SHOW MASTER STATUS' | {_QUOTE_POSITION})"
+            return [f'{_cli(master)} -e "SELECT MASTER_POS_WAIT({position})"']
+        # Each source's GTIDs are on a separate line. Without --raw, the line break would be
+        # escaped.
         gtids = f"$({_cli(old)} --raw -Ne 'SELECT @@global.gtid_executed')"
         is_old = self.store.spec.version == "5.6"
         wait = "WAIT_UNTIL_SQL_THREAD_AFTER_GTIDS" if is_old else "WAIT_FOR_EXECUTED_GTID_SET"
-        waits = f"SELECT {wait}('{gtids}')"
-        return [f'{_cli(master)} -e "{waits}"']
+        query = f"SELECT {wait}('{gtids}')"
+        return [f'{_cli(master)} -e "{query}"']
 
     def drop_clients(self, old: Server) -> None:
-        """KILL the connections of its clients: with read_only alone they stay."""
+        """KILL the clients' connections, which read_only alone leaves open."""
         server = self.store.servers[old.address]
-        lists = f'{_cli(server)} -Ne "{CLIENTS}"'
-        self.execute(server.kill_connections, f'{_cli(server)} --force <<< "$({lists})"')
+        list_command = f'{_cli(server)} -Ne "{CLIENTS}"'
+        self.execute(server.kill_connections, f'{_cli(server)} --force <<< "$({list_command})"')
 
     def is_name_stale(self) -> bool:
-        """Whether the name that the scripts give is not the master's: nothing repairs it by itself.
+        """Return whether the published name points to a host other than the master's.
 
-        The talk's scripts use ``curl``. Without a Consul leader a call is lost in silence.
+        The talk's scripts use ``curl``, which fails silently if Consul has no leader. Nothing
+        retries.
         """
-        published, master = self.store.spec.published, self.store.line
+        published, master = self.store.spec.published, self.store.authoritative
         if published is None or self.consul is None or master is None:
             return False
-        named = dict(self.consul.catalogue.external).get(published.master_name)
-        return named != master.process.host.name
+        published_host = dict(self.consul.catalogue.external).get(published.master_name)
+        return published_host != master.process.host.name
 
     def restore_service(self) -> None:
-        """Let the master write, which a failover may not have done, and correct its name."""
-        published, master = self.store.spec.published, self.store.line
-        if master is None or not _up(master):
+        """Make the master writable and correct its name, in case the failover did not."""
+        published, master = self.store.spec.published, self.store.authoritative
+        if master is None or not _is_up(master):
             return
         if master.is_master and master.read_only:
             master.set_read_only(False)
@@ -182,91 +185,99 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
 
     # After a failover ------------------------------------------------------------------------
 
-    def _strays(self, master: MySqlServer) -> list[MySqlServer]:
-        """Return the other servers that run, and do not replicate from it or have given up."""
+    def _detached_servers(self, master: MySqlServer) -> list[MySqlServer]:
+        """Return the other running servers that do not replicate from ``master``."""
         return [
-            one
-            for one in self.store.servers.values()
-            if one is not master
-            and _up(one)
-            and (one.master is not master or one.io_thread.running == "No" or not one.sql_running)
+            server
+            for server in self.store.servers.values()
+            if server is not master
+            and _is_up(server)
+            and (
+                server.master is not master
+                or server.io_thread.running == "No"
+                or not server.sql_running
+            )
         ]
 
     def misconfigured(self) -> tuple[str, ...]:
-        """Return the servers that do not follow the master, and the monitors that are blind."""
-        master = self.store.line
-        if master is None or not _up(master):
+        """Return the detached servers, and the monitors that need a restart."""
+        master = self.store.authoritative
+        if master is None or not _is_up(master):
             return ()
-        servers = [one.address for one in self._strays(master)]
+        servers = [server.address for server in self._detached_servers(master)]
         return (*servers, *self.manager.needs_restart(master))
 
     def reconfigure(self) -> None:
-        """Clone the strays from the master, publish the slave's name, start the monitors anew.
+        """Clone detached servers from the master, publish the replica's name, restart monitors.
 
-        Of two masters the one stays to which the clients write, whoever was promoted last:
-        operators look before they wipe. The others' clients are cut off first and find the name. A
-        stray that has no way to the master is left for another time.
+        Of two masters, operators keep the one that clients write to, whichever was promoted last.
+        The other's clients are disconnected first, so that they look the name up again. A server
+        that cannot reach the master is left for a later attempt.
         """
-        self._settle_on_one()
-        master = self.store.line
-        if master is None or not _up(master):
+        self._choose_surviving_master()
+        master = self.store.authoritative
+        if master is None or not _is_up(master):
             return
-        master.reset_slave_all()  # Clients may have chosen a slave.
-        network, here = master.network, master.process.host.name
-        strays = [
-            one for one in self._strays(master) if network.route(here, one.process.host.name).open
+        master.reset_slave_all()  # Clients may have been writing to a replica.
+        network, master_host = master.network, master.process.host.name
+        detached = [
+            server
+            for server in self._detached_servers(master)
+            if network.route(master_host, server.process.host.name).open
         ]
-        for server in strays:
+        for server in detached:
             server.kill_connections()
             server.rebuild_from(master)
             if self.store.spec.starts_read_only and not server.read_only:
                 server.set_read_only(True, written=True)
-        if strays:
+        if detached:
             self.restore_service()
             if self.store.spec.read_only == "replicas":
                 master.set_read_only(False, written=True)
-            self._name_slave(master)
-        if strays or self.manager.needs_restart(master):
+            self._publish_slave(master)
+        if detached or self.manager.needs_restart(master):
             self.manager.restart(master)
 
-    def _settle_on_one(self) -> None:
-        """Make the master with the most client writes the one that stays, if there are two.
+    def _choose_surviving_master(self) -> None:
+        """If there are two masters, keep the one with more client writes.
 
-        One that was promoted and does not work is no match for another that serves.
+        A promoted server that is broken always loses to one that accepts writes.
         """
-        masters = [one for one in self.store.servers.values() if one.accepts_writes]
-        line = self.store.line
-        is_broken = line is not None and line.process.latent_noticed
+        masters = [server for server in self.store.servers.values() if server.accepts_writes]
+        current = self.store.authoritative
+        is_broken = current is not None and current.process.latent_noticed
         if len(masters) > 1 or (masters and is_broken):
-            busiest = max(masters, key=lambda one: (one.attempted_per_s, one is line))
-            if busiest is not line:
+            busiest = max(masters, key=lambda server: (server.attempted_per_s, server is current))
+            if busiest is not current:
                 self.store.follow_by_hand(busiest)
 
     def _api(self, master: MySqlServer) -> HttpApi | None:
         return self.consul.http(master.process.host.name) if self.consul is not None else None
 
-    def _name_slave(self, master: MySqlServer) -> None:
-        """Give the slave's name, which the script of slide 70 has taken away, to one that runs."""
+    def _publish_slave(self, master: MySqlServer) -> None:
+        """Point the replica's name, which the script of slide 70 removed, to a running replica."""
         published, api = self.store.spec.published, self._api(master)
         servers = self.store.servers.values()
-        slave = next((one for one in servers if one.master is master and _up(one)), None)
+        slave = next(
+            (server for server in servers if server.master is master and _is_up(server)), None
+        )
         if published is not None and api is not None and slave is not None:
             api.register_node(published.slave_name, slave.process.host.name, lambda status: None)
 
 
-_PROMOTES: Final = ('mysql -h {} -e "STOP SLAVE; RESET SLAVE ALL; SET GLOBAL read_only = 0"',)
+_PROMOTE: Final = ('mysql -h {} -e "STOP SLAVE; RESET SLAVE ALL; SET GLOBAL read_only = 0"',)
 
-_PROMOTES_AT: Final = (
+_PROMOTE_AT_POSITION: Final = (
     "AT=$(mysql -h {} -Ne 'STOP SLAVE; RESET SLAVE ALL; SHOW MASTER STATUS' | "
     'awk \'{{print "MASTER_LOG_FILE=\\047" $1 "\\047, MASTER_LOG_POS=" $2}}\')',
     'mysql -h {} -e "SET GLOBAL read_only = 0"',
 )
-"""Without GTIDs the others begin at the place at which it stands before it takes writes."""
+"""Without GTIDs, the replicas start from the new master's position before its first write."""
 
-_QUOTED: Final = """awk '{print "\\047" $1 "\\047," $2}'"""
-"""From ``mysql-bin.000003 154`` to ``'mysql-bin.000003',154``."""
+_QUOTE_POSITION: Final = """awk '{print "\\047" $1 "\\047," $2}'"""
+"""Turns ``mysql-bin.000003 154`` into ``'mysql-bin.000003',154``."""
 
-_FOLLOWS: Final = (
+_FOLLOW: Final = (
     "mysql -h {} -e \"SET GLOBAL read_only = 1; STOP SLAVE; CHANGE MASTER TO MASTER_HOST='{}', "
     "MASTER_USER='USER', MASTER_PASSWORD='PASSWORD', {}; START SLAVE\""
 )
@@ -276,15 +287,18 @@ CLIENTS: Final = (
     "WHERE command NOT LIKE 'Binlog Dump%' AND user NOT IN ('system user', 'event_scheduler') "
     "AND id <> CONNECTION_ID()"
 )
-"""All connections but those of slaves and of the server's own threads; --force goes on after the
-one that has ended by then. Not by a pipe: its reader is in the list, and would kill itself."""
+"""A query that generates KILL statements for all client connections.
+
+--force skips connections that have already ended. A pipe would not work, because its reader would
+be in the list and kill itself.
+"""
 
 
 def _cli(server: MySqlServer) -> str:
     return f"mysql -h {server.process.host.name}"
 
 
-def _accept(master: MySqlServer) -> None:
+def _make_master(master: MySqlServer) -> None:
     master.reset_slave_all()
     master.set_read_only(False)
 
@@ -294,5 +308,5 @@ def _follow(server: MySqlServer, master: MySqlServer) -> None:
     server.rebuild_from(master)
 
 
-def _up(server: MySqlServer) -> bool:
+def _is_up(server: MySqlServer) -> bool:
     return server.process.running and server.listening

@@ -1,15 +1,15 @@
-"""Semi-synchronous replication: a commit waits until a slave has it in its relay log.
+"""Semi-synchronous replication: a commit waits until a replica has it in its relay log.
 
-Source: the MySQL manual, "Semisynchronous Replication", and MySQL 5.6,
-``plugin/semisync/semisync_master.cc`` and ``semisync_master_plugin.cc``. The plugin is on from the
-start, and with ``rpl_semi_sync_master_wait_no_slave`` (ON by default) a master without a slave
-holds its first commit until the timeout. Then it replicates asynchronously until a slave has caught
-up.
+Source: "Semisynchronous Replication" in the MySQL manual, and ``semisync_master.cc`` and
+``semisync_master_plugin.cc`` in ``plugin/semisync`` of MySQL 5.6. Semi-sync is on at start-up. With
+``rpl_semi_sync_master_wait_no_slave`` (the default), a master without replicas blocks its first
+commit until the timeout, then replicates asynchronously until a replica has caught up.
 
-What a slave applies and logs counts as a commit, too: ``repl_semi_report_commit`` does not ask
-which thread it is. Nobody acknowledges it, so a slave has timed out long before it is promoted, and
-its first commit as a master does not wait. Slaves log what they apply if they use GTIDs (MySQL 5.6
-demands ``log-slave-updates`` then). That the SQL thread has waited once is left out.
+Transactions that a replica applies and logs count as commits too, because
+``repl_semi_report_commit`` does not check the thread. Nothing acknowledges them, so a replica times
+out long before its promotion, and its first commit as master does not wait. Replicas log applied
+transactions if they use GTIDs, for which MySQL 5.6 requires ``log-slave-updates``. The SQL thread's
+one wait is not modelled.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 
 class SemiSync(Entity):
-    """The master's side. ``on``: ``Rpl_semi_sync_master_status``."""
+    """The master's side of semi-sync. ``on`` is ``Rpl_semi_sync_master_status``."""
 
     server: Final[MySqlServer]
     timeout: Final[Alarm]
@@ -41,37 +41,57 @@ class SemiSync(Entity):
         self.timeout = Alarm(kernel, f"{self.path}/timeout")
         self.on = self.enabled
         if self.enabled:
-            Watch(kernel, f"{self.path}/acked", lambda: self.acked, self._caught_up, initial=False)
-            Watch(kernel, f"{self.path}/waits", lambda: self._waits, self._wait, initial=False)
-            Watch(kernel, f"{self.path}/due", lambda: self.timeout.due, self._expire, False)
-            Watch(kernel, f"{self.path}/applies", lambda: self._applies, self._timed_out, False)
+            Watch(kernel, f"{self.path}/acked", lambda: self.acked, self._on_acked, initial=False)
+            Watch(
+                kernel,
+                f"{self.path}/waits",
+                lambda: self._is_waiting,
+                self._on_waiting,
+                initial=False,
+            )
+            Watch(kernel, f"{self.path}/due", lambda: self.timeout.due, self._fall_back, False)
+            Watch(
+                kernel,
+                f"{self.path}/applies",
+                lambda: self._logs_replicated_writes,
+                self._on_applying,
+                False,
+            )
         if self.enabled and not server.spec.rpl_semi_sync_master_wait_no_slave:
-            Watch(kernel, f"{self.path}/deserted", lambda: self._deserted, self._expire, False)
+            Watch(
+                kernel,
+                f"{self.path}/deserted",
+                lambda: self._has_too_few_slaves,
+                self._fall_back,
+                False,
+            )
 
     @property
     def enabled(self) -> bool:
-        """``rpl_semi_sync_master_enabled``."""
+        """The value of ``rpl_semi_sync_master_enabled``."""
         return self.server.spec.semi_sync != "off"
 
     @property
     def _slaves(self) -> list[MySqlServer]:
-        """Those that would acknowledge."""
-        slaves = (one for one in self.server.group if one.master is self.server)
-        return [one for one in slaves if one.spec.rpl_semi_sync_slave_enabled]
+        """Its replicas that have semi-sync enabled."""
+        slaves = (server for server in self.server.group if server.master is self.server)
+        return [slave for slave in slaves if slave.spec.rpl_semi_sync_slave_enabled]
 
-    def _enough(self, slaves: Iterable[object]) -> bool:
+    def _are_enough(self, slaves: Iterable[object]) -> bool:
         return sum(map(bool, slaves)) >= self.server.spec.rpl_semi_sync_master_wait_for_slave_count
 
     @property
     def acked(self) -> bool:
-        """Whether enough slaves acknowledge now what they receive."""
-        return self._enough(one.io_thread.flows for one in self._slaves)
+        """Whether enough replicas are currently acknowledging transactions."""
+        return self._are_enough(slave.io_thread.flows for slave in self._slaves)
 
     @property
-    def _deserted(self) -> bool:
-        """Whether it knows that too few are connected: silent ones count (``remove_slave``)."""
-        connected = (one.io_thread.running != "No" or one.process.host.down for one in self._slaves)
-        return self.on and not self._enough(connected)
+    def _has_too_few_slaves(self) -> bool:
+        """Whether too few replicas are connected. Silent ones still count (``remove_slave``)."""
+        connected = (
+            slave.io_thread.running != "No" or slave.process.host.down for slave in self._slaves
+        )
+        return self.on and not self._are_enough(connected)
 
     @property
     def blocks(self) -> bool:
@@ -79,57 +99,57 @@ class SemiSync(Entity):
         return self.enabled and self.on and not self.acked
 
     @property
-    def _waits(self) -> bool:
-        """Whether a commit waits, also one whose client has gone meanwhile."""
+    def _is_waiting(self) -> bool:
+        """Whether a commit is waiting, even if its client has since disconnected."""
         server = self.server
-        serves = server.process.running and not server.recovery.running
-        begun = server.attempted_per_s > 0.0 or self.waits_since_ns >= 0
-        return self.blocks and serves and begun
+        is_serving = server.process.running and not server.recovery.running
+        has_commit = server.attempted_per_s > 0.0 or self.waits_since_ns >= 0
+        return self.blocks and is_serving and has_commit
 
     @property
-    def _applies(self) -> bool:
-        """Whether it is a slave that logs what it applies, and none of its own acknowledges."""
+    def _logs_replicated_writes(self) -> bool:
+        """Whether it is a replica that logs applied transactions which nothing acknowledges."""
         spec = self.server.spec
-        waits_for_ever = spec.rpl_semi_sync_master_timeout == "infinite"
+        waits_forever = spec.rpl_semi_sync_master_timeout == "infinite"
         is_slave = self.server.master is not None
-        return is_slave and spec.gtid_mode and not (waits_for_ever or self.acked)
+        return is_slave and spec.gtid_mode and not (waits_forever or self.acked)
 
-    def _timed_out(self, applies: bool) -> None:
+    def _on_applying(self, applies: bool) -> None:
         if applies:
             self.on = False
 
     def started(self) -> None:
-        """The server has started: semi-sync is on again, but for a slave's first commit."""
-        self.on = self.enabled and not self._applies
+        """Turn semi-sync on after a start, unless it is a replica that times out at once."""
+        self.on = self.enabled and not self._logs_replicated_writes
 
     def settle(self) -> None:
-        """The master has long been at work: what it waited for in vain at first is over."""
-        waits_for_ever = self.server.spec.rpl_semi_sync_master_timeout == "infinite"
-        self.on = self.enabled and (waits_for_ever or self._enough(self._slaves))
+        """Initialise the steady state, in which any initial wait has long timed out."""
+        waits_forever = self.server.spec.rpl_semi_sync_master_timeout == "infinite"
+        self.on = self.enabled and (waits_forever or self._are_enough(self._slaves))
 
-    def _caught_up(self, acked: bool) -> None:
+    def _on_acked(self, acked: bool) -> None:
         if acked and not self.on:
             self.on = True
             self.server.record("Rpl_semi_sync_master_status", value="ON")
 
-    def _wait(self, waits: bool) -> None:
+    def _on_waiting(self, is_waiting: bool) -> None:
         limit_ns = self.server.spec.rpl_semi_sync_master_timeout
         self.timeout.disarm()
-        self.waits_since_ns = self.kernel.now if waits else -1
-        if waits and limit_ns != "infinite":
+        self.waits_since_ns = self.kernel.now if is_waiting else -1
+        if is_waiting and limit_ns != "infinite":
             self.timeout.arm(self.kernel.now + limit_ns)
 
-    def _expire(self, due: bool) -> None:
+    def _fall_back(self, due: bool) -> None:
         if due and self.blocks:
             self.on = False
             self.server.record("Rpl_semi_sync_master_status", value="OFF")
 
-    # What is under way -------------------------------------------------------------------------
+    # Transactions in flight --------------------------------------------------------------------
 
     def fastest(self) -> MySqlServer | None:
-        """Return the slave that has everything that was acknowledged, while semi-sync is on.
+        """Return the replica that has all acknowledged writes, or None if semi-sync is off.
 
-        Of several slaves that acknowledge, it is the one with the least lag at this moment.
+        Among several acknowledging replicas, it is the one with the lowest current lag.
         """
         if not (self.enabled and self.on):
             return None
@@ -137,21 +157,24 @@ class SemiSync(Entity):
         return min(acking, key=lambda slave: (slave.io_lag_ns(), slave.path), default=None)
 
     def unacked(self) -> float:
-        """Return how many transactions are committed here and wait for a slave.
+        """Return the number of local commits that are waiting for a replica.
 
-        While a slave acknowledges, these are the writes of one round trip. While none does, there
-        is one for each client that has tried since, at most ``max_connections``.
+        While a replica acknowledges, these are the writes of one round trip. Otherwise there is one
+        for each write attempted since the wait began, up to ``max_connections``.
         """
         if not (self.enabled and self.on):
             return 0.0
         if self.waits_since_ns >= 0:
             waited_s = to_seconds(self.kernel.now - self.waits_since_ns)
-            tried = self.server.attempted_per_s * waited_s
-            return min(tried, float(self.server.spec.max_connections))
+            attempted = self.server.attempted_per_s * waited_s
+            return min(attempted, float(self.server.spec.max_connections))
         slave = self.fastest()
         if slave is None:
             return 0.0
-        here, there = self.server.process.host.name, slave.process.host.name
+        own_host, slave_host = self.server.process.host.name, slave.process.host.name
         network = self.server.network
-        round_trip_ns = network.path(here, there).delay_ns + network.path(there, here).delay_ns
+        round_trip_ns = (
+            network.path(own_host, slave_host).delay_ns
+            + network.path(slave_host, own_host).delay_ns
+        )
         return self.server.own_count.rate_per_s * to_seconds(round_trip_ns)

@@ -1,6 +1,6 @@
-"""A MySQL server: its role, which writes it accepts, and the statements that it obeys.
+"""A MySQL server: its role, whether it accepts writes, and the statements that it supports.
 
-Model card: ``docs/models/mysql.md``. A server without a configured master is called a master.
+Any server without a configured master counts as a master. Model card: ``docs/models/mysql.md``.
 """
 
 from __future__ import annotations
@@ -24,17 +24,19 @@ from sengu.sim.watch import Watch
 Role = Literal["master", "slave"]
 
 NEVER_NS: Final = YEAR_NS
-"""The wait for a server that cannot be reached: longer than anybody waits."""
+"""The catch-up time from an unreachable server, longer than any timeout."""
 
 
 class MySqlServer(Transactions):
-    """One server. ``address`` (``mysql@db01``) also stands for its server UUID.
+    """A MySQL server. Its ``address``, such as ``mysql@db01``, also serves as its server UUID.
 
-    ``read_only`` is the present value; a restart takes the configured one. ``failover_console`` is
-    the monitor registered in the table of that name, "" for none; it survives restarts. Only
-    operators and scripts drop its clients: MySQL drops nobody at a promotion. ``sql_running`` is
-    ``Slave_SQL_Running``, without meaning on a master. ``attempted_per_s`` are the writes that
-    clients send, accepted or not.
+    MySQL does not disconnect clients at a promotion; only operators and scripts do.
+
+    Attributes:
+        read_only: the current value. A restart resets it to the configured one.
+        failover_console: the monitor registered in that table, or "". It survives restarts.
+        sql_running: ``Slave_SQL_Running``; meaningless on a master.
+        attempted_per_s: the rate of incoming writes, whether or not they are accepted.
     """
 
     greets: ClassVar[bool] = True
@@ -53,27 +55,27 @@ class MySqlServer(Transactions):
     ) -> None:
         super().__init__(process, spec, acked_writes, network)
         self.read_only = spec.starts_read_only
-        acked_writes.on_loss(self.address, self._writes_lost)
+        acked_writes.on_loss(self.address, self._on_writes_lost)
         self.recovery = CrashRecovery(self)
         self.semisync = SemiSync(self)
         self.io_thread = IoThread(self)
         process.program = self
 
-    # What others see ---------------------------------------------------------------------------
+    # Observable state --------------------------------------------------------------------------
 
     @property
     def role(self) -> Role:
-        """``slave`` while SHOW SLAVE STATUS names a master, whether that one lives or not."""
+        """Its role: ``slave`` while a master is configured, even if that master is dead."""
         return "master" if self.master is None else "slave"
 
     @property
     def is_master(self) -> bool:
-        """Whether it is no slave."""
+        """Whether it has no configured master."""
         return self.master is None
 
     @property
     def listening(self) -> bool:
-        """Whether its port is open; not during crash recovery."""
+        """Whether its port is open, which it is not during crash recovery."""
         return self.process.listening and not self.recovery.running
 
     @property
@@ -83,43 +85,41 @@ class MySqlServer(Transactions):
 
     @property
     def may_lead(self) -> bool:
-        """Whether it is a slave that may be promoted."""
+        """Whether it is a replica that may be promoted."""
         return self.listening and not self.is_master and self.is_eligible
 
     @property
     def display_state(self) -> str:
-        """Its role, or that it recovers. A slave is read-only as a rule; a master that is lets
-        nobody write.
-        """
+        """Its role, ``recovering``, or ``read-only`` for a master that rejects writes."""
         if self.recovery.running:
             return "recovering"
         return "read-only" if self.is_master and self.read_only else self.role
 
     @property
-    def news(self) -> Hashable:
-        """The state that may give it errant transactions: writing clients, a crash, a master."""
+    def errant_inputs(self) -> Hashable:
+        """The state on which its errant transactions depend."""
         written = self.attempted_per_s > 0
         return self.master, self.process.incarnation, self.read_only, written, self.sql_running
 
     @property
     def accepts_writes(self) -> bool:
-        """Whether it acknowledges the writes that reach it, and is the master or has such clients.
+        """Whether it acknowledges writes, and is a master or has clients that write to it.
 
-        A slave that is not read-only executes them, too: who writes there takes it for the master.
-        A server that was promoted with an unknown defect (a drifted configuration) serves nobody
-        until that has been repaired.
+        A replica that is not read-only executes writes too, so its clients take it for the master.
+        A server promoted with a latent fault, such as configuration drift, rejects writes until
+        that is repaired.
         """
         return (self.is_master or self.attempted_per_s > 0.0) and self.acknowledges
 
     @property
     def acknowledges(self) -> bool:
-        """Whether a client that writes there gets an OK, whatever the server's role."""
+        """Whether a write to it would be acknowledged, whatever its role."""
         refuses = self.recovery.running or self.read_only or self.semisync.blocks
         return self.process.running and not (refuses or self.process.latent_noticed)
 
     @property
     def refusal(self) -> tuple[str, str]:
-        """Why a master that runs acknowledges no write, and the option that has it so, if any."""
+        """The reason why a running master acknowledges no writes, and the responsible option."""
         if self.read_only:
             return "is read-only", "super_read_only" if self.spec.super_read_only else "read_only"
         if self.semisync.blocks:
@@ -127,7 +127,7 @@ class MySqlServer(Transactions):
         return super().refusal
 
     def answer(self, question: str) -> bool | None:
-        """A script beside it that looks for the master also asks for ``read_only``."""
+        """Answer a health check. A check for the master also requires ``read_only`` to be off."""
         if question.endswith(("master", "primary", "source")):
             return self.is_master and not self.read_only
         return super().answer(question)
@@ -135,14 +135,14 @@ class MySqlServer(Transactions):
     # Commands ----------------------------------------------------------------------------------
 
     def stop_slave(self) -> None:
-        """STOP SLAVE: both threads stop; the relay log stays."""
+        """Handle STOP SLAVE: stop both threads and keep the relay log."""
         if self.master is not None:
             self.io_thread.stop()
             self.sql_thread.stop(self.received, self.kernel.now)
             self.sql_running = False
 
     def start_slave(self) -> None:
-        """START SLAVE: both threads start, without last errors."""
+        """Handle START SLAVE: start both threads and clear their errors."""
         if self.listening:
             self._start_threads()
 
@@ -153,7 +153,7 @@ class MySqlServer(Transactions):
             self.io_thread.start()
 
     def stop_sql_thread(self) -> None:
-        """Stop applying with an error. What arrives waits until START SLAVE."""
+        """Stop the SQL thread with an error. The relay log grows until START SLAVE."""
         self.stop_receiving()
         self.sql_thread.stop(self.received, self.kernel.now)
         self.sql_running = False
@@ -161,16 +161,16 @@ class MySqlServer(Transactions):
             self.start_receiving()
 
     def change_master(self, master: MySqlServer) -> None:
-        """STOP SLAVE and CHANGE MASTER with auto-position; drops what has not been applied.
+        """Handle STOP SLAVE and CHANGE MASTER with auto-position, which purges the relay log.
 
-        If this server was the authoritative one, its new master (or the master of that one, and so
-        on) becomes it. Raises ValueError for a server that is to follow itself.
+        If this server was authoritative, the root of its new replication chain takes over. Raises
+        ValueError if ``master`` is this server.
         """
         if master is self:
             raise ValueError(f"{self.address} cannot be its own master")
-        hands_over = self.acked_writes.authoritative is self
-        if hands_over:
-            self.acked_writes.promoted(master._source_of_all())
+        was_authoritative = self.acked_writes.authoritative is self
+        if was_authoritative:
+            self.acked_writes.promoted(master._root_master())
         self.stop_slave()
         self.purge_relay_log()
         was_master = self.master is None
@@ -178,22 +178,22 @@ class MySqlServer(Transactions):
         if was_master:
             self.sql_thread.stop(self.received, self.kernel.now)
             self.sql_running = False
-            self._changed_role()
+            self._on_role_changed()
             return
         self.record("CHANGE MASTER", master=master.address)
-        if hands_over:
+        if was_authoritative:
             self.announce_role()
 
-    def _source_of_all(self) -> MySqlServer:
-        """Return the master at the top of the chain; itself if the servers form a ring."""
-        seen, above = [self], self.master
-        while above is not None and above not in seen:
-            seen.append(above)
-            above = above.master
-        return self if above is not None else seen[-1]
+    def _root_master(self) -> MySqlServer:
+        """Return the master at the top of the chain, or this server if the chain is a ring."""
+        seen, upstream = [self], self.master
+        while upstream is not None and upstream not in seen:
+            seen.append(upstream)
+            upstream = upstream.master
+        return self if upstream is not None else seen[-1]
 
     def reset_slave_all(self) -> None:
-        """STOP SLAVE and RESET SLAVE ALL: become a master, with what has been applied."""
+        """Handle STOP SLAVE and RESET SLAVE ALL: become a master with the applied data."""
         if self.master is None:
             return
         self.stop_slave()
@@ -201,76 +201,77 @@ class MySqlServer(Transactions):
         self.master = None
         self.acked_writes.promoted(self)
         self.process.reveal_latent_faults()
-        self._changed_role()
+        self._on_role_changed()
 
     def fetch_from(self, other: MySqlServer) -> int:
-        """CHANGE MASTER to ``other`` and START SLAVE; return ns until all is here and applied.
+        """Replicate from ``other``, and return the time to catch up with it, in ns.
 
-        :data:`NEVER_NS` if ``other`` cannot be reached.
+        Return :data:`NEVER_NS` if ``other`` is unreachable.
         """
         self.change_master(other)
-        done = self.received_now()
+        before = self.received_now()
         self.start_slave()
         if not self.io_thread.flows:
             return NEVER_NS
-        here, there = self.process.host.name, other.process.host.name
-        takes_ns = self.network.path(here, there).delay_ns + self.network.path(there, here).delay_ns
+        own_host, other_host = self.process.host.name, other.process.host.name
+        takes_ns = (
+            self.network.path(own_host, other_host).delay_ns
+            + self.network.path(other_host, own_host).delay_ns
+        )
         offered = other.offered_at(self.kernel.now)
-        if offered.beyond(done):
+        if offered.beyond(before):
             takes_ns += self.sql_lag_ns()
             self.received = self.received.union(offered)
-            self.sql_thread.fall_behind(done, takes_ns, self.kernel.now)
+            self.sql_thread.fall_behind(before, takes_ns, self.kernel.now)
         return takes_ns
 
     def relay_wait_ns(self) -> int | None:
-        """Return ns until all that has been received is applied; None: SQL thread stopped."""
+        """Return the time to apply the relay log in ns, or None if the SQL thread is stopped."""
         if not self.sql_thread.running:
             return None
         waits_ns = self.sql_thread.wait_ns(self.kernel.now)
         return max(waits_ns, self.sql_lag_ns()) if self.receiving else waits_ns
 
     def missing_sources(self, other: MySqlServer) -> int:
-        """Return of how many sources ``other`` has applied transactions that this one has not."""
+        """Return the number of sources of which ``other`` has applied more transactions."""
         return len(other.executed_now().beyond(self.executed_now()))
 
     def errant_sources(self, others: tuple[MySqlServer, ...]) -> int:
-        """Return of how many sources it has transactions that none of ``others`` has.
+        """Return the number of sources of which it has transactions that all ``others`` lack.
 
-        Those of its present master do not count.
+        Its current master is excluded.
         """
-        known = EMPTY
+        elsewhere = EMPTY
         for other in others:
-            known = known.union(other.executed_now())
-        sources = self.executed_now().beyond(known)
+            elsewhere = elsewhere.union(other.executed_now())
+        sources = self.executed_now().beyond(elsewhere)
         return len(sources - {self.master.address} if self.master is not None else sources)
 
     def rebuild_from(self, master: MySqlServer) -> None:
-        """Set it up anew as a slave (mysqlreplicate, a clone). What it had beyond that is
-        discarded.
-        """
+        """Clone it from ``master`` as a replica, discarding any extra transactions."""
         self.stop_receiving()
         self.acked_writes.count_losses()
-        kept = master.executed_now()
-        discarded = self.received_now().beyond(kept)
-        self.replace_all(kept, master.skipped)
+        cloned = master.executed_now()
+        discarded = self.received_now().beyond(cloned)
+        self.replace_all(cloned, master.skipped)
         self.change_master(master)
         self.record("rebuilt", master=master.address, discarded_sources=len(discarded))
         self.start_slave()
 
     def set_read_only(self, read_only: bool, *, written: bool = False) -> None:
-        """SET GLOBAL read_only; forgotten at the next restart, unless its files have it, too."""
+        """Handle SET GLOBAL read_only. The value survives a restart only if ``written``."""
         self.read_only = read_only
         if written:
             self.written_read_only = read_only
         self.record("read_only", value="ON" if read_only else "OFF")
 
     def kill_connections(self) -> None:
-        """KILL the connections of all clients, as a hook script or an operator may."""
+        """KILL all client connections, as a hook script or an operator might."""
         self.disconnections += 1
         self.record("connections-killed")
         self.acked_writes.count_losses()
 
-    def _changed_role(self) -> None:
+    def _on_role_changed(self) -> None:
         self.acked_writes.count_losses()
         self._record_role()
 
@@ -292,21 +293,25 @@ class MySqlServer(Transactions):
 
     @property
     def _has_all_clients(self) -> bool:
-        """Whether clients go on with its data though nobody has promoted it.
+        """Whether clients have adopted this server's data, although it was not promoted.
 
-        They write to a slave while no master serves, and leave it when the master is back.
+        They write to a replica while no master serves, and leave it when the master returns.
         """
-        line = next(one for one in self.group if one is self.acked_writes.authoritative)
-        return line.master is not None if self.is_master else not line.accepts_writes
+        authoritative = next(
+            server for server in self.group if server is self.acked_writes.authoritative
+        )
+        return (
+            authoritative.master is not None if self.is_master else not authoritative.accepts_writes
+        )
 
     def log_ends_lost(self, *, binlog: float, tables: float) -> None:
-        """Trace how many transactions a crash has taken from the ends of both logs."""
+        """Trace the transactions that a crash has removed from the tails of both logs."""
         self.record("log-ends-lost", binlog=round(binlog), tables=round(tables))
 
-    def _writes_lost(self, count: float) -> None:
+    def _on_writes_lost(self, count: float) -> None:
         self.record("writes-lost", count=round(count))
 
-    # The life of the process -------------------------------------------------------------------
+    # Lifecycle ---------------------------------------------------------------------------------
 
     def started(self) -> None:
         """Start with the configured read_only and the recorded master."""
@@ -317,9 +322,9 @@ class MySqlServer(Transactions):
         self.recovery.started()
 
     def ready(self) -> None:
-        """Open the port; the slave threads start by themselves, unless ``skip_slave_start`` is on.
+        """Open the port and start the replication threads, unless ``skip_slave_start`` is set.
 
-        The first start was before the run, and somebody has started them since.
+        The option is ignored at the first start, after which an operator has long started them.
         """
         if self.spec.skip_slave_start and self.process.incarnation > 1:
             if self.master is not None:
@@ -328,7 +333,7 @@ class MySqlServer(Transactions):
         self._start_threads()
 
     def stopped(self) -> None:
-        """Die. Slaves keep what they have received."""
+        """Handle the end of the process. Replicas keep what they have received."""
         waiting = self.semisync.unacked()
         for other in self.group:
             if other.master is self:
@@ -342,10 +347,9 @@ class MySqlServer(Transactions):
         self.acked_writes.count_losses()
 
     def _keep_unacked(self, waiting: float) -> None:
-        """Keep the transactions that waited for a slave: recovery commits what is in the binary
-        log.
+        """Keep the commits that were waiting for a replica, as recovery finds them in the binlog.
 
-        No client was reported for them. With AFTER_COMMIT other clients may have read them before.
+        They were never acknowledged. With AFTER_COMMIT, other clients may already have read them.
         """
         self.keep_unacked(waiting)
         was_read = "yes" if self.spec.semi_sync == "after_commit" else "no"
@@ -353,31 +357,31 @@ class MySqlServer(Transactions):
 
 
 class Rates(NamedTuple):
-    """Writes a second: tried by connected clients, and acknowledged."""
+    """The rates of attempted and of acknowledged writes, per second."""
 
     attempted_per_s: float
     accepted_per_s: float
 
 
-_NOTHING = Rates(0.0, 0.0)
+_IDLE = Rates(0.0, 0.0)
 
 
 class WriteMeter:
-    """Lets the transactions of a server grow with the writes that its clients send.
+    """Advances a server's transaction count with its clients' writes.
 
-    ``attempted_per_s`` returns what the connected clients send, executed or not: a client whose
-    commit waits for a slave has not gone away.
+    ``attempted_per_s`` returns the rate that connected clients send, whether or not it is executed.
+    A client whose commit waits for a replica still counts.
     """
 
     def __init__(self, server: MySqlServer, attempted_per_s: Callable[[], float]) -> None:
         self.server = server
         self.attempted_per_s = attempted_per_s
-        Watch(server.kernel, f"{server.path}/writes", self._rates, self._set, initial=_NOTHING)
+        Watch(server.kernel, f"{server.path}/writes", self._rates, self._set_rates, initial=_IDLE)
 
     def _rates(self) -> Rates:
-        tried = self.attempted_per_s()
-        return Rates(tried, tried if self.server.acknowledges else 0.0)
+        attempted = self.attempted_per_s()
+        return Rates(attempted, attempted if self.server.acknowledges else 0.0)
 
-    def _set(self, rates: Rates) -> None:
+    def _set_rates(self, rates: Rates) -> None:
         self.server.attempted_per_s = rates.attempted_per_s
         self.server.accept_rate(rates.accepted_per_s)

@@ -1,7 +1,7 @@
-"""Options of a MySQL server, by my.cnf's own names; where versions differ, ``version`` decides.
+"""The options of a MySQL server, named as in my.cnf. Some defaults depend on ``version``.
 
-Source: MySQL 5.6 to 8.4 Reference Manuals, server system variables and replication options.
-Distributions are no options of MySQL: they say how long things take.
+Source: the MySQL 5.6 to 8.4 Reference Manuals, server system variables and replication options. The
+distributions are not MySQL options; they describe durations in the model.
 """
 
 from __future__ import annotations
@@ -38,8 +38,8 @@ _SYNC_BINLOG: Final[dict[str, int]] = {"5.6": 0}
 # SOURCE_RETRY_COUNT of "CHANGE REPLICATION SOURCE TO": 86400 until 8.0. A real 8.4.2 logs 1/10.
 _RETRY_COUNT: Final[dict[str, int]] = {"8.4": 10}
 
-# A guess: a few milliseconds in a LAN, sometimes a pause, rarely a long transaction. Replace it by
-# measured data.
+# A guess: usually a few milliseconds in a LAN, sometimes a pause, and rarely a long transaction.
+# Replace it with measured data.
 THREAD_LAG: Final[Distribution] = Mixture(
     (0.97, 0.025, 0.005),
     (Lognormal(median_s=0.005, log_sd=1.0), Uniform(0.1, 2.0), Uniform(10.0, 600.0)),
@@ -48,39 +48,38 @@ THREAD_LAG: Final[Distribution] = Mixture(
 # A guess for an SSD of 2015 and 1 to 2 GB of redo log. Published times for 8 GB are 7 to 15 min.
 CRASH_RECOVERY: Final[Distribution] = Lognormal.from_median_p95(40.0, 360.0)
 
-# Assumed: Linux writes a file back 30 s after it was first changed (vm.dirty_expire_centisecs,
-# 3000), so that at a random moment the unwritten end is up to that old.
+# Assumed: Linux writes dirty pages back after 30 s (vm.dirty_expire_centisecs, 3000), so at a
+# random instant the unsynced tail is up to that old.
 UNSYNCED_BINLOG: Final[Distribution] = Uniform(0.0, 30.0)
 
-_IN_OLD_WORDS: Final = (
+_LEGACY_KEYS: Final = (
     *("master", "slaves", "skip-slave-start", "slave-net-timeout", "master-connect-retry"),
     *("master-retry-count", "rpl-semi-sync-master-enabled", "rpl-semi-sync-slave-enabled"),
-    *(f"rpl-semi-sync-master-{one}" for one in ("timeout", "wait-point", "wait-no-slave")),
+    *(f"rpl-semi-sync-master-{suffix}" for suffix in ("timeout", "wait-point", "wait-no-slave")),
     "rpl-semi-sync-master-wait-for-slave-count",
 )
 
 
 class MySqlSpec(StrictModel):
-    """A MySQL master and its slaves: options of my.cnf, then how long things take.
+    """A MySQL master and its replicas: the options of my.cnf, followed by durations.
 
-    Each key may be written in the words of MySQL 8: `source`, `replicas`, `replica-net-timeout`.
+    Keys may also use the terms of MySQL 8: `source`, `replicas`, `replica-net-timeout`.
     """
 
     kind: ClassVar[str] = "mysql"
     short_form: ClassVar[tuple[str, ...] | None] = ("master", "slaves")
     other_names: ClassVar[Mapping[str, str]] = {
         **{
-            key.replace("master", "source").replace("slave", "replica"): key
-            for key in _IN_OLD_WORDS
+            key.replace("master", "source").replace("slave", "replica"): key for key in _LEGACY_KEYS
         },
         "primary": "master",
         "semi-sync": "rpl-semi-sync-master-enabled",
-        "log-slave-updates": "it is taken as on; leave it out",
-        "log-replica-updates": "it is taken as on; leave it out",
-        "relay-log-recovery": "a slave's relay log is taken to survive; leave it out",
-        "slave-parallel-workers": "write instead how far a slave is behind: sql-thread-lag",
-        "replica-parallel-workers": "write instead how far a replica is behind: sql-thread-lag",
-        "slave-skip-errors": "slaves are taken to meet no such errors; leave it out",
+        "log-slave-updates": "it is assumed to be on; remove it",
+        "log-replica-updates": "it is assumed to be on; remove it",
+        "relay-log-recovery": "relay logs are assumed to survive a crash; remove it",
+        "slave-parallel-workers": "set the replica's lag instead: sql-thread-lag",
+        "replica-parallel-workers": "set the replica's lag instead: sql-thread-lag",
+        "slave-skip-errors": "replication errors are not simulated; remove it",
     }
     units: ClassVar[Mapping[str, str]] = {"rpl-semi-sync-master-timeout": "ms"}
     safeguards: ClassVar[tuple[Mapping[str, str], ...]] = (
@@ -89,116 +88,126 @@ class MySqlSpec(StrictModel):
         | dict.fromkeys(("rpl-semi-sync-master-enabled", "rpl-semi-sync-slave-enabled"), "yes"),
     )
     version: Version = "5.6"
-    """The version, which decides some of the defaults below."""
+    """The MySQL version, which determines some of the defaults."""
     gtid_mode: YesNo = False
-    """Use global transaction ids; mysqlfailover and Orchestrator need them."""
+    """Use global transaction IDs, which mysqlfailover and Orchestrator require."""
     rpl_user: YesNo = True
-    """Whether the account for replication exists on each server, as it does where GRANT is
-    replicated. Without it mysqlfailover promotes nobody."""
+    """Whether the replication account exists on every server, as it does if GRANT is replicated.
+    Without it, mysqlfailover cannot promote any replica.
+    """
     read_only: YesNo | Literal["replicas"] = False
-    """Whether a server refuses writes after a start; `replicas`: only their files say so.
-    Orchestrator and operators switch it off in the one that they promote, and have done so in the
-    first master. mysqlfailover does not."""
+    """Whether servers start read-only; `replicas` sets it only on the replicas. Orchestrator and
+    operators turn it off on the initial master and on any server that they promote. mysqlfailover
+    does not.
+    """
     super_read_only: YesNo = False
-    """Refuse the writes of accounts with SUPER, too; this switches `read-only` on. MySQL 5.7.8
-    brought it. mysqlfailover cannot start with it."""
+    """Also reject writes from accounts with SUPER; implies `read-only`. Needs MySQL 5.7.8 or later.
+    mysqlfailover cannot start with it.
+    """
     skip_slave_start: YesNo = False
-    """After a restart a slave replicates nothing until somebody starts its replication."""
+    """After a restart, a replica does not replicate until an operator starts it."""
     slave_net_timeout: PositiveDuration | None = None
-    """How long a master may be silent before its slave connects anew. Default: `60s`, in 5.6
-    `1h`"""
+    """How long a master may be silent before its replica reconnects. Default: `60s`, in 5.6 `1h`"""
     master_connect_retry: PositiveDuration = from_seconds(60)
-    """Time between two attempts of a slave to connect."""
+    """Interval between a replica's connection attempts."""
     master_retry_count: int = Field(default=86400, ge=1)
-    """After how many attempts a slave gives up. Default: `86400`, in 8.4 `10`"""
+    """The number of connection attempts after which a replica gives up. Default: `86400`, in 8.4
+    `10`
+    """
     rpl_semi_sync_master_enabled: YesNo = False
-    """Let each commit wait until a slave has received it."""
+    """Make each commit wait until a replica has received it."""
     rpl_semi_sync_slave_enabled: YesNo = False
-    """Let the slaves acknowledge what they have received."""
+    """Make replicas acknowledge the transactions that they receive."""
     rpl_semi_sync_master_timeout: PositiveDuration | Literal["infinite"] = from_seconds(10)
-    """How long a commit waits; then the master goes on without acknowledgements."""
+    """How long a commit waits before the master falls back to asynchronous replication."""
     rpl_semi_sync_master_wait_point: Literal["AFTER_COMMIT", "AFTER_SYNC"] | None = None
-    """Where a commit waits: after the storage engine's commit, or before it. Default:
-    `AFTER_SYNC`; 5.6 has only `AFTER_COMMIT`"""
+    """Whether a commit waits after or before the storage engine commits. Default: `AFTER_SYNC`; 5.6
+    has only `AFTER_COMMIT`
+    """
     rpl_semi_sync_master_wait_for_slave_count: int = Field(default=1, ge=1)
-    """How many slaves must acknowledge a commit."""
+    """The number of replicas that must acknowledge a commit."""
     rpl_semi_sync_master_wait_no_slave: YesNo = True
-    """Wait for the timeout also when too few slaves are connected. Without it, the master goes on
-    at once when one of them ends its connection."""
+    """Wait for the timeout even if too few replicas are connected. If off, the master falls back to
+    asynchronous replication as soon as too few are left.
+    """
     sync_binlog: int | None = Field(default=None, ge=0)
-    """After how many commits the binary log is synced to disk; 0 for never. Default: `1`, in 5.6
-    `0`"""
+    """The number of commits between syncs of the binary log; 0 for never. Default: `1`, in 5.6 `0`
+    """
     innodb_flush_log_at_trx_commit: Literal[0, 1, 2] = 1
-    """When InnoDB syncs its log, which decides what a crash takes from the tables."""
+    """When InnoDB syncs its log, which determines how many commits a crash loses."""
     max_connections: int = Field(default=151, ge=1)
-    """How many clients may wait for an acknowledgement at a time."""
+    """The maximum number of clients that can wait for an acknowledgement at once."""
     io_thread_lag: DistributionField = THREAD_LAG
-    """Time from a commit to the slave's relay log. The default is a guess."""
+    """Time from a commit to the replica's relay log. The default is a guess."""
     sql_thread_lag: DistributionField = THREAD_LAG
-    """Time from the relay log to the slave's tables. The default is a guess."""
+    """Time from the relay log to the replica's tables. The default is a guess."""
     crash_recovery: DistributionField = CRASH_RECOVERY
-    """For how long a server refuses connections after a crash. The default is a guess."""
+    """How long a server refuses connections after a crash. The default is a guess."""
     unsynced_binlog: DistributionField = UNSYNCED_BINLOG
-    """With `sync-binlog: 0`: how much of the end of the binary log a power loss takes. The default
-    follows from Linux, which writes a change to disk after 30 s."""
+    """With `sync-binlog: 0`, the age of the binary log tail that a power loss destroys. The default
+    follows from Linux's 30 s write-back.
+    """
     master: Name = Field(examples=["a"])
-    """The host of the first master."""
+    """The host of the initial master."""
     slaves: tuple[Name, ...] = ()
-    """The hosts of the slaves."""
+    """The hosts of the replicas."""
     published: HooksSpec | None = None
-    """The names in Consul that the scripts of mysqlfailover or Orchestrator take from a failed
-    master and give to the new one; needs `consul`."""
+    """The Consul names that the scripts of mysqlfailover or Orchestrator move from a failed master
+    to the new one. Needs `consul`.
+    """
     restart: SupervisorDelay = None
 
     @model_validator(mode="after")
-    def _version_has_it(self) -> MySqlSpec:
+    def _check_version(self) -> MySqlSpec:
         if self.version == "5.6" and self.rpl_semi_sync_master_wait_point == "AFTER_SYNC":
             raise FieldError(
                 ("rpl_semi_sync_master_wait_point",),
-                "MySQL 5.6 has no AFTER_SYNC: it came with 5.7.2; write AFTER_COMMIT or leave it",
+                "MySQL 5.6 has no AFTER_SYNC, which needs 5.7.2; use AFTER_COMMIT or remove it",
             )
         if self.version == "5.6" and self.super_read_only:
             raise FieldError(
                 ("super_read_only",),
-                "MySQL 5.6 has no super-read-only: it came with 5.7.8; write read-only",
+                "MySQL 5.6 has no super-read-only, which needs 5.7.8; use read-only",
             )
         return self
 
     @property
     def starts_read_only(self) -> bool:
-        """Whether a server refuses its clients' writes after a start.
+        """Whether a server rejects its clients' writes after a start.
 
-        Clients are taken to have no SUPER privilege. ``super_read_only`` sets ``read_only``, too
+        Clients are assumed to lack the SUPER privilege. ``super_read_only`` implies ``read_only``
         (MySQL WL#6799).
         """
         return bool(self.read_only) or self.super_read_only
 
     @property
     def retry_count(self) -> int:
-        """After how many attempts a slave gives up."""
+        """The number of connection attempts after which a replica gives up."""
         if "master_retry_count" in self.model_fields_set:
             return self.master_retry_count
         return _RETRY_COUNT.get(self.version, self.master_retry_count)
 
     @property
     def roles(self) -> tuple[str, str]:
-        """What its version calls a master and a slave."""
+        """The terms for master and replica in its version."""
         return ("source", "replica") if self.version.startswith("8") else ("master", "slave")
 
     @property
     def net_timeout_ns(self) -> int:
-        """How long a slave waits for a silent master, ns."""
-        given = self.slave_net_timeout
-        return from_seconds(default_net_timeout_s(self.version)) if given is None else given
+        """The effective ``slave_net_timeout``, in ns."""
+        configured = self.slave_net_timeout
+        return (
+            from_seconds(default_net_timeout_s(self.version)) if configured is None else configured
+        )
 
     @property
     def commits_per_sync(self) -> int:
-        """``sync_binlog``: after how many commits the binary log is synced; 0: never."""
+        """The effective ``sync_binlog``: the commits between syncs, or 0 for never."""
         return _SYNC_BINLOG.get(self.version, 1) if self.sync_binlog is None else self.sync_binlog
 
     @property
     def semi_sync(self) -> SemiSyncMode:
-        """Whether, and where, a commit waits for a slave's acknowledgement."""
+        """The point at which a commit waits for a replica's acknowledgement, or ``off``."""
         if not self.rpl_semi_sync_master_enabled:
             return "off"
         point = self.rpl_semi_sync_master_wait_point
@@ -212,17 +221,17 @@ class MySqlSpec(StrictModel):
         return tuple(sorted((self.master, *self.slaves)))
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Where its servers run."""
-        text, copy = (f"MySQL {name}, {role}" for role in self.roles)
-        yield PlacedProgram(MYSQL, ("master",), "mysql", self.master, text)
+        """Yield each server process with its host."""
+        master_label, replica_label = (f"MySQL {name}, {role}" for role in self.roles)
+        yield PlacedProgram(MYSQL, ("master",), "mysql", self.master, master_label)
         for number, host in enumerate(self.slaves):
             place = ("slaves", number)
-            yield PlacedProgram(MYSQL, place, "mysql", host, copy, copies=self.master)
+            yield PlacedProgram(MYSQL, place, "mysql", host, replica_label, copies=self.master)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless its servers have hosts, and its names a Consul."""
+        """Raise FieldError if servers share a host, or names are published without Consul."""
         require_distinct_hosts(self.hosts, (*place, "slaves"))
         if self.published is not None and design.consul is None:
             raise FieldError(
-                (*place, "published"), "names are published in Consul, and there is none"
+                (*place, "published"), "published needs Consul, but the design has none"
             )

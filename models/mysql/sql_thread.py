@@ -1,6 +1,6 @@
-"""The SQL thread of a slave: what it has applied, and how long the rest takes.
+"""A replica's SQL thread: the transactions that it has applied, and the time for the rest.
 
-Its lag costs time at a promotion, and no data: what is in the relay log can still be applied.
+Its lag delays a promotion but loses no data, because the relay log can still be applied.
 """
 
 from __future__ import annotations
@@ -9,59 +9,61 @@ from sengu.models.mysql.gtid import GtidSet
 
 
 class SqlThread:
-    """Applies at an even pace what has been received, until a known moment.
+    """Applies the relay log at a constant pace, finishing at a known time.
 
-    No guard may read it; whether it runs is observable as ``sql_running`` of the server.
+    Guards must not read it. They can use the server's observable ``sql_running``.
     """
 
-    __slots__ = ("_from", "_left_ns", "_since_ns", "running")
+    __slots__ = ("_applied", "_backlog_ns", "_since_ns", "running")
 
     def __init__(self) -> None:
         self.running = True
-        self._from: GtidSet | None = None
+        self._applied: GtidSet | None = None
         self._since_ns = 0
-        self._left_ns = 0
+        self._backlog_ns = 0
 
     def fall_behind(self, executed: GtidSet, lag_ns: int, now_ns: int) -> None:
-        """Have applied ``executed`` now, and everything received ``lag_ns`` later."""
-        self._from = executed
+        """Record that ``executed`` is applied now, and that the rest takes ``lag_ns``."""
+        self._applied = executed
         self._since_ns = now_ns
-        self._left_ns = max(lag_ns, 0)
+        self._backlog_ns = max(lag_ns, 0)
 
     def forget(self) -> None:
-        """Have nothing left to apply, because the relay log has been purged."""
-        self._from = None
-        self._left_ns = 0
+        """Drop the backlog, because the relay log has been purged."""
+        self._applied = None
+        self._backlog_ns = 0
 
     def executed(self, received: GtidSet, now_ns: int) -> GtidSet:
         """Return which of the ``received`` transactions have been applied by now."""
-        if self._from is None:
+        if self._applied is None:
             return received
-        passed_ns = now_ns - self._since_ns if self.running else 0
-        if passed_ns >= self._left_ns and self.running:
+        elapsed_ns = now_ns - self._since_ns if self.running else 0
+        if elapsed_ns >= self._backlog_ns and self.running:
             return received
-        share = passed_ns / self._left_ns if self._left_ns else 0.0
-        return self._from.towards(received, share)
+        share = elapsed_ns / self._backlog_ns if self._backlog_ns else 0.0
+        return self._applied.towards(received, share)
 
     def wait_ns(self, now_ns: int) -> int:
-        """Return how long it takes from now until everything received is applied."""
-        if self._from is None:
+        """Return the time until all received transactions are applied, in ns."""
+        if self._applied is None:
             return 0
-        return max(0, self._since_ns + self._left_ns - now_ns) if self.running else self._left_ns
+        return (
+            max(0, self._since_ns + self._backlog_ns - now_ns) if self.running else self._backlog_ns
+        )
 
     def stop(self, received: GtidSet, now_ns: int) -> None:
-        """Stop where it is."""
+        """Stop at the current position."""
         if not self.running:
             return
-        done, left_ns = self.executed(received, now_ns), self.wait_ns(now_ns)
+        executed, backlog_ns = self.executed(received, now_ns), self.wait_ns(now_ns)
         self.running = False
-        if left_ns:
-            self.fall_behind(done, left_ns, now_ns)
+        if backlog_ns:
+            self.fall_behind(executed, backlog_ns, now_ns)
         else:
             self.fall_behind(received, 0, now_ns)
 
     def start(self, now_ns: int) -> None:
-        """Go on from where it stopped."""
+        """Resume from where it stopped."""
         if not self.running:
             self.running = True
             self._since_ns = now_ns

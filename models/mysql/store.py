@@ -1,4 +1,4 @@
-"""A MySQL replication group as a data store of a world."""
+"""The data store that consists of a MySQL master and its replicas."""
 
 from __future__ import annotations
 
@@ -17,20 +17,20 @@ from sengu.sim.state import state
 class MySqlGroup:
     """A MySQL source with its replicas.
 
-    ``servers`` by address. They are made before, and share one ``AckedWrites``.
+    ``servers`` is keyed by address. The servers must already exist, and share one ``AckedWrites``.
     """
 
     def __init__(self, servers: tuple[MySqlServer, ...]) -> None:
-        """Let the servers know each other. Raises ValueError if they share no ``AckedWrites``."""
+        """Connect the servers. Raises ValueError unless they share one ``AckedWrites``."""
         self.servers = {server.address: server for server in servers}
         self.acked_writes: AckedWrites = servers[0].acked_writes
         if any(server.acked_writes is not self.acked_writes for server in servers):
-            raise ValueError("the servers of a group share one AckedWrites")
+            raise ValueError("the servers of a group must share one AckedWrites")
         for server in servers:
             server.group = servers
 
     def settle(self, master: MySqlServer) -> None:
-        """Start all servers, the others as slaves of ``master`` and without a lag."""
+        """Start all servers, with the others as in-sync replicas of ``master``."""
         self.acked_writes.promoted(master)
         master.process.start()
         for server in self.servers.values():
@@ -40,37 +40,37 @@ class MySqlGroup:
         master.semisync.settle()
 
     def in_sync(self, slave: MySqlServer) -> bool:
-        """Whether the slave receives the writes of a master that accepts writes."""
+        """Return whether a replica is receiving from a master that accepts writes."""
         master = slave.master
         return slave.io_thread.flows and master is not None and master.accepts_writes
 
     def follow_by_hand(self, master: MySqlServer) -> None:
-        """Go on with the data of that server: operators have sent clients back to an old master."""
+        """Make an old master authoritative again, after operators have sent clients back to it."""
         self.acked_writes.went_back_to(master)
         master.announce_role()
 
     def balance(self) -> Balance:
-        """Return the acknowledged writes up to now, by what became of them."""
+        """Return the acknowledged writes so far, by outcome."""
         return self.acked_writes.balance(tuple(self.servers.values()))
 
     def close(self) -> None:
-        """Count the losses up to now, at the end of a run."""
+        """Count the remaining losses at the end of a run."""
         self.acked_writes.count_losses()
 
 
 class MySqlStore(StoreOf[MySqlServer]):
-    """A master and its slaves.
+    """A master and its replicas.
 
-    ``line``: the server that was promoted last, whose transactions are those that survive.
+    ``authoritative`` is the server that was promoted last, whose transactions survive.
     """
 
     write_meter: ClassVar[Callable[..., object]] = WriteMeter
     spec: Final[MySqlSpec]
     group: Final[MySqlGroup]
-    line: MySqlServer | None = state(None)
+    authoritative: MySqlServer | None = state(None)
 
     def __init__(self, ground: Infrastructure, name: str) -> None:
-        """Build the group in its steady state, slaves in step."""
+        """Build the group in its steady state, with all replicas in sync."""
         spec, acked_writes = ground.design.mysql[name], AckedWrites(ground.kernel)
         servers = []
         for host in spec.hosts:
@@ -84,53 +84,53 @@ class MySqlStore(StoreOf[MySqlServer]):
         if spec.read_only == "replicas":
             first.written_read_only = False
         group.settle(first)
-        people = ground.design.operator
-        if people is not None and name in people.promote_by_hand:
+        operator_spec = ground.design.operator
+        if operator_spec is not None and name in operator_spec.promote_by_hand:
             first.read_only = False
-        self.line = first
-        self.on_role_change(self._follow_line)
+        self.authoritative = first
+        self.on_role_change(self._update_authoritative)
 
     def follow_by_hand(self, server: MySqlServer) -> None:
-        """Go on with that server's transactions: operators send the clients there."""
+        """Make a server authoritative, because operators send the clients there."""
         self.group.follow_by_hand(server)
-        self._follow_line()
+        self._update_authoritative()
 
-    def _follow_line(self) -> None:
-        line = self.group.acked_writes.authoritative
-        self.line = next((one for one in self.servers.values() if one is line), None)
+    def _update_authoritative(self) -> None:
+        current = self.group.acked_writes.authoritative
+        self.authoritative = next((server for server in self.servers.values() if server is current), None)
 
     @property
     def registered_as(self) -> str | None:
-        """The name that the talk's scripts give the master."""
+        """The name under which the talk's scripts publish the master in Consul."""
         return self.spec.published.master_name if self.spec.published is not None else None
 
     def in_sync(self, master: Server) -> list[MySqlServer]:
-        """Return the slaves that receive what that master writes."""
+        """Return the replicas that are receiving this master's writes."""
         servers = self.servers.values()
-        return [one for one in servers if one.master is master and self.group.in_sync(one)]
+        return [slave for slave in servers if slave.master is master and self.group.in_sync(slave)]
 
     @property
     def lost(self) -> float:
-        """Acknowledged writes that are absent from what survives, so far."""
+        """The number of acknowledged writes lost so far."""
         return self.group.acked_writes.lost
 
     def writes_only_on(self, server: Server, others: Collection[Server]) -> float:
-        """Return how many acknowledged writes that server has and none of the others."""
-        held = [self.servers[one.address] for one in others]
-        return self.group.acked_writes.missing(self.servers[server.address], held)
+        """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
+        other_servers = [self.servers[other.address] for other in others]
+        return self.group.acked_writes.missing(self.servers[server.address], other_servers)
 
     def promoted(self, address: str) -> bool:
-        """Whether that server's line is the one that survives."""
-        return self.line is self.servers[address]
+        """Return whether this server is the authoritative one."""
+        return self.authoritative is self.servers[address]
 
     def superseded(self, server: Server) -> bool:
-        """Whether another server's line is the one that survives.
+        """Return whether another master is authoritative.
 
-        A slave that clients have chosen has replaced nobody.
+        A replica that clients have adopted does not supersede its master.
         """
-        line = self.line
-        return line is not None and line is not server and line.is_master
+        current = self.authoritative
+        return current is not None and current is not server and current.is_master
 
     def close(self) -> None:
-        """Count the losses up to the end of the run."""
+        """Count the remaining losses at the end of a run."""
         self.group.close()

@@ -1,9 +1,11 @@
 """The transactions of a server: received, applied, and logged for its replicas.
 
-When a connection ends, a slave has what its master had a lag earlier, so a crash loses rate times
-lag. The lag is drawn for that moment. While events arrive, the median lags tell how far a slave is.
-After an absence it catches up at once, and applies what it missed in one ``sql-thread-lag``: a
-slave that was away for hours is in step too early.
+When its connection ends, a replica has what the master had one lag earlier, so a crash loses the
+write rate times the lag. That lag is drawn at the moment of the failure; during normal replication
+the median lags apply.
+
+After an absence, a replica receives its backlog at once and applies it within one
+``sql-thread-lag``. A replica that was unavailable for hours is therefore in sync too early.
 """
 
 from __future__ import annotations
@@ -26,11 +28,13 @@ if TYPE_CHECKING:
 
 
 class Transactions(Server):
-    """The transactions of one server; ``MySqlServer`` adds the rest.
+    """The transaction state of a server; ``MySqlServer`` adds its behaviour.
 
-    ``received`` is what it has of others, up to the last change. ``own`` is the stream of the
-    writes that it acknowledges, which grows by itself. ``log_ends`` are streams of which its binary
-    log holds less than its tables, ``skipped`` those of which it lacks the beginning.
+    Attributes:
+        received: the transactions from other streams, as of the last change.
+        own: the stream of the writes that it acknowledges, which grows continuously.
+        log_ends: the streams of which its binary log has less than its tables, with that count.
+        skipped: the streams whose first transactions it lacks, with their count.
     """
 
     spec: Final[MySqlSpec]
@@ -60,123 +64,123 @@ class Transactions(Server):
 
     @property
     def own_count(self) -> TransactionCount:
-        """How many writes it has acknowledged in its present stream, at any time."""
+        """The transaction count of its current stream over time."""
         return self.acked_writes.counts[self.own]
 
-    # What it has now ---------------------------------------------------------------------------
+    # Current state -----------------------------------------------------------------------------
 
-    def _with_own(self, held: GtidSet, at_ns: int) -> GtidSet:
-        return held.with_count(self.own, self.own_count.at(at_ns))
+    def _with_own(self, gtids: GtidSet, at_ns: int) -> GtidSet:
+        return gtids.with_count(self.own, self.own_count.at(at_ns))
 
     def received_now(self) -> GtidSet:
-        """Return all transactions that it has, applied or still in its relay log."""
-        held = self._with_own(self.received, self.kernel.now)
+        """Return all its transactions, whether applied or still in the relay log."""
+        gtids = self._with_own(self.received, self.kernel.now)
         if self.receiving and self.master is not None:
-            waited_for = self.master.semisync.fastest() is self
-            lag_ns = 0 if waited_for else self.steady_io_ns
-            held = held.union(self.master.offered_at(self.kernel.now - lag_ns))
-        return held
+            is_acknowledger = self.master.semisync.fastest() is self
+            lag_ns = 0 if is_acknowledger else self.steady_io_ns
+            gtids = gtids.union(self.master.offered_at(self.kernel.now - lag_ns))
+        return gtids
 
     @property
     def _applies_at_once(self) -> bool:
-        """Whether its relay log holds nothing but what has just arrived."""
+        """Whether its SQL thread is running and has no backlog."""
         return self.sql_thread.running and not self.sql_thread.wait_ns(self.kernel.now)
 
     def executed_now(self) -> GtidSet:
-        """Return ``gtid_executed``: the transactions that are in its tables."""
+        """Return ``gtid_executed``: the transactions in its tables."""
         now = self.kernel.now
-        done = self.sql_thread.executed(self.received, now)
+        executed = self.sql_thread.executed(self.received, now)
         if self.receiving and self.master is not None and self._applies_at_once:
             lag_ns = self.steady_io_ns + self.steady_sql_ns
-            done = done.union(self.master.offered_at(now - lag_ns))
-        return self._with_own(done, now)
+            executed = executed.union(self.master.offered_at(now - lag_ns))
+        return self._with_own(executed, now)
 
     def offered_at(self, at_ns: int) -> GtidSet:
-        """Return what its binary log held for slaves at a time (ns) of its present connections."""
-        held = self.received if self.master is None else self.executed_now()
-        held = self._with_own(held, at_ns)
+        """Return the transactions that its binary log offered to replicas at a recent time."""
+        gtids = self.received if self.master is None else self.executed_now()
+        gtids = self._with_own(gtids, at_ns)
         for stream, end in self.log_ends:
-            held = held.with_count(stream, min(end, held.count(stream)))
-        return held
+            gtids = gtids.with_count(stream, min(end, gtids.count(stream)))
+        return gtids
 
     def receives_from(self, master: MySqlServer) -> bool:
-        """Whether the events of ``master`` arrive, or did until now."""
+        """Return whether it is receiving from ``master``, or was until this instant."""
         if self.master is not master:
             return False
         return self.receiving or self.received_until_ns == self.kernel.now
 
-    def _lag_ns(self, law: Distribution, purpose: str) -> int:
-        """Return the lag at this moment: the same, however often it is asked for."""
+    def _lag_ns(self, distribution: Distribution, purpose: str) -> int:
+        """Draw the lag at this instant. Repeated calls return the same value."""
         draw = self.kernel.stream(self.path, purpose).uniform_at(self.kernel.now)
-        return from_seconds(law.value_at(draw))
+        return from_seconds(distribution.value_at(draw))
 
     def io_lag_ns(self) -> int:
-        """Return how far the relay log is behind the master now."""
+        """Return the current lag of the relay log behind the master, in ns."""
         return self._lag_ns(self.spec.io_thread_lag, "io-thread-lag")
 
     def sql_lag_ns(self) -> int:
-        """Return how long it takes to apply what has just been received."""
+        """Return the current time to apply a transaction from the relay log, in ns."""
         return self._lag_ns(self.spec.sql_thread_lag, "sql-thread-lag")
 
     # Receiving ---------------------------------------------------------------------------------
 
     def start_receiving(self) -> None:
-        """Receive what the master logs from now on, and what was missing."""
+        """Start receiving the master's transactions, including any that were missed."""
         self.receiving = True
 
     def stop_receiving(self) -> None:
-        """Keep what the master had a lag ago, or everything if the master waits for this slave."""
+        """Stop at the master's position one lag ago, or at its latest under semi-sync."""
         master, now = self.master, self.kernel.now
         if not self.receiving or master is None:
             return
         io_ns = 0 if master.semisync.fastest() is self else self.io_lag_ns()
         sql_ns = self.sql_lag_ns()
-        done = self.sql_thread.executed(self.received, now)
+        executed = self.sql_thread.executed(self.received, now)
         if self._applies_at_once:
-            done = done.union(master.offered_at(now - io_ns - sql_ns))
+            executed = executed.union(master.offered_at(now - io_ns - sql_ns))
         self.received = self.received.union(master.offered_at(now - io_ns))
         if self.sql_thread.running:
-            self.sql_thread.fall_behind(done, max(sql_ns, self.sql_thread.wait_ns(now)), now)
+            self.sql_thread.fall_behind(executed, max(sql_ns, self.sql_thread.wait_ns(now)), now)
         self.receiving = False
         self.received_until_ns = now
 
     def skip(self, stream: Stream, count: float) -> None:
-        """Never get the first ``count`` of a stream, because it took them for others."""
+        """Skip the first ``count`` transactions of a stream, whose numbers were reused."""
         self.skipped = (*self.skipped, (stream, count))
 
     def purge_relay_log(self) -> None:
-        """Drop what has been received and not applied."""
+        """Drop the transactions that were received but not applied."""
         self.received = self.executed_now()
         self.sql_thread.forget()
 
-    def replace_all(self, kept: GtidSet, skipped: tuple[tuple[Stream, float], ...]) -> None:
-        """Have ``kept`` and nothing else, as after a restore. Its own numbers go on after it."""
-        self._begin_stream(self.acked_writes.highest_number(kept, self.address))
-        self.received, self.log_ends, self.skipped = kept, (), skipped
+    def replace_all(self, gtids: GtidSet, skipped: tuple[tuple[Stream, float], ...]) -> None:
+        """Replace all data with ``gtids``, as a restore does. Its own numbering continues there."""
+        self._begin_stream(self.acked_writes.highest_number(gtids, self.address))
+        self.received, self.log_ends, self.skipped = gtids, (), skipped
         self.sql_thread.forget()
 
     def keep_unacked(self, count: float) -> None:
-        """Keep so many more transactions, which no client saw acknowledged."""
+        """Add ``count`` committed transactions that were never acknowledged to a client."""
         tail = Stream(self.address, self.own.epoch, "unacked")
         self.received = self.received.with_count(tail, self.received.count(tail) + count)
 
     def _begin_stream(self, number_before: float) -> None:
-        """Use the numbers after ``number_before`` from now on; others may have seen them before."""
+        """Start a new stream after ``number_before``, possibly reusing numbers."""
         rate_per_s = self.own_count.rate_per_s
         self.own_count.set_rate(self.kernel.now, 0.0)
         self.received = self._with_own(self.received, self.kernel.now)
         self.own = self.own._replace(epoch=self.own.epoch + 1)
         self.acked_writes.open(self.own, number_before).set_rate(self.kernel.now, rate_per_s)
 
-    def lose_ends(self, *, logged: float, held: float) -> bool:
-        """Keep ``held`` of its own transactions, ``logged`` of them in the binary log.
+    def lose_ends(self, *, logged: float, in_tables: float) -> bool:
+        """Truncate its own transactions to ``in_tables``, and to ``logged`` in the binary log.
 
-        Returns whether that is less than before.
+        Return whether any were lost.
         """
-        had, old = self.own_count.at(self.kernel.now), self.own
-        if logged >= had and held >= had:
+        acked, old = self.own_count.at(self.kernel.now), self.own
+        if logged >= acked and in_tables >= acked:
             return False
         self._begin_stream(self.acked_writes.number_before[old] + logged)
-        self.received = self.received.with_count(old, held)
+        self.received = self.received.with_count(old, in_tables)
         self.log_ends = (*self.log_ends, (old, logged))
         return True

@@ -1,7 +1,7 @@
-"""Names of SQL statements in each version of MySQL.
+"""The syntax of SQL statements in each version of MySQL.
 
-Source: "CHANGE REPLICATION SOURCE TO" and "What Is New in MySQL 8.4" in its manuals. 8.0 stands for
-8.0.26 and later, which know both the old words and most of the new ones.
+Source: "CHANGE REPLICATION SOURCE TO" and "What Is New in MySQL 8.4" in the manuals. 8.0 means
+8.0.26 and later, which accept the old keywords and most of the new ones.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ Version = Literal["5.6", "5.7", "8.0", "8.4"]
 
 _SINCE_8: Final = {
     "CHANGE MASTER TO": "CHANGE REPLICATION SOURCE TO",
-    # Accounts have caching_sha2_password, which asks for the key unless the connection has TLS.
+    # caching_sha2_password, the default, needs the public key unless the connection uses TLS.
     "MASTER_AUTO_POSITION=1": "SOURCE_AUTO_POSITION=1, GET_SOURCE_PUBLIC_KEY=1",
     "MASTER_": "SOURCE_",
     " SLAVE": " REPLICA",
@@ -21,14 +21,14 @@ _SINCE_8_4: Final = {"SHOW MASTER STATUS": "SHOW BINARY LOG STATUS"}
 
 
 def default_net_timeout_s(version: str) -> int:
-    """The default of ``slave_net_timeout``: an hour before 5.7.7, then a minute (WL#8320)."""
+    """Return the default ``slave_net_timeout``: 1 h before 5.7.7, then 1 min (WL#8320)."""
     return 3600 if version == "5.6" else 60
 
 
 def in_words_of(command: str, version: str) -> str:
-    """Return a command as that version understands it."""
-    words = {"8.0": _SINCE_8, "8.4": {**_SINCE_8_4, **_SINCE_8}}.get(version, {})
-    for old, new in words.items():
+    """Translate a statement into the syntax of a version."""
+    replacements = {"8.0": _SINCE_8, "8.4": {**_SINCE_8_4, **_SINCE_8}}.get(version, {})
+    for old, new in replacements.items():
         command = command.replace(old, new)
     return command
 
@@ -37,4 +37,4 @@ BEFORE_A_RELEASE: Final = (
     "To undo an upgrade to a new major release, you must restore a backup. Before the upgrade, "
     "run util.checkForServerUpgrade() in MySQL Shell: it lists what you must change first."
 )
-"""MySQL's manual: "Downgrading MySQL", "Preparing Your Installation for Upgrade"."""
+"""Source: "Downgrading MySQL" and "Preparing Your Installation for Upgrade" in the manual."""

@@ -1,15 +1,15 @@
-"""The failover, in the order of the program, with what each step does when it goes wrong.
+"""The failover procedure, step by step, including how each step fails.
 
-Source: ``failover`` in ``topology.py``, and ``run_auto_failover`` in ``rpl_admin.py`` for what
-follows. What matters most:
+Source: ``failover`` in ``topology.py``, followed by ``run_auto_failover`` in ``rpl_admin.py``. The
+main consequences:
 
-- Candidates are connected first and without a guard, so that one that is down ends the tool.
-- The first eligible server is promoted, not the most advanced one. It fetches what others have, but
-  a time-out of that is ignored.
-- Nothing stops the old master from taking writes.
-- An exception anywhere ends the tool and leaves the topology as it is then.
+- The tool connects to the candidates without error handling, so one that is down ends it.
+- It promotes the first eligible server, not the most advanced one. That server fetches missing
+  transactions from the others, but a timeout of this step is ignored.
+- Nothing stops the old master from accepting writes.
+- Any exception ends the tool and leaves the topology half changed.
 
-Simplified: only CHANGE MASTER, waits and look-ups of names take time.
+In the model, only CHANGE MASTER, waits and name lookups take time.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ _PAUSE_NS: Final = 5 * NS_PER_S
 
 
 def fail_over(tool: MysqlFailover) -> Work[None]:
-    """Promote another server. Raises ProgramExit if that fails or is not wanted (mode fail)."""
+    """Promote a new master. Raises ProgramExit on failure, and always in mode fail."""
     old = tool.master
     tool.record("master-is-confirmed-down", master=old.address)
     tool.master_link.close()
@@ -39,28 +39,28 @@ def fail_over(tool: MysqlFailover) -> Work[None]:
         yield from _post_failover(tool, old, None)
         raise ProgramExit("mode-fail")
     tool.record("failover-starting", mode=tool.mode)
-    new = yield from _choose(tool)
+    new = yield from _choose_candidate(tool)
     tool.record("will-become-the-new-master", server=new.address)
     yield from _check_slaves_status(tool)
-    yield from _prepare(tool, new)
+    yield from _prepare_candidate(tool, new)
     tool.record("creating-replication-user", server=new.address)
-    # From here on the tool takes the new one for the master, whatever happens next.
+    # From here on the tool regards the new server as the master, even if a later step fails.
     tool.watched = new
     if not (yield from tool.connections.connect(tool.link(new))):
         raise ProgramExit("new-master-unreachable")
     yield from run_script(tool, "exec-before", tool.hooks.exec_before, old, new)
-    yield from _switch(tool, new)
+    yield from _switch_slaves(tool, new)
     yield from run_script(tool, "exec-after", tool.hooks.exec_after, old, new)
     yield from _check_slaves(tool, new)
     tool.record("failover-complete", master=new.address)
-    yield from _settle(tool, old, new)
+    yield from _finish(tool, old, new)
 
 
-# Steps 1 and 2: who ------------------------------------------------------------------------------
+# Steps 1 and 2: choose the candidate -------------------------------------------------------------
 
 
-def _choose(tool: MysqlFailover) -> Work[MySqlServer]:
-    """``find_best_slave``: the first eligible candidate, then in mode auto the first slave."""
+def _choose_candidate(tool: MysqlFailover) -> Work[MySqlServer]:
+    """Return the first eligible candidate or, in mode auto, replica (``find_best_slave``)."""
     connections = tool.connections
     for name in tool.command_line.candidates:
         candidate = tool.servers[name]
@@ -78,11 +78,11 @@ def _choose(tool: MysqlFailover) -> Work[MySqlServer]:
     raise ProgramExit("no-candidate-found")
 
 
-# Steps 4 and 5: the slaves' state, and the catch-up ----------------------------------------------
+# Steps 4 and 5: check the replicas and catch up --------------------------------------------------
 
 
 def _live_slaves(tool: MysqlFailover) -> Work[tuple[MySqlServer, ...]]:
-    """Ask every slave. A silent one costs as long as TCP waits."""
+    """Return the replicas that answer a query. A silent one blocks until TCP times out."""
     live: list[MySqlServer] = []
     for slave in tool.slaves:
         if (yield from tool.connections.ask(tool.link(slave))):
@@ -91,7 +91,7 @@ def _live_slaves(tool: MysqlFailover) -> Work[tuple[MySqlServer, ...]]:
 
 
 def _check_slaves_status(tool: MysqlFailover) -> Work[None]:
-    """Warn of slaves that are dead or not applying. With ``--pedantic`` one ends the tool."""
+    """Warn of dead or stopped replicas. With ``--pedantic``, any of them ends the tool."""
     live = yield from _live_slaves(tool)
     for slave in tool.slaves:
         if slave not in live:
@@ -107,8 +107,8 @@ def _check_slaves_status(tool: MysqlFailover) -> Work[None]:
             raise ProgramExit("slave-problem")
 
 
-def _prepare(tool: MysqlFailover, new: MySqlServer) -> Work[None]:
-    """``_prepare_candidate_for_failover``: fetch what any live slave has, within the time-outs."""
+def _prepare_candidate(tool: MysqlFailover, new: MySqlServer) -> Work[None]:
+    """Fetch missing transactions from each live replica (``_prepare_candidate_for_failover``)."""
     tool.record("preparing-candidate", server=new.address)
     yield from _check_aliases(tool)
     for slave in tool.slaves:
@@ -129,36 +129,36 @@ def _catch_up(tool: MysqlFailover, new: MySqlServer, slave: MySqlServer) -> Work
         return
     yield from _query(tool, new, "catch-up")
     new.stop_slave()
-    # FLUSH TABLES WITH READ LOCK on the slave: no time-out.
+    # FLUSH TABLES WITH READ LOCK on the replica has no timeout.
     yield from _query(tool, slave, "flush-tables")
     needed_ns = new.fetch_from(slave)
-    # --timeout holds for the wait on each source UUID, one after the other.
+    # --timeout applies to each source UUID in turn.
     limit_ns = sources * tool.spec.timeout
     tool.record("catching-up", server=new.address, source=slave.address)
     yield from tool.connections.sleep(min(needed_ns, limit_ns))
     if needed_ns > limit_ns:
-        # The wait returns -1, and nobody looks: what is missing now is lost.
+        # The wait returns -1, which the tool ignores, so the remaining transactions are lost.
         tool.record("catch-up-timed-out", server=new.address, source=slave.address)
     yield from _query(tool, new, "catch-up")
     new.stop_slave()
 
 
 def _check_aliases(tool: MysqlFailover) -> Work[None]:
-    """``is_alias`` in ``server.py`` looks names up, forward and reverse: fast or many time-outs."""
+    """Wait for the forward and reverse DNS lookups of ``is_alias`` in ``server.py``."""
     takes_ns = tool.spec.alias_check.sample_ns(tool.kernel.stream(tool.path, "alias-check"))
     yield from tool.connections.sleep(takes_ns)
 
 
 def _query(tool: MysqlFailover, server: MySqlServer, step: str) -> Work[None]:
-    """Send a statement whose failure nobody catches."""
+    """Send a statement without error handling. Raises ProgramExit if it fails."""
     if not (yield from tool.connections.ask(tool.link(server))):
         raise ProgramExit(f"{step}-failed")
 
 
-# Steps 8 to 11: the switch -----------------------------------------------------------------------
+# Steps 8 to 11: switch the replicas --------------------------------------------------------------
 
 
-def _switch(tool: MysqlFailover, new: MySqlServer) -> Work[None]:
+def _switch_slaves(tool: MysqlFailover, new: MySqlServer) -> Work[None]:
     tool.record("stopping-slaves")
     for slave in (yield from _live_slaves(tool)):
         slave.stop_slave()
@@ -181,23 +181,23 @@ def _switch(tool: MysqlFailover, new: MySqlServer) -> Work[None]:
         slave.start_slave()
 
 
-# Steps 13 and 14: afterwards ---------------------------------------------------------------------
+# Steps 13 and 14: check and register -------------------------------------------------------------
 
 
 def _check_slaves(tool: MysqlFailover, new: MySqlServer) -> Work[None]:
-    """``_check_all_slaves``: wait up to ``--ping`` seconds for each slave to connect.
+    """Wait up to ``--ping`` seconds for each replica to connect (``_check_all_slaves``).
 
-    It cannot fail: its loop ends before the branch that reports an error.
+    The real check cannot fail, because its loop ends before the branch that reports an error.
     """
     network = tool.connections.network
     for slave in (yield from _live_slaves(tool)):
-        here, there = slave.process.host.name, new.process.host.name
-        route = network.route(here, there)
+        slave_host, master_host = slave.process.host.name, new.process.host.name
+        route = network.route(slave_host, master_host)
         if not (route.open and new.process.running and new.listening):
             yield from tool.connections.sleep(tool.spec.ping)
 
 
-def _settle(tool: MysqlFailover, old: MySqlServer, new: MySqlServer) -> Work[None]:
+def _finish(tool: MysqlFailover, old: MySqlServer, new: MySqlServer) -> Work[None]:
     tool.slaves = tuple(slave for slave in tool.slaves if slave not in tool.discovered)
     tool.discovered = ()
     yield from discover(tool)

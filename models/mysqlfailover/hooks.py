@@ -1,8 +1,8 @@
-"""The scripts that mysqlfailover calls. Here a design changes names and addresses.
+"""The hook scripts of mysqlfailover, through which a design updates names and addresses.
 
-Source: ``run_script`` in ``topology.py``. No script has a time-out. A script that returns
-``--script-threshold`` or more ends the tool where it is, even halfway through a failover. From
-1.6.5 on that is only logged.
+Source: ``run_script`` in ``topology.py``. Scripts have no timeout. An exit code at or above
+``--script-threshold`` ends the tool, even in the middle of a failover. From 1.6.5 on, it is only
+logged.
 """
 
 from __future__ import annotations
@@ -17,17 +17,18 @@ if TYPE_CHECKING:
     from sengu.models.mysqlfailover.tool import MysqlFailover
 
 Hook: TypeAlias = Callable[[MySqlServer, "MySqlServer | None", Callable[[int], object]], object]
-"""``hook(old, new, done)``: begins; calls ``done(exit_code)``, at once or later, when it ends."""
+"""``hook(old, new, done)`` starts a script, and calls ``done(exit_code)`` when it ends."""
 
 
 class Hooks(NamedTuple):
-    """The scripts of one mysqlfailover; None: not given.
+    """The hook scripts of one mysqlfailover; None if not configured.
 
-    ``exec_fail_check`` replaces all built-in checks and runs in every loop: any code but 0 is an
-    immediate failover. Version 1.5.3 takes the option and never calls the script. ``exec_before``
-    runs after the candidate has caught up and before anything is switched, ``exec_after`` when the
-    slaves have started. ``exec_post_failover`` runs 5 s later, and also, without a new master, when
-    the tool ends in mode fail.
+    ``exec_fail_check`` replaces all built-in checks and runs in every cycle. Any non-zero exit code
+    starts a failover at once. Version 1.5.3 accepts the option but never runs the script.
+
+    ``exec_before`` runs after the candidate has caught up and before anything is switched.
+    ``exec_after`` runs once the replicas have been started. ``exec_post_failover`` runs 5 s later;
+    it also runs, without a new master, when the tool exits in mode fail.
     """
 
     exec_fail_check: Hook | None = None
@@ -39,7 +40,7 @@ class Hooks(NamedTuple):
 def run_script(
     tool: MysqlFailover, name: str, hook: Hook | None, old: MySqlServer, new: MySqlServer | None
 ) -> Work[int]:
-    """Run a script and wait for its end, however long it takes; return its exit code."""
+    """Run a script, wait for it without a timeout, and return its exit code."""
     if hook is None:
         return 0
     tool.scripts += 1

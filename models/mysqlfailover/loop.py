@@ -1,9 +1,9 @@
-"""The loop of mysqlfailover step by step, with the time that each step really takes.
+"""The monitoring loop of mysqlfailover, step by step and with realistic durations.
 
-Source: ``run_auto_failover`` in ``rpl_admin.py`` (console), ``run`` in ``failover_daemon.py``. Each
-step has two parts: the time that it takes when all is well (a query, the ping, the sleep), and what
-the tool does with the answer. While nothing is wrong, ``tool.py`` sleeps through the steps. It
-wakes at the end of one, and this file goes on from there.
+Source: ``run_auto_failover`` in ``rpl_admin.py`` (console) and ``run`` in ``failover_daemon.py``.
+Each step has two halves: its normal duration (a query, the ping or the sleep), and the handling of
+its result. While all is well, ``tool.py`` skips the steps. It wakes at the end of a step, and this
+module continues from there.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 class Loop:
-    """The loop of one tool. Its attributes matter only while the steps run one by one."""
+    """The monitoring loop of one tool. Its attributes are used only while it runs step by step."""
 
     __slots__ = ("_from_grid", "_ping_answered", "_reports", "tool")
 
@@ -36,54 +36,54 @@ class Loop:
         self._from_grid, self._ping_answered, self._reports = False, True, True
 
     def begin(self) -> Work[None]:
-        """Run the loop from its top, as after the start."""
-        # A tool that was killed in the middle of a step has left its notes here.
+        """Run the loop from the top, after start-up."""
+        # Clear the state that a tool killed in the middle of a step has left behind.
         self._reset()
-        if not self._returns_to_grid(AWAKE):
+        if not self._try_enter_grid(AWAKE):
             yield from self._run_from(MASTER_CHECKED)
 
     def run(self, tick: Tick, at_ns: int) -> Work[None]:
-        """Go on from a tick that was due at ``at_ns``.
+        """Continue from a tick that was due at ``at_ns``.
 
-        With a silent slave there is a tick for each look, and the loop goes on exactly there. Else
-        the end of the step finds what happened during the step.
+        With a silent replica, each probe is a tick and the loop resumes exactly there. Otherwise it
+        resumes at the end of the step, which detects whatever happened during that step.
         """
         self._ping_answered, self._reports = self.tool.spec.ping_answered, True
         if self.tool.looks_for_a_slave:
-            yield from self._resume_look(tick, at_ns)
+            yield from self._resume_probe(tick, at_ns)
         else:
             self._from_grid = True
             yield from self._end_step(tick.step)
             self._from_grid = False
-        if not self._returns_to_grid(tick.step):
+        if not self._try_enter_grid(tick.step):
             yield from self._run_from((tick.step + 1) % STEPS)
 
-    def _resume_look(self, tick: Tick, at_ns: int) -> Work[None]:
-        if tick.look_ns and tick.step == SLAVES_REPORTED:
-            yield from self._look_again(at_ns - tick.look_ns, tick.look_ns)
+    def _resume_probe(self, tick: Tick, at_ns: int) -> Work[None]:
+        if tick.probe_ns and tick.step == SLAVES_REPORTED:
+            yield from self._resume_slave_probe(at_ns - tick.probe_ns, tick.probe_ns)
             self._disconnect()
             return
-        if tick.look_ns:
-            yield from self._ping_on(tick.look_ns // NS_PER_S)
+        if tick.probe_ns:
+            yield from self._resume_ping(tick.probe_ns // NS_PER_S)
         yield from self._end_step(tick.step)
 
     def _run_from(self, step: int) -> Work[None]:
         while True:
             yield from self._begin_step(step)
             yield from self._end_step(step)
-            if self._returns_to_grid(step):
+            if self._try_enter_grid(step):
                 return
             step = (step + 1) % STEPS
 
-    def _returns_to_grid(self, step: int) -> bool:
-        """Sleep again if a cycle begins and all is well; returns whether that is so."""
+    def _try_enter_grid(self, step: int) -> bool:
+        """Go back to skipping ticks if a healthy cycle starts now. Return whether it did."""
         if step == AWAKE and self.tool.may_sleep():
             self.tool.enter_grid(self.tool.kernel.now)
             return True
         return False
 
     def _begin_step(self, step: int) -> Work[None]:
-        beginnings = (
+        starts = (
             self._sleep,
             self._check_master,
             self._ping_master,
@@ -91,7 +91,7 @@ class Loop:
             self._report_master,
             self._report_slaves,
         )
-        yield from beginnings[step]()
+        yield from starts[step]()
 
     def _end_step(self, step: int) -> Work[None]:
         ends = (
@@ -106,8 +106,8 @@ class Loop:
 
     # The master ------------------------------------------------------------------------------
 
-    def _alive(self) -> Work[bool]:
-        """``is_alive`` in ``server.py``: COM_PING and SHOW DATABASES on the open connection."""
+    def _is_master_alive(self) -> Work[bool]:
+        """Send COM_PING and SHOW DATABASES on the open connection (``is_alive``, ``server.py``)."""
         tool = self.tool
         link = tool.master_link
         if not tool.connections.answers(link):
@@ -119,7 +119,7 @@ class Loop:
 
     def _connect(self) -> Work[bool]:
         tool = self.tool
-        if tool.connections.standing(tool.master) != "open":
+        if tool.connections.connect_outcome(tool.master) != "open":
             tool.phase = "suspects"
         connected = yield from tool.connections.connect(tool.master_link)
         if connected:
@@ -127,7 +127,7 @@ class Loop:
         return connected
 
     def _reconnect(self) -> Work[bool]:
-        """``_reconnect_master``: up to three connects, each failure followed by 3 s of sleep."""
+        """Connect up to three times, sleeping 3 s after each failure (``_reconnect_master``)."""
         spec = self.tool.spec
         for _ in range(spec.pings):
             if (yield from self._connect()):
@@ -141,11 +141,11 @@ class Loop:
         yield Wait(self.tool.alarm_ns)
 
     def _wake(self) -> Work[None]:
-        if not (yield from self._alive()):
-            # The tool ignores the result: it only costs time.
+        if not (yield from self._is_master_alive()):
+            # The tool ignores the result, so a failure only costs time.
             yield from self._reconnect()
 
-    # Is the master alive? --------------------------------------------------------------------
+    # Liveness check --------------------------------------------------------------------------
 
     def _check_master(self) -> Work[None]:
         if self.tool.hooks.exec_fail_check is None and self.tool.master_link.incarnation:
@@ -161,25 +161,25 @@ class Loop:
                 tool.record("failover-check-script-failed", code=code)
                 yield from self._fail_over()
             return
-        if (yield from self._alive()):
+        if (yield from self._is_master_alive()):
             return
         tool.record("master-may-be-down", waiting_s=3)
         yield from tool.connections.sleep(PINGTIME_NS)
         yield from self._connect()
         retry_ns = tool.spec.master_fail_retry
-        if retry_ns is not None and not (yield from self._alive()):
+        if retry_ns is not None and not (yield from self._is_master_alive()):
             tool.record("master-still-not-reachable")
             yield from tool.connections.sleep(retry_ns)
             yield from self._connect()
 
-    # Ping, and decide ------------------------------------------------------------------------
+    # Ping and decision -----------------------------------------------------------------------
 
     def _ping_master(self) -> Work[None]:
         if self.tool.hooks.exec_fail_check is None:
             self._ping_answered = yield from self.tool.connections.ping(self.tool.master)
 
-    def _ping_on(self, sent: int) -> Work[None]:
-        """Go on with the ping of a normal cycle; ``sent`` echoes have come back already."""
+    def _resume_ping(self, sent: int) -> Work[None]:
+        """Continue the ping of a normal cycle, after ``sent`` echoes."""
         tool = self.tool
         answered = tool.spec.ping_answered
         self._ping_answered = yield from tool.connections.ping(tool.master, sent, replied=answered)
@@ -188,10 +188,10 @@ class Loop:
         tool = self.tool
         if tool.hooks.exec_fail_check is not None:
             return
-        if self._ping_answered and (yield from self._alive()):
+        if self._ping_answered and (yield from self._is_master_alive()):
             return
-        # The daemon asks before it connects, the console connects in any case.
-        if tool.spec.daemon and (yield from self._alive()):
+        # A daemon tries the open connection first; a console always reconnects.
+        if tool.spec.daemon and (yield from self._is_master_alive()):
             return
         if (yield from self._reconnect()):
             if not self._from_grid or self._ping_answered:
@@ -205,7 +205,7 @@ class Loop:
         yield from fail_over(self.tool)
         self.tool.phase = "calm"
 
-    # Slaves and errant transactions ----------------------------------------------------------
+    # Replicas and errant transactions --------------------------------------------------------
 
     def _check_slaves(self) -> Work[None]:
         tool = self.tool
@@ -214,7 +214,7 @@ class Loop:
         yield from tool.connections.sleep(tool.cycle_now().errant_check_ns)
 
     def _slaves_checked(self) -> Work[None]:
-        """Query the slaves. A silent one blocks the loop, one that has gone does not."""
+        """Query the replicas. A silent one blocks the loop, but a dead one does not."""
         tool = self.tool
         if self._from_grid:
             yield from discover(tool)
@@ -224,8 +224,8 @@ class Loop:
         tool.alarm_ns = tool.kernel.now + tool.spec.interval
 
     def _query_master(self) -> Work[None]:
-        """Send a query to the master without a guard: if it fails, the tool ends."""
-        if not (yield from self._alive()):
+        """Query the master without error handling. Raises ProgramExit if that fails."""
+        if not (yield from self._is_master_alive()):
             raise ProgramExit("query-on-master-failed")
 
     # The health report -----------------------------------------------------------------------
@@ -234,7 +234,7 @@ class Loop:
         tool = self.tool
         self._reports = True
         if tool.spec.daemon:
-            self._reports = yield from self._alive()
+            self._reports = yield from self._is_master_alive()
         else:
             yield from self._query_master()
         if self._reports:
@@ -254,7 +254,7 @@ class Loop:
         if self._reports:
             for slave in tool.slaves:
                 if not (self._from_grid and tool.answers_as_before(slave)):
-                    yield from self._health_of(tool.link(slave))
+                    yield from self._check_health(tool.link(slave))
         self._disconnect()
 
     def _disconnect(self) -> None:
@@ -263,8 +263,8 @@ class Loop:
         if tool.spec.daemon:
             tool.alarm_ns = tool.kernel.now + tool.spec.interval
 
-    def _health_of(self, link: Link) -> Work[None]:
-        """Ask a slave, reconnect one that is gone, and ping one that is dead or not ours."""
+    def _check_health(self, link: Link) -> Work[None]:
+        """Query a replica, reconnect if necessary, and ping it if it is dead or misconfigured."""
         tool = self.tool
         answered = yield from tool.connections.ask(link)
         if not answered:
@@ -275,12 +275,12 @@ class Loop:
         if not answered or link.server.master is not self.tool.master:
             yield from self.tool.connections.ping(link.server)
 
-    def _look_again(self, begun_ns: int, look_ns: int) -> Work[None]:
-        """Go on looking for the silent slave, which began at ``begun_ns``."""
+    def _resume_slave_probe(self, begun_ns: int, probe_ns: int) -> Work[None]:
+        """Continue probing the silent replica; the first probe was at ``begun_ns``."""
         connections = self.tool.connections
         (slave,) = self.tool.slaves
         link = self.tool.link(slave)
-        pings_since_ns = look_ns - connections.attempt(link, begun_ns).fails_ns
+        pings_since_ns = probe_ns - connections.attempt(link, begun_ns).fails_ns
         if pings_since_ns < 0:
             yield from self._ping_if_due(link, (yield from connections.try_again(link, begun_ns)))
         else:

@@ -1,4 +1,4 @@
-"""The mysqlfailovers that watch a MySQL group, and promote its slaves."""
+"""The failover manager that consists of the mysqlfailover instances of a MySQL group."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ from sengu.sim.ticker import Ticker
 
 
 class FailoverMonitors(ManagerOf[MySqlStore]):
-    """The monitors of one group."""
+    """The mysqlfailover instances that monitor one group."""
 
     title: ClassVar[str] = "mysqlfailover"
     network: Final[Network]
     programs: Final[tuple[MysqlFailover, ...]]
 
     def __init__(self, ground: Infrastructure, store: MySqlStore, clusters: Clusters) -> None:
-        """Start them in the steady state."""
+        """Start the monitors in the steady state."""
         super().__init__(ground, store)
         self.network = ground.network
         consul: ConsulCluster | None = clusters.get("consul")
@@ -44,7 +44,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             process = ground.table.make(name, spec.host, spec.restart)
             hooks = Hooks()
             if store.spec.published is not None and consul is not None:
-                hooks = _scripts(spec, store.spec.published, consul.http(spec.host))
+                hooks = _create_hooks(spec, store.spec.published, consul.http(spec.host))
             tool = MysqlFailover(process, ground.network, spec, store.on_hosts, hooks)
             process.start()
             tool.settle()
@@ -53,8 +53,8 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
     # For meters --------------------------------------------------------------------------------
 
-    def would_promote(self, stand_by: Server, without: str) -> bool:
-        """Whether one elsewhere watches the master in a mode that promotes, or operators do it."""
+    def would_promote(self, replica: Server, without: str) -> bool:
+        """Return whether operators, or a monitor on another host, would replace the master."""
         return self.by_hand or any(
             tool.process.running
             and tool.process.host.name != without
@@ -65,10 +65,10 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
     @property
     def stage(self) -> Stage:
-        """The stage of the monitor that is furthest.
+        """The stage of the most advanced monitor.
 
-        A monitor that stands still counts: it goes on. One that has exited, that is in mode fail,
-        or that can log in at the master which it watches, does not.
+        A hung monitor counts because it will resume. A monitor does not count if it has exited, is
+        in mode fail, or can still log in to the master that it monitors.
         """
         phases = {tool.phase for tool in self.programs if _could_act(tool)}
         if "failing-over" in phases:
@@ -79,15 +79,15 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
     @property
     def obstacle(self) -> str:
-        """No monitor runs in a mode that promotes."""
+        """The reason why no monitor can fail over, if none runs in a mode that promotes."""
         modes = {tool.mode for tool in self.programs if tool.process.alive}
         if not modes:
             return "mysqlfailover is not running"
-        return "mysqlfailover is in mode fail, and promotes nobody" if modes == {"fail"} else ""
+        return "mysqlfailover is in mode fail, and does not promote" if modes == {"fail"} else ""
 
     @property
     def detection_gap(self) -> str:
-        """Its queries have no timeout."""
+        """The reason for slow detection of a silent master: queries have no timeout."""
         if all(self._can_reach(tool, tool.master) for tool in self.programs) and all(
             tool.master.process.host.running for tool in self.programs
         ):
@@ -96,27 +96,27 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
     @property
     def detection_ns(self) -> int:
-        """The longest time that the slowest monitor takes to find a mysqld dead.
+        """The maximum time that the slowest monitor needs to detect a dead mysqld, in ns.
 
-        ``mysqlfailover.md`` section 1.5: at most so long while its host answers. Into silence
-        it takes a quarter of an hour, which counts as missed.
+        This bound holds while the master's host answers. Detecting a silent host takes about 15
+        minutes, which counts as a missed failure.
         """
         return max(tool.spec.detection_ns for tool in self.programs)
 
     @property
     def loops(self) -> Mapping[Process, Ticker]:
-        """Their cycles: for 0.1 s of 18 nothing guards their queries."""
+        """The monitoring cycles. For 0.1 s of every 18 s, a failed query ends the tool."""
         return {tool.process: tool.ticker for tool in self.programs}
 
     @property
     def lanes(self) -> tuple[Lane, ...]:
-        """Their lanes."""
+        """The timeline lanes of the monitors."""
         return tuple(_lane_of(tool) for tool in self.programs)
 
     # For operators --------------------------------------------------------------------------------
 
     def needs_restart(self, master: Server) -> tuple[str, ...]:
-        """Return those that would not fail over from this master."""
+        """Return the reachable monitors that would not fail over from this master."""
         return tuple(
             tool.process.path
             for tool in self.programs
@@ -129,48 +129,50 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         )
 
     def _can_reach(self, tool: MysqlFailover, master: Server) -> bool:
-        """Whether operators get to the monitor's host, and it would get to the master."""
-        here, there = tool.process.host, master.process.host
-        return here.running and self.network.route(here.name, there.name).open
+        """Return whether the monitor's host is up and can reach the master."""
+        own_host, master_host = tool.process.host, master.process.host
+        return own_host.running and self.network.route(own_host.name, master_host.name).open
 
     def restart(self, master: Server) -> None:
-        """Stop each and start it with the servers as they are now, and --force."""
-        slaves = tuple(host for host, one in self.store.on_hosts.items() if one.master is master)
+        """Restart each monitor with --force and the current topology."""
+        slaves = tuple(
+            host for host, server in self.store.on_hosts.items() if server.master is master
+        )
         for tool in self.programs:
             if slaves and self._can_reach(tool, master):
                 tool.restart_with(master.process.host.name, slaves)
 
     def restart_commands(self, master: Server) -> tuple[str, ...]:
-        """Return those: a list that names the new master as a slave keeps it from starting.
+        """Return the commands for `restart`, which must remove the new master from --slaves.
 
-        Source: "The master and one of the slaves are the same host and port" in
-        ``scripts/mysqlfailover.py`` of MySQL Utilities 1.5.3.
+        Otherwise the tool fails with "The master and one of the slaves are the same host and port"
+        (``scripts/mysqlfailover.py`` of MySQL Utilities 1.5.3).
         """
         new, others = master.process.host.name, sorted(self.store.on_hosts)
-        slaves = ",".join(one for one in others if one != new)
-        told = f"--master={new} --slaves={slaves}, and {new} not among the --candidates"
+        slaves = ",".join(host for host in others if host != new)
+        instruction = f"--master={new} --slaves={slaves}, and {new} not among the --candidates"
         return tuple(
-            f"ssh {'-t ' if 'edit' in what else ''}{tool.process.host.name} systemctl {what}"
+            f"ssh {'-t ' if 'edit' in action else ''}{tool.process.host.name} systemctl {action}"
             for tool in self.programs
-            for what in (
+            for action in (
                 "stop mysqlfailover",
-                f"edit --full mysqlfailover   # {told}",
+                f"edit --full mysqlfailover   # {instruction}",
                 "start mysqlfailover",
             )
         )
 
 
 def _could_act(tool: MysqlFailover) -> bool:
-    """Whether a failover by this monitor is under way, or may still come."""
+    """Return whether this monitor is failing over, or still might."""
     if not tool.process.alive:
         return False
     if tool.phase == "failing-over":
         return True
-    return tool.mode != "fail" and tool.connections.standing(tool.master) != "open"
+    return tool.mode != "fail" and tool.connections.connect_outcome(tool.master) != "open"
 
 
-def _scripts(monitor: MonitorSpec, spec: HooksSpec, api: HttpApi) -> Hooks:
-    """The talk's two scripts, run on the monitor's host (slides 69 and 70)."""
+def _create_hooks(monitor: MonitorSpec, spec: HooksSpec, api: HttpApi) -> Hooks:
+    """Create the talk's two scripts, which run on the monitor's host (slides 69 and 70)."""
 
     def before(old: MySqlServer, new: MySqlServer | None, done: Callable[[int], object]) -> None:
         deregister_master_db(api, spec, done)
@@ -188,18 +190,18 @@ def _scripts(monitor: MonitorSpec, spec: HooksSpec, api: HttpApi) -> Hooks:
 def start_mysqlfailover(
     ground: Infrastructure, stores: Mapping[str, MySqlStore], clusters: Clusters
 ) -> Iterator[FailoverMonitors]:
-    """Start the monitors of each group that has some."""
+    """Start the monitors of each MySQL group that has any."""
     for name in sorted({monitor.of for monitor in ground.design.mysqlfailover.values()}):
         yield FailoverMonitors(ground, stores[name], clusters)
 
 
 def _lane_of(tool: MysqlFailover) -> Lane:
-    """Return the lane of a mysqlfailover: its phase, and the mode in which it gives up."""
+    """Return a monitor's timeline lane, which shows its phase or mode fail."""
 
     def phase() -> str:
         if tool.process.alive and not tool.process.running:
             return "frozen"
-        # In mode fail it watches, and ends at the next failure of the master.
+        # In mode fail it keeps monitoring, and exits at the master's next failure.
         if tool.phase == "calm" and tool.mode == "fail":
             return "mode fail"
         return tool.phase

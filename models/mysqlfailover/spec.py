@@ -1,9 +1,8 @@
-"""Options of mysqlfailover, under its own names, and those of its host.
+"""The options of mysqlfailover, under their real names, and the sysctls of its host.
 
-Source: MySQL Utilities 1.5.3 to 1.6.5, ``scripts/mysqlfailover.py`` and ``common/options.py``; for
-timeouts of the operating system, Linux's tcp(7). ``--connection-timeout`` is not offered, as it
-never reaches the connector, nor is what only colours the report (``--max-position``,
-``--seconds-behind``, ``--report-values``).
+Source: ``scripts/mysqlfailover.py`` and ``common/options.py`` of MySQL Utilities 1.5.3 to 1.6.5,
+and Linux's tcp(7). ``--connection-timeout`` is omitted because it never reaches the connector.
+``--max-position``, ``--seconds-behind`` and ``--report-values`` affect only the report.
 """
 
 from __future__ import annotations
@@ -34,22 +33,22 @@ if TYPE_CHECKING:
 Version = Literal["1.5.3", "1.6.2", "1.6.5"]
 FailoverMode = Literal["auto", "elect", "fail"]
 
-# Hard-coded: the loops read the option key "pingtime", which the command line never sets.
+# Effectively hard-coded: the loops read the option "pingtime", which the command line never sets.
 PINGTIME_NS = 3 * NS_PER_S
 
-# ping sends an echo a second; -w 3 ends it after 3 s whatever came back.
+# ping sends one echo per second, and -w 3 ends it after 3 s regardless of the replies.
 ECHOES = 3
 
 
 def _whole_seconds(value_ns: int) -> int:
     if value_ns % NS_PER_S:
-        raise ValueError("the tool takes whole seconds")
+        raise ValueError("mysqlfailover takes whole seconds")
     return value_ns
 
 
 def _at_least_five(value_ns: int) -> int:
     if value_ns < 5 * NS_PER_S:
-        raise ValueError("the tool's own parser wants 5s or more")
+        raise ValueError("mysqlfailover requires 5s or more")
     return value_ns
 
 
@@ -58,86 +57,92 @@ _Interval = Annotated[_Seconds, AfterValidator(_at_least_five)]
 
 
 class QueryTimes(StrictModel):
-    """How long the tool's queries take on an idle host. These are not options of the tool.
+    """Durations of the tool's queries on an idle host. These are not options of the tool.
 
-    The defaults are inferred from runs of the tool's own loop against servers that were taken away
-    at 4,000 moments: together they take 0.22 s a loop.
+    The defaults, 0.22 s per cycle in total, are inferred from runs of the real loop in which
+    servers were removed at 4,000 different moments.
     """
 
     kind: ClassVar[str] = "query-times"
     alive_check: PositiveDuration = from_seconds(0.005)
-    """SHOW DATABASES on the master, by which it is found alive."""
+    """SHOW DATABASES on the master, the liveness check."""
     errant_check: PositiveDuration = from_seconds(0.041)
-    """Comparing the transactions of master and slaves."""
+    """The check for errant transactions."""
     report_master: PositiveDuration = from_seconds(0.1)
     """The queries of the health report on the master."""
     report_slaves: PositiveDuration = from_seconds(0.074)
-    """The queries of the health report on the slaves."""
+    """The queries of the health report on the replicas."""
     change_master: Duration = from_seconds(0.05)
-    """CHANGE MASTER on one slave, in a failover."""
+    """CHANGE MASTER on one replica during a failover."""
 
 
 class MysqlFailoverSpec(StrictModel):
-    """One mysqlfailover, which names servers by their host."""
+    """One mysqlfailover. Servers are identified by their host."""
 
     kind: ClassVar[str] = "mysqlfailover"
     tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "interval": ("5s", "1min"),
     }
     version: Version = "1.5.3"
-    """The version of MySQL Utilities. 1.5.3 was current when the talk was given."""
+    """The version of MySQL Utilities. 1.5.3 was current at the time of the talk."""
     daemon: YesNo = False
     """Run as a daemon (`--daemon`) instead of a console."""
     master: Name
-    """The master that its command line names."""
+    """The master on its command line."""
     slaves: tuple[Name, ...] = ()
-    """The slaves, in the order of the command line; the first that can be promoted is. Required
-    without `discover-slaves-login`."""
+    """The replicas, in command-line order. The first eligible one is promoted. Required unless
+    `discover-slaves-login` is set.
+    """
     discover_slaves_login: YesNo = False
-    """Ask the master for its slaves in each loop."""
+    """Discover the master's replicas in each cycle."""
     candidates: tuple[Name, ...] = ()
-    """The slaves to promote before all others, in this order."""
+    """The preferred replicas for promotion, in order."""
     failover_mode: FailoverMode = "auto"
-    """`auto` promotes a candidate or another slave, `elect` a candidate only, `fail` nobody."""
+    """`auto` promotes a candidate or any other replica, `elect` only a candidate, and `fail` none.
+    """
     interval: _Interval = 15 * NS_PER_S
-    """Sleep between two loops, whole seconds from 5 on. A loop takes about 3 s more."""
+    """Sleep between two cycles, in whole seconds, at least 5. A cycle takes about 3 s longer."""
     ping: _Seconds = 3 * NS_PER_S
-    """Whole seconds for a check of the slaves after a failover. It does not change how a failed
-    master is found: `pings` and `ping-wait` do."""
+    """How long it waits for replicas to connect after a failover, in whole seconds. It does not
+    affect failure detection; see `pings` and `ping-wait`.
+    """
     timeout: _Seconds = 300 * NS_PER_S
-    """How long it waits for a slave to catch up, in whole seconds."""
+    """How long it waits for a replica to catch up, in whole seconds."""
     master_fail_retry: _Seconds | None = None
-    """A further wait, in whole seconds, before the master is given up. Version 1.6.5 as a console
-    has it."""
+    """An extra wait, in whole seconds, before the master is declared dead. Only for version 1.6.5
+    as a console.
+    """
     script_threshold: int | None = None
-    """From this exit code on, a script counts as failed. Default: exit codes change nothing"""
+    """The lowest exit code at which a script counts as failed. Default: exit codes are ignored"""
     force: YesNo = False
-    """Start with full powers although another monitor is registered on the master."""
+    """Stay in the configured mode even if another monitor is registered on the master."""
     pedantic: YesNo = False
-    """Exit when a slave is in trouble."""
+    """Exit if a replica is dead, has stopped or has errant transactions."""
     tcp_syn_retries: int = Field(default=6, ge=1, le=8)
-    """Linux's sysctl on its host: with 6, an attempt to connect gives up after 131 s, and after 127
-    s with `network.tcp-syn-linear-timeouts: 0`."""
+    """The Linux sysctl on its host. With 6, a connect times out after 131 s, or after 127 s with
+    `network.tcp-syn-linear-timeouts: 0`.
+    """
     tcp_retries2: int = Field(default=15, ge=3, le=15)
-    """Linux's sysctl on its host: with 15, an open connection gives up after 924 s."""
+    """The Linux sysctl on its host. With 15, an open connection times out after 924 s."""
     connector_timeout: PositiveDuration | None = None
-    """A timeout for each connect and each read, to see what it would change: no version of the tool
-    has one."""
+    """What-if: a timeout for each connect and read. No version of the tool has one."""
     pings: int = Field(default=3, ge=1, le=100)
-    """What-if: how many times it tries to reconnect to the master before it gives up. Every version
-    hard-codes 3 (`_reconnect_master`). The loop runs this retry twice before a failover."""
+    """What-if: the number of attempts to reconnect to the master. Every version hard-codes 3
+    (`_reconnect_master`). The tool runs two such rounds before a failover.
+    """
     ping_wait: PositiveDuration = PINGTIME_NS
-    """What-if: the wait after each of these tries that fails. Every version hard-codes 3 s."""
+    """What-if: the wait after each failed attempt. Every version hard-codes 3 s."""
     ping_answered: YesNo = True
-    """Whether the hosts answer a ping; a firewall may drop it."""
+    """Whether the hosts answer ICMP pings, which a firewall may drop."""
     alias_check: DistributionField = Fixed(0.0)
-    """How long one of the two rounds of DNS look-ups in a failover takes: nothing with clean DNS,
-    50 to 70 s where reverse look-ups fail."""
+    """Duration of each of the two rounds of DNS lookups in a failover: negligible if DNS works, 50
+    to 70 s if reverse lookups fail.
+    """
     query_times: QueryTimes = QueryTimes()
-    """How long its queries take."""
+    """Durations of its queries."""
 
     @model_validator(mode="after")
-    def _as_the_parser_wants(self) -> Self:
+    def _check_options(self) -> Self:
         if not self.slaves and not self.discover_slaves_login:
             raise FieldError(("slaves",), "name the slaves, or discover-slaves-login: yes")
         if self.failover_mode == "elect" and not self.candidates:
@@ -146,80 +151,85 @@ class MysqlFailoverSpec(StrictModel):
             raise FieldError(("master",), f"{self.master} is also among its slaves or candidates")
         if self.master_fail_retry is not None:
             if self.version != "1.6.5":
-                raise FieldError(("master_fail_retry",), "came with 1.6.4")
+                raise FieldError(("master_fail_retry",), "needs MySQL Utilities 1.6.4 or later")
             if self.daemon:
-                raise FieldError(("master_fail_retry",), "has no effect in a daemon; leave it out")
+                raise FieldError(("master_fail_retry",), "has no effect in a daemon; remove it")
         return self
 
     @property
     def detection_ns(self) -> int:
-        """The longest time to detect a mysqld that refuses connections; 39 s by default.
+        """The maximum time to detect a mysqld that refuses connections; 39 s by default.
 
-        The sleep, two rounds of retries, and between them "Master may be down" and the ICMP ping.
+        It consists of the sleep, two rounds of retries, the wait after "Master may be down", and
+        the ICMP ping.
         """
         return self.interval + 2 * self.pings * self.ping_wait + 2 * PINGTIME_NS
 
     @property
     def survives_scripts(self) -> bool:
-        """Whether a script over the threshold is logged only (>= 1.6.5) and not the tool's end."""
+        """Whether a failed script is only logged (since 1.6.5) instead of ending the tool."""
         return self.version == "1.6.5"
 
     @property
     def reconnects_to_unregister(self) -> bool:
-        """Whether a normal stop takes its row away although the master is disconnected."""
+        """Whether a clean exit reconnects to the master to remove its registration."""
         return self.version == "1.6.5"
 
 
 class MonitorSpec(MysqlFailoverSpec):
-    """One mysqlfailover of MySQL Utilities, under its own option names.
+    """One mysqlfailover of MySQL Utilities.
 
-    Defaults are the tool's own, or those of its host's kernel. It names servers by their host.
+    Options and defaults are those of the tool or of its host's kernel. Servers are identified by
+    their host.
     """
 
     short_form: ClassVar[tuple[str, ...] | None] = ("host",)
     host: Name = Field(examples=["c"])
-    """Where it runs."""
+    """The host on which it runs."""
     of: Name
-    """The MySQL group that it watches."""
+    """The MySQL group that it monitors."""
     exec_before: Literal["deregister-master-db.sh"] | None = None
-    """Script that it runs before a promotion: takes the master's name out of Consul. Needs
-    `published` in the MySQL group."""
+    """The script that runs before a promotion and removes the master's name from Consul. Needs
+    `published` in the MySQL group.
+    """
     exec_after: Literal["register-master-db.sh"] | None = None
-    """Script that it runs after a promotion: gives the name to the new master. Needs
-    `published`."""
+    """The script that runs after a promotion and points the name to the new master. Needs
+    `published`.
+    """
     restart: DistributionField | None = None
-    """How long a supervisor takes to start it again. Without it, it stays dead, and nothing watches
-    the master. It comes back in mode `fail` unless `force` is on."""
+    """Delay until a supervisor restarts it. Without one, it stays down and the master is
+    unmonitored. It restarts in mode `fail` unless `force` is set.
+    """
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Where it runs, under its own name."""
+        """Yield its process, named after its block, with its host."""
         text = f"mysqlfailover of {self.of}"
         yield PlacedProgram(MYSQLFAILOVER, ("host",), name, self.host, text, watches=self.of)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless it can watch its MySQL."""
+        """Raise FieldError unless its MySQL group exists and is compatible with it."""
         watched = design.mysql.get(self.of)
         if watched is None:
             known = listed(design.mysql)
-            raise FieldError((*place, "of"), f"unknown mysql '{self.of}'; there is {known}")
+            raise FieldError((*place, "of"), f"unknown mysql '{self.of}'; the groups are {known}")
         for key in ("slaves", "candidates"):
             for number, host in enumerate(getattr(self, key)):
                 require_server(host, watched.hosts, (*place, key, number))
         require_server(self.master, watched.hosts, (*place, "master"))
         if (self.exec_before or self.exec_after) and watched.published is None:
-            raise FieldError(place, f"the scripts need the names of mysql '{self.of}': published")
+            raise FieldError(place, f"the scripts need published in mysql '{self.of}'")
         if watched.version == "5.7" and self.version in ("1.5.3", "1.6.2"):
             raise FieldError(
                 (*place, "version"),
                 f"mysqlfailover {self.version} does not work with MySQL 5.7: BUG#22617526, "
-                "mended in 1.6.3",
+                "fixed in 1.6.3",
             )
         if watched.super_read_only and self.failover_mode != "fail":
             # FailoverConsole.unregister_slaves (failover_console.py): DROP TABLE on each slave.
             raise FieldError(
                 (*place, "of"),
-                f"mysqlfailover drops a table on each slave when it starts, and super-read-only of "
-                f"mysql '{self.of}' refuses that; write read-only there",
+                f"mysqlfailover drops a table on each replica at start, which super-read-only of "
+                f"mysql '{self.of}' forbids; use read-only instead",
             )
         if not watched.gtid_mode:
             raise FieldError(

@@ -1,11 +1,11 @@
-"""Start-up of mysqlfailover: connect, discover replicas, and register.
+"""The start-up of mysqlfailover: connect, discover replicas and register.
 
-Source: ``auto_failover`` in ``rpl_admin.py``; ``check_privileges`` in ``topology.py``, which
-connects to each candidate, so that all must be reachable at the start.
+Source: ``auto_failover`` in ``rpl_admin.py``, and ``check_privileges`` in ``topology.py``. The
+latter connects to each candidate, so all must be reachable at start-up.
 
-The registration is a row in ``mysql.failover_console`` on the master (``register_instance`` in
-``failover_console.py``). It is not replicated, and survives the tool. A tool that finds one falls
-back to mode ``fail``, also the same tool after a restart.
+The tool registers with a row in ``mysql.failover_console`` on the master (``register_instance`` in
+``failover_console.py``). The row is not replicated and outlives the tool. A tool that finds one,
+even its own from before a restart, falls back to mode ``fail``.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 def register(tool: MysqlFailover, *, clear: bool = False) -> bool:
     """Register on the master, or fall back to mode fail. Return whether the mode changed.
 
-    ``clear`` drops the table first, whoever is registered (``--force``, at the start only).
+    ``clear`` removes any existing registration first, as ``--force`` does at start-up.
     """
     if tool.mode == "fail":
         return False
@@ -38,7 +38,7 @@ def register(tool: MysqlFailover, *, clear: bool = False) -> bool:
 
 
 def unregister_slaves(tool: MysqlFailover) -> None:
-    """Drop the table on the slaves that are connected, whoever wrote it."""
+    """Drop the registration table on all connected replicas, whoever created it."""
     if tool.mode == "fail":
         return
     for slave in tool.slaves:
@@ -52,17 +52,17 @@ def unregister(tool: MysqlFailover) -> None:
         tool.master.failover_console = ""
 
 
-# "Failover console will start in 10 seconds", after the mode has changed to fail.
+# "Failover console will start in 10 seconds", printed after the fallback to mode fail.
 _NOTICE_NS: Final = 10 * NS_PER_S
 
 
 def start_up(tool: MysqlFailover) -> Work[None]:
-    """Do all that comes before the loop. Raises ProgramExit if a needed server is not there."""
+    """Run the steps before the loop. Raises ProgramExit if a required server is unreachable."""
     connections = tool.connections
     if not (yield from connections.connect(tool.master_link)):
         raise ProgramExit("master-unreachable")
     for slave in tool.slaves:
-        # A slave that cannot be reached is left out of the topology until a report finds it.
+        # An unreachable replica is ignored until a health report reconnects to it.
         yield from connections.connect(tool.link(slave))
     yield from discover(tool)
     for name in tool.command_line.candidates:
@@ -79,7 +79,7 @@ def start_up(tool: MysqlFailover) -> Work[None]:
 
 
 def discover(tool: MysqlFailover) -> Work[None]:
-    """Add the slaves that the master knows, if the tool was started with discovery."""
+    """Add the replicas that the master lists, if discovery is enabled."""
     for server in tool.new_slaves():
         if (yield from tool.connections.connect(tool.link(server))):
             tool.slaves = (*tool.slaves, server)
@@ -88,11 +88,11 @@ def discover(tool: MysqlFailover) -> Work[None]:
 
 
 def check_errant(tool: MysqlFailover) -> None:
-    """Warn of errant transactions when they change. With ``--pedantic`` they end the tool."""
-    found = tool.errant()
-    if found != tool.errant_known:
-        tool.errant_known = found
-        if found:
-            tool.record("errant-transactions", slaves=" ".join(found))
-    if found and tool.spec.pedantic:
+    """Log changes in errant transactions. With ``--pedantic``, any of them ends the tool."""
+    errant = tool.errant()
+    if errant != tool.errant_known:
+        tool.errant_known = errant
+        if errant:
+            tool.record("errant-transactions", slaves=" ".join(errant))
+    if errant and tool.spec.pedantic:
         raise ProgramExit("errant-transactions")

@@ -1,9 +1,8 @@
-"""mysqlfailover as a component: it sleeps while all is well, and is a program when it is not.
+"""The mysqlfailover program: an idle ticker while all is well, and a thread otherwise.
 
-Model card: ``docs/models/mysqlfailover.md``. While every query is answered as usual, the loop is
-six ticks a cycle that change nothing (``cycle.py``). At the first tick at which something is
-unusual the tool stops sleeping. It runs its steps one by one (``loop.py``), with the time that they
-really take, until a cycle begins well again.
+A healthy cycle consists of six ticks that change nothing (``cycle.py``), so the kernel skips them.
+At the first tick with anything unusual, the tool starts to run its steps one by one (``loop.py``),
+until a healthy cycle begins again. Model card: ``docs/models/mysqlfailover.md``.
 """
 
 from __future__ import annotations
@@ -26,14 +25,14 @@ from sengu.sim.state import Entity, hidden, state
 from sengu.sim.ticker import Ticker
 from sengu.sim.watch import Watch
 
-_ENOUGH_CHECKS: Final = 30
-"""Of servers to which nothing happens: whatever they still had to apply is applied by then."""
+_MAX_CLEAN_CHECKS: Final = 30
+"""The number of clean checks after which undisturbed replicas have applied their backlog."""
 
 Phase = Literal["gone", "starting", "calm", "suspects", "failing-over"]
 
 
 class CommandLine(NamedTuple):
-    """The part of the command line that operators change when the roles have changed."""
+    """The command-line options that operators update after a change of roles."""
 
     master: str
     slaves: tuple[str, ...]
@@ -44,10 +43,13 @@ class CommandLine(NamedTuple):
 class MysqlFailover(Entity):
     """One mysqlfailover, the program of ``process``.
 
-    ``servers`` are all that it may meet, by the names that ``spec`` uses. ``phase`` is what a
-    timeline shows. ``busy``: it runs step by step. ``mode`` is the present failover mode.
-    ``watched`` is the server that it takes for the master. ``clean_checks``: how many searches in a
-    row have found no errant transactions.
+    Attributes:
+        servers: all servers that it can encounter, by their names in ``spec``.
+        phase: its state in a timeline.
+        busy: whether it is running step by step instead of skipping ticks.
+        mode: the current failover mode.
+        watched: the server that it regards as the master.
+        clean_checks: the number of consecutive checks without errant transactions.
     """
 
     process: Final[Process]
@@ -73,7 +75,7 @@ class MysqlFailover(Entity):
     scripts: int = hidden(0)
     began_ns: int = hidden(0)
     alarm_ns: int = hidden(0)
-    exits: bool = hidden(False)
+    is_exiting: bool = hidden(False)
     command_line: CommandLine = hidden(CommandLine("", (), (), force=False))
 
     def __init__(
@@ -85,41 +87,41 @@ class MysqlFailover(Entity):
         hooks: Hooks | None = None,
         resolves: Callable[[MySqlServer], object] = lambda server: True,
     ) -> None:
-        """``resolves(server)`` says from observable state whether the tool finds its name."""
+        """Create the tool. ``resolves(server)`` returns whether DNS knows it, observably."""
         kernel = process.kernel
         super().__init__(kernel, f"{process.path}/tool")
         self.process = process
         self.spec = spec
         self.servers = dict(sorted(servers.items()))
         self.command_line = CommandLine(spec.master, spec.slaves, spec.candidates, force=spec.force)
-        given = hooks or Hooks()
-        # In 1.5.3 ``mysqlfailover.py`` hands the check on as fail_check, and ``rpl_admin.py`` reads
+        configured = hooks or Hooks()
+        # In 1.5.3, ``mysqlfailover.py`` passes the script as fail_check, but ``rpl_admin.py`` reads
         # exec_fail.
-        is_deaf = spec.version == "1.5.3"
-        self.hooks = given._replace(exec_fail_check=None) if is_deaf else given
+        ignores_check = spec.version == "1.5.3"
+        self.hooks = configured._replace(exec_fail_check=None) if ignores_check else configured
         self.connections = Connections(kernel, network, process.host.name, spec, resolves)
         self.links = {
             server.address: Link(kernel, f"{self.path}/link/{server.address}", server)
             for server in self.servers.values()
         }
-        self.thread = Thread(f"{self.path}/thread", process, self._ended)
+        self.thread = Thread(f"{self.path}/thread", process, self._on_exit)
         self.loop = Loop(self)
         self._configure()
         grid = self.cycle_now().grid(kernel.now)
-        self.ticker = Ticker(kernel, f"{self.path}/loop", grid, self._would_matter, self._tick)
+        self.ticker = Ticker(kernel, f"{self.path}/loop", grid, self._is_tick_needed, self._tick)
         self.errant_check = Ticker(
-            kernel, f"{self.path}/pedantic", grid, self._watches_errant, self._check_errant
+            kernel, f"{self.path}/pedantic", grid, self._should_check_errant, self._check_errant
         )
         if spec.pedantic:
-            path, nothing = f"{self.path}/news", tuple[object, ...]()
-            Watch(kernel, path, self._news_of_slaves, self._watch_closely, initial=nothing)
+            path, initial = f"{self.path}/news", tuple[object, ...]()
+            Watch(kernel, path, self._slave_states, self._reset_clean_checks, initial=initial)
         process.program = self
 
-    # What is true now ------------------------------------------------------------------------
+    # Current state ---------------------------------------------------------------------------
 
     @property
     def master(self) -> MySqlServer:
-        """The server that it watches as the master."""
+        """The server that it regards as the master."""
         assert self.watched is not None
         return self.watched
 
@@ -133,28 +135,29 @@ class MysqlFailover(Entity):
         return self.links[server.address]
 
     def gets_ping(self, slave: MySqlServer) -> bool:
-        """Whether the report pings this slave: it is dead, or follows another master."""
+        """Return whether the report pings a replica, as it is dead or follows another master."""
         return not self.connections.answers(self.link(slave)) or slave.master is not self.master
 
     def answers_as_before(self, slave: MySqlServer) -> bool:
-        """Whether a query to this slave ends as before, in the same time."""
+        """Return whether a query to a replica has the usual result and duration."""
         link = self.link(slave)
-        dead = not link.incarnation and self.connections.standing(slave) in ("refused", "denied")
+        dead = not link.incarnation and self.connections.connect_outcome(slave) in ("refused", "denied")
         return dead or self.connections.answers(link)
 
     def stays_silent(self, slave: MySqlServer) -> bool:
-        """Whether the tool looks for this slave in vain, for as long as before.
+        """Return whether a replica is silent, and probing it takes the same time in each cycle.
 
-        Only for an only slave: a second one would be queried later than usual. And only where pings
-        are answered: without them the tool doubts the master in each cycle, and says so.
+        This applies only to a sole replica, because a second one would be queried later than usual.
+        It also requires ICMP: without it, the tool suspects the master and logs that in every
+        cycle.
         """
-        alone = len(self.slaves) == 1 and self.spec.ping_answered
+        is_eligible = len(self.slaves) == 1 and self.spec.ping_answered
         link = self.link(slave)
-        gone = alone and not link.incarnation and link.doubted_ns is None
-        return gone and self.connections.standing(slave) == "silent"
+        gone = is_eligible and not link.incarnation and link.arp_stale_ns is None
+        return gone and self.connections.connect_outcome(slave) == "silent"
 
     def new_slaves(self) -> tuple[MySqlServer, ...]:
-        """Return the slaves of the master that discovery would add now."""
+        """Return the master's replicas that discovery would add now."""
         if not self.spec.discover_slaves_login:
             return ()
         return tuple(
@@ -163,16 +166,16 @@ class MysqlFailover(Entity):
             if server is not self.master
             and server not in self.slaves
             and server.master is self.master
-            and self.connections.standing(server) == "open"
+            and self.connections.connect_outcome(server) == "open"
         )
 
     def errant(self) -> tuple[str, ...]:
-        """Return the slaves that have transactions which no other live slave has.
+        """Return the replicas with transactions that no other live replica has.
 
-        ``find_errant_transactions`` compares slaves with each other, so a single one is never
-        errant. No guard may call this: what a server has applied depends on the time.
+        ``find_errant_transactions`` compares replicas with each other, so a sole replica is never
+        errant. Guards must not call this, because the applied transactions depend on the time.
         """
-        live = [one for one in self.slaves if self.connections.answers(self.link(one))]
+        live = [slave for slave in self.slaves if self.connections.answers(self.link(slave))]
         if len(live) < 2:
             return ()
         return tuple(
@@ -182,12 +185,12 @@ class MysqlFailover(Entity):
         )
 
     def all_is_well(self) -> bool:
-        """Whether a whole cycle that begins now would go as usual."""
+        """Return whether a cycle that starts now would run normally."""
         link = self.master_link
         return (
             self.hooks.exec_fail_check is None
             and link.current
-            and self.connections.standing(self.master) == "open"
+            and self.connections.connect_outcome(self.master) == "open"
             and all(
                 self.answers_as_before(slave) or self.stays_silent(slave) for slave in self.slaves
             )
@@ -195,24 +198,24 @@ class MysqlFailover(Entity):
         )
 
     def may_sleep(self) -> bool:
-        """Whether the tool may sleep through a cycle that begins now."""
+        """Return whether the ticks of a cycle that starts now can be skipped."""
         return self.all_is_well() and self.cycle_now().can_be_slept_through
 
     @property
     def looks_for_a_slave(self) -> bool:
-        """Whether each cycle looks for a silent slave."""
-        return self.cycle is not None and bool(self.cycle.looks_ns)
+        """Whether each cycle probes a silent replica."""
+        return self.cycle is not None and bool(self.cycle.probes_ns)
 
     def cycle_now(self) -> Cycle:
-        """Return how long the parts of a cycle take now; slow hosts answer later."""
+        """Return the current durations of the parts of a cycle, which slow hosts increase."""
         times, own_factor = self.spec.query_times, self.process.host.slow_factor
         master_factor = own_factor * self.master.process.host.slow_factor
         slowest = max((slave.process.host.slow_factor for slave in self.slaves), default=1.0)
         pinged = [slave for slave in self.slaves if self.gets_ping(slave)]
-        looks_ns: tuple[int, ...] = ()
+        probes_ns: tuple[int, ...] = ()
         report_slaves_ns = round(times.report_slaves * own_factor * slowest)
         if pinged and self.stays_silent(pinged[0]):
-            looks_ns = self.connections.looks_ns(self.link(pinged[0]))
+            probes_ns = self.connections.probes_ns(self.link(pinged[0]))
             report_slaves_ns = round(times.report_slaves * own_factor)
         else:
             report_slaves_ns += len(pinged) * PINGTIME_NS
@@ -223,12 +226,12 @@ class MysqlFailover(Entity):
             report_slaves_ns=report_slaves_ns,
             interval_ns=self.spec.interval,
             daemon=self.spec.daemon,
-            looks_ns=looks_ns,
+            probes_ns=probes_ns,
         )
 
-    # Sleeping and waking ---------------------------------------------------------------------
+    # Skipping ticks --------------------------------------------------------------------------
 
-    def _would_matter(self) -> bool:
+    def _is_tick_needed(self) -> bool:
         if self.busy or not self.process.running:
             return False
         return not (self.all_is_well() and self.cycle == self.cycle_now())
@@ -237,39 +240,41 @@ class MysqlFailover(Entity):
         self._leave_grid(self.kernel.now)
 
     def _leave_grid(self, tick_ns: int) -> None:
-        """Stop sleeping, and go on from this tick step by step."""
+        """Stop skipping ticks, and run step by step from this one."""
         assert self.cycle is not None
         tick = self.cycle.ticks[self._grid().step_at(tick_ns)]
         self.alarm_ns = tick_ns - tick.offset_ns + self.cycle.period_ns
-        # Whoever is in the ARP table has answered in the last report.
+        # Every host in the ARP table answered during the last report.
         reported_ns = tick_ns - tick.offset_ns - self.cycle.period_ns + self.cycle.offsets_ns[-1]
         for link in map(self.link, (self.master, *self.slaves)):
-            if link.doubted_ns is not None:
+            if link.arp_stale_ns is not None:
                 link.heard(reported_ns)
         if tick.step == AWAKE:
             self.master_link.close()
         self.busy = True
         self.thread.run(self.loop.run(tick, tick_ns))
 
-    def _watches_errant(self) -> bool:
-        # Without --pedantic errant transactions are only a line in the log, and need no tick.
-        pedantic = self.spec.pedantic and self.clean_checks < _ENOUGH_CHECKS
+    def _should_check_errant(self) -> bool:
+        # Without --pedantic, errant transactions only cause a log line and need no tick.
+        pedantic = self.spec.pedantic and self.clean_checks < _MAX_CLEAN_CHECKS
         return pedantic and not self.busy and self.process.running and len(self.slaves) > 1
 
-    def _news_of_slaves(self) -> tuple[object, ...]:
-        return tuple((one.news, self.connections.answers(self.link(one))) for one in self.slaves)
+    def _slave_states(self) -> tuple[object, ...]:
+        return tuple(
+            (slave.errant_inputs, self.connections.answers(self.link(slave))) for slave in self.slaves
+        )
 
-    def _watch_closely(self, news: object) -> None:
+    def _reset_clean_checks(self, news: object) -> None:
         self.clean_checks = 0
 
     def _check_errant(self) -> None:
-        """Look for errant transactions whenever a cycle would."""
+        """Check for errant transactions at the time at which a cycle would."""
         self.clean_checks += 1
         if self.errant():
             self._leave_grid(self.kernel.now)
 
     def enter_grid(self, began_ns: int) -> None:
-        """Sleep from now on: a cycle began at ``began_ns``, and all is well."""
+        """Skip ticks from now on; the current healthy cycle started at ``began_ns``."""
         self.phase, self.busy = "calm", False
         self.cycle, self.began_ns = self.cycle_now(), began_ns
         grid = self._grid()
@@ -277,25 +282,25 @@ class MysqlFailover(Entity):
         self.errant_check.regrid(Regular(began_ns + self.cycle.slaves_checked_ns, grid.period_ns))
 
     def _grid(self) -> Stepped:
-        """Return the ticks of the present cycle, or of the last one."""
+        """Return the ticks of the current or most recent cycle."""
         assert self.cycle is not None
         return self.cycle.grid(self.began_ns)
 
     def settle(self, into_cycle_ns: int | None = None) -> None:
-        """Begin in the steady state: connected to all servers, registered, and in the loop.
+        """Initialise the steady state: connected to all servers, registered and in the loop.
 
-        For the start of a run, after the process has started. ``into_cycle_ns``: how far into a
-        cycle; None: random.
+        Call this at the start of a run, after starting the process. ``into_cycle_ns`` is the
+        position within the cycle, and is random by default.
         """
         self.thread.stop()
         self._configure()
         self.discovered = self.new_slaves()
         self.slaves = (*self.slaves, *self.discovered)
         for server in (self.master, *self.slaves):
-            if self.connections.standing(server) == "open":
+            if self.connections.connect_outcome(server) == "open":
                 self.link(server).open()
         if self.master.failover_console == self.process.path:
-            # Its own registration, of the start that this replaces.
+            # Remove its own registration from the start-up that this call replaces.
             self.master.failover_console = ""
         unregister_slaves(self)
         register(self, clear=self.command_line.force)
@@ -309,10 +314,10 @@ class MysqlFailover(Entity):
         """Trace a line of its log."""
         self.process.record(event, **fields)
 
-    # Life ------------------------------------------------------------------------------------
+    # Lifecycle -------------------------------------------------------------------------------
 
     def _configure(self) -> None:
-        """Take everything from the command line again: nothing else survives the process."""
+        """Reset all state from the command line, as nothing else survives a restart."""
         for link in self.links.values():
             link.close()
         self.mode = self.spec.failover_mode
@@ -320,14 +325,13 @@ class MysqlFailover(Entity):
         self.watched = self.servers[line.master]
         self.slaves = tuple(self.servers[name] for name in line.slaves)
         self.discovered, self.errant_known = (), ()
-        self.exits = False
+        self.is_exiting = False
 
     def restart_with(self, master: str, slaves: tuple[str, ...]) -> None:
-        """Be stopped by somebody, and started with --force for these servers (names as in
-        ``spec``).
+        """Restart with --force and these servers, named as in ``spec``.
 
-        Only candidates that are slaves now are kept. An old list may name the new master, or a
-        server that is down, which would keep the tool from starting. Mode elect needs at least one.
+        Only candidates that are replicas now remain. The old list may include the new master or a
+        dead server, either of which would prevent the start. Mode elect needs at least one.
         """
         candidates = tuple(name for name in self.spec.candidates if name in slaves)
         if self.spec.failover_mode == "elect":
@@ -338,22 +342,22 @@ class MysqlFailover(Entity):
         self.process.start()
 
     def started(self) -> None:
-        """Start from the command line, whoever has been promoted since it was written."""
+        """Start from the command line, even if the master has changed since it was written."""
         self._configure()
         self.phase, self.busy = "starting", True
-        self.thread.run(self._life())
+        self.thread.run(self._main())
 
-    def _life(self) -> Generator[Wait, None, None]:
+    def _main(self) -> Generator[Wait, None, None]:
         yield from start_up(self)
         yield from self.loop.begin()
 
     def stopped(self) -> None:
-        """Die. A normal stop removes the registration if the master is connected.
+        """Handle the end of the process. A clean exit unregisters, if the master is connected.
 
-        Before 1.6.5 that is so only in the 3 s of a cycle in which the tool does not sleep.
+        Before 1.6.5 it is connected only during the 3 s of each cycle in which the tool is awake.
         """
-        on_purpose = self.exits or not self.process.enabled
-        if on_purpose and self.phase not in ("gone", "starting") and self._can_unregister():
+        is_clean = self.is_exiting or not self.process.enabled
+        if is_clean and self.phase not in ("gone", "starting") and self._can_unregister():
             unregister(self)
         self.thread.stop()
         self.scripts += 1
@@ -361,7 +365,7 @@ class MysqlFailover(Entity):
 
     def _can_unregister(self) -> bool:
         if self.spec.reconnects_to_unregister:
-            return self.connections.standing(self.master) == "open"
+            return self.connections.connect_outcome(self.master) == "open"
         if self.busy:
             connected = self.master_link.current
         else:
@@ -370,7 +374,7 @@ class MysqlFailover(Entity):
         return connected and self.connections.answers(self.master_link)
 
     def resumed(self, paused_ns: int) -> None:
-        """Go on after the process stood still: what fell due meanwhile comes at once."""
+        """Continue after a pause, handling any missed tick at once."""
         if self.busy:
             self.thread.resumed()
             return
@@ -378,8 +382,8 @@ class MysqlFailover(Entity):
         if missed_ns <= self.kernel.now:
             self._leave_grid(missed_ns)
 
-    def _ended(self, reason: str) -> None:
-        """End the process, because nothing has caught an exception. A daemon says nothing."""
-        self.exits = True
+    def _on_exit(self, reason: str) -> None:
+        """Exit after an uncaught exception. A daemon does so silently."""
+        self.is_exiting = True
         self.record("exit", reason=reason)
         self.process.kill()

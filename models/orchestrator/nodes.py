@@ -145,7 +145,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
     @computed
     def source(self) -> MySqlServer:
         """The server that was promoted last; if clients have gone to a replica, its source."""
-        server = self.store.line or self.store.first_master
+        server = self.store.authoritative or self.store.first_master
         return server.master or server
 
     @property

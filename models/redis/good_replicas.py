@@ -1,11 +1,12 @@
-"""``min-replicas-to-write``: a master counts the replicas whose last ACK is recent enough.
+"""``min-replicas-to-write``: a master counts the replicas with a recent ACK.
 
-Source: Redis 7.0.15, ``src/replication.c``, ``refreshGoodSlavesCount``. Replicas acknowledge once a
-second, and once a second the master compares whole seconds. So with ``min-replicas-max-lag`` 10 a
-silent replica stops counting 9.6 to 11.5 s after a cut (measured with Redis 7.0.15, median 10.6 s).
-One whose connection is reset stops counting at once. A master that is cut off does not learn that
-its replicas have gone over to another one: they count until their last ACK is too old. One that
-restarts has no replicas until they connect again.
+Source: Redis 7.0.15, ``refreshGoodSlavesCount`` in ``src/replication.c``. Replicas send an ACK once
+a second, and the master compares whole seconds once a second. With ``min-replicas-max-lag`` 10, a
+partitioned replica therefore stops counting after 9.6 to 11.5 s (measured with Redis 7.0.15, median
+10.6 s). A replica whose connection is reset stops counting at once.
+
+A partitioned master does not learn that its replicas have switched to another master, so they count
+until their last ACK is too old. A restarted master has no replicas until they reconnect.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ from sengu.sim.watch import Watch
 
 
 class Acknowledgements(Entity):
-    """One replica as one master sees it: ``connected``, and whether it has been silent too long."""
+    """A master's view of one replica: whether it is ``connected``, and whether it lags."""
 
     master: Final[RedisServer]
     link: Final[Replication]
@@ -38,13 +39,17 @@ class Acknowledgements(Entity):
         self.link = link
         self.route = master.network.route(master.process.host.name, replica.process.host.name)
         self.lag = Alarm(kernel, f"{self.path}/lag")
-        Watch(kernel, f"{self.path}/flows", lambda: self._flows, self._flow, initial=False)
-        Watch(kernel, f"{self.path}/closed", lambda: self._closed, self._close, initial=False)
-        Watch(kernel, f"{self.path}/resets", lambda: master.resets, self._reset, initial=0)
+        Watch(
+            kernel, f"{self.path}/flows", lambda: self._flows, self._on_flow_changed, initial=False
+        )
+        Watch(kernel, f"{self.path}/closed", lambda: self._closed, self._on_closed, initial=False)
+        Watch(
+            kernel, f"{self.path}/resets", lambda: master.resets, self._on_master_reset, initial=0
+        )
 
     @property
     def good(self) -> bool:
-        """Whether the master counts it."""
+        """Whether the replica counts towards ``min-replicas-to-write``."""
         return self.connected and not self.lag.due
 
     @property
@@ -62,18 +67,18 @@ class Acknowledgements(Entity):
         )
         return not streams and self.route.open and replica.process.host.running
 
-    def _flow(self, flows: bool) -> None:
+    def _on_flow_changed(self, flows: bool) -> None:
         if flows:
             self.connected = True
             self.lag.disarm()
             return
-        self.lag.arm(self.kernel.now + self.master.spec.min_replicas_max_lag + self._beyond_ns())
+        self.lag.arm(self.kernel.now + self.master.spec.min_replicas_max_lag + self._extra_lag_ns())
 
-    def _beyond_ns(self) -> int:
-        """Return how much longer than ``min-replicas-max-lag`` it counts, ns: 0 to 2 s.
+    def _extra_lag_ns(self) -> int:
+        """Draw for how long a replica counts beyond ``min-replicas-max-lag``: 0 to 2 s, in ns.
 
-        Where the master is in its second (``fraction``) and in its cron is the same for all
-        replicas that fall silent at one moment. The age of the last ACK is each replica's own.
+        The phases of the master's clock (``fraction``) and of its cron are shared by all replicas
+        that go silent together. The age of the last ACK differs between replicas.
         """
         now = self.kernel.now
         fraction = self.kernel.stream(self.master.path, "second").uniform_at(now)
@@ -82,18 +87,18 @@ class Acknowledgements(Entity):
         this_second = 1.0 if age < fraction else 0.0
         return round((this_second - fraction + cron) * NS_PER_S)
 
-    def _reset(self, _resets: int) -> None:
-        """The master has died or changed its role, and dropped its replicas."""
-        self._close(not self._flows)
+    def _on_master_reset(self, _resets: int) -> None:
+        """Drop the replica, because the master has died or changed its role."""
+        self._on_closed(not self._flows)
 
-    def _close(self, closed: bool) -> None:
+    def _on_closed(self, closed: bool) -> None:
         if closed:
             self.connected = False
             self.lag.disarm()
 
 
 def count_good_replicas(master: RedisServer, links: tuple[Replication, ...]) -> None:
-    """Keep ``master.good_replicas`` up to date, if its configuration asks for any."""
+    """Keep ``master.good_replicas`` up to date, if ``min-replicas-to-write`` is set."""
     if master.spec.min_replicas_to_write == 0:
         return
     replicas = tuple(Acknowledgements(master, link) for link in links if link.server is not master)
@@ -101,7 +106,7 @@ def count_good_replicas(master: RedisServer, links: tuple[Replication, ...]) -> 
     def count() -> int:
         return sum(replica.good for replica in replicas)
 
-    def note(good: int) -> None:
+    def store(good: int) -> None:
         master.good_replicas = good
 
-    Watch(master.kernel, f"{master.path}/good-replicas", count, note, initial=0)
+    Watch(master.kernel, f"{master.path}/good-replicas", count, store, initial=0)

@@ -1,6 +1,6 @@
-"""The replication ids of a Redis data set, and who can go on from where a replica stands.
+"""The replication IDs of a Redis data set, which decide whether a partial resync is possible.
 
-A branch of history is what Redis calls a replication id.
+Each branch of the write history corresponds to one replication ID.
 """
 
 from __future__ import annotations
@@ -11,11 +11,11 @@ from typing import Final
 from sengu.models.base.stores.branches import Branches, Head
 
 NOTHING: Final = math.inf
-"""Where a server's backlog begins, if it has none."""
+"""The start offset of the backlog of a server that has none."""
 
 
 class History(Branches):
-    """The branches, and from where on the server that began each of them has a backlog."""
+    """The write history, with the start of the backlog of each branch's first master."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -25,8 +25,8 @@ class History(Branches):
     def fork(self, head: Head, backlog_from: float = 0.0, *, keeps_offset: bool = True) -> Head:
         """Return the head of a new branch that begins at ``head``.
 
-        The server that begins it still has the writes since ``backlog_from`` in its backlog.
-        Unless it ``keeps_offset``, it counts its replication offset from 0 again.
+        Its master's backlog has the writes since ``backlog_from``. Unless ``keeps_offset`` is set,
+        the replication offset restarts at 0.
         """
         self._backlog_from.append(backlog_from)
         self._origin.append(self._origin[head.branch] if keeps_offset else head.offset)
@@ -37,11 +37,11 @@ class History(Branches):
         return head.offset - self._origin[head.branch]
 
     def continues(self, master: Head, replica: Head) -> bool:
-        """Whether a master can go on from where a replica stands, with a partial resync.
+        """Return whether the master's history allows a partial resync of the replica.
 
-        A master knows two replication ids: its own, and the one before, up to where it left that
-        branch (Redis 7.0.15, ``src/replication.c``, ``masterTryPartialResynchronization``:
-        ``replid`` and ``replid2``).
+        A master knows two replication IDs: its own, and the previous one up to the fork (``replid``
+        and ``replid2`` in ``masterTryPartialResynchronization``, ``src/replication.c`` of Redis
+        7.0.15).
         """
         if replica.branch == master.branch:
             return replica.offset <= master.offset

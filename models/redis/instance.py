@@ -1,4 +1,4 @@
-"""A Redis server as INFO describes it, and as others command it."""
+"""The interface of a Redis server to Sentinel: INFO and REPLICAOF."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from sengu.models.redis.versions import TELLS_NEVER_LINKED
 from sengu.sim.clock import YEAR_NS
 from sengu.sim.state import Entity, computed
 
-# The seconds since 1970 are more than any limit of a Sentinel.
+# The time since 1970, which exceeds any limit that Sentinel applies.
 _SINCE_1970_NS: Final = 50 * YEAR_NS
 
 
 class Info(NamedTuple):
     """The fields of an INFO reply that Sentinel reads.
 
-    ``incarnation`` stands for ``run_id``; ``replicas`` are the addresses that a master lists.
+    ``incarnation`` serves as ``run_id``. ``replicas`` are the addresses that a master lists.
     """
 
     role: str
@@ -30,7 +30,7 @@ class Info(NamedTuple):
 
 
 class Instance(Entity):
-    """A server with its replication link; ``group`` has all of its group, by address."""
+    """A server with its replication link; ``group`` has all instances, by address."""
 
     address: Final[str]
     process: Final[Process]
@@ -49,7 +49,7 @@ class Instance(Entity):
 
     @computed
     def info(self) -> Info:
-        """The INFO reply; one cell for all that ask."""
+        """The INFO reply, cached for all Sentinels."""
         server = self.server
         replicas = tuple(
             address
@@ -61,27 +61,27 @@ class Instance(Entity):
 
     @property
     def loading(self) -> bool:
-        """Whether it loads its data, and answers LOADING to all but INFO."""
+        """Whether it is loading its data, and answers every command but INFO with LOADING."""
         return self.server.loading
 
     def priority(self) -> int:
-        """Return ``replica-priority``; 0 is never promoted."""
+        """Return ``replica-priority``. A replica with 0 is never promoted."""
         return self.server.spec.replica_priority
 
     def offset(self) -> float:
-        """Return INFO's ``slave_repl_offset``, in writes; -1 if the replica has none.
+        """Return INFO's ``slave_repl_offset`` in writes, or -1 if the replica has none.
 
-        Without a master or a cached one it reports 1, whatever data it holds
-        (``genRedisInfoString`` in ``server.c``). So after a start from its append-only file it
-        ranks below any replica that has synchronized, however stale.
+        Without a master or a cached master, Redis reports 1 whatever data it has
+        (``genRedisInfoString`` in ``server.c``). After a start from its append-only file, it
+        therefore ranks below any replica that has synchronised, however stale.
         """
         server = self.server
         return server.history.replication_offset(server.head_now()) if server.has_offset else -1.0
 
     def link_down_ns(self) -> int:
-        """Return INFO's ``master_link_down_since_seconds``, ns; 0 while up, and for a master.
+        """Return INFO's ``master_link_down_since_seconds`` in ns; 0 if up, and for a master.
 
-        Before 6.2.2 a replica counts from 1970 on until it has had its master.
+        Before 6.2.2, a replica that has never connected counts from 1970.
         """
         since_ns = self.link.since_ns if self.server.role == "slave" else -1
         if since_ns < 0:
@@ -91,22 +91,22 @@ class Instance(Entity):
         return self.kernel.now - since_ns
 
     def replicaof_no_one(self) -> None:
-        """Become a master; refused while it loads, as every REPLICAOF is."""
+        """Handle REPLICAOF NO ONE, which is rejected while the server is loading."""
         if not self.loading:
             self.server.replicaof_no_one()
 
     def replicaof(self, address: str) -> None:
-        """Become a replica of the server at ``address``; refused while it loads.
+        """Handle REPLICAOF ``address``, which is rejected while the server is loading.
 
-        Source: ``src/commands/replicaof.json`` of Redis 7.0.15 has no flag LOADING. Sentinel
-        repeats the command at the next INFO.
+        Sentinel repeats the command at the next INFO. Source: ``src/commands/replicaof.json`` of
+        Redis 7.0.15 lacks the LOADING flag.
         """
         if not self.loading:
             self.server.replicaof(self.group[address].server)
 
 
 def instances_of(links: Mapping[str, Replication]) -> dict[str, Instance]:
-    """Return the servers of a group by address, from their replication links."""
+    """Create the instances of a group from their replication links, keyed by address."""
     group: dict[str, Instance] = {}
     group.update((address, Instance(link, group)) for address, link in links.items())
     return group

@@ -1,7 +1,7 @@
-"""A replica's link to its master: connect, partial or full resync, stream, notice that it broke.
+"""A replica's link to its master: connection, partial or full resync, streaming and timeout.
 
-Source: Redis 7.0.15, ``src/replication.c``; the functions that docstrings name are there. How a
-stream goes on after a cut: ``models/base/network/tcp_direction.py``.
+Source: Redis 7.0.15, ``src/replication.c``, which has the C functions named here. For the recovery
+of a stream after a partition, see ``models/base/network/tcp_direction.py``.
 """
 
 from __future__ import annotations
@@ -28,14 +28,15 @@ from sengu.sim.watch import Watch
 
 Phase = Literal["off", "connecting", "syncing", "streaming"]
 
-# INFO calls the link down while it connects or syncs, and up while it streams, also in silence.
+# INFO reports the link as down while connecting or syncing, and as up while streaming, even if the
+# stream is silent.
 
 
 class Replication(Entity):
-    """The replica's end of the link; one per server, ``off`` while the server is a master.
+    """The replica's end of the replication link. Its phase is ``off`` on a master.
 
-    ``since_ns`` is when the link went down (INFO's ``master_link_down_since``), -1 while it is up.
-    ``was_linked``: it has had its master since the program started.
+    ``since_ns`` is when the link went down (INFO's ``master_link_down_since``), or -1 while it is
+    up. ``was_linked`` is whether it has been up since the process started.
     """
 
     server: Final[RedisServer]
@@ -49,7 +50,7 @@ class Replication(Entity):
     since_ns: int = hidden(-1)
     was_linked: bool = hidden(False)
     syncing: Final[Timer]
-    awaited: Snapshots | None = hidden(None)
+    snapshots: Snapshots | None = hidden(None)
     links: tuple[Replication, ...] = state(())
 
     def __init__(self, server: RedisServer) -> None:
@@ -60,25 +61,33 @@ class Replication(Entity):
         self.syncing = Timer(kernel, f"{self.path}/sync")
         phase_ns = kernel.stream(self.path, "cron").between(0, REPLICATION_CRON_NS)
         grid = Regular(phase_ns, REPLICATION_CRON_NS)
-        self.cron = Ticker(kernel, f"{self.path}/cron", grid, self._cron_matters, self._connect)
+        self.cron = Ticker(kernel, f"{self.path}/cron", grid, self._should_connect, self._connect)
         writes = Traffic(self._writes_per_s, self._missing_writes)
-        self.data = self._direction(
+        self.data = self._create_direction(
             "data", Sender(self._data_cut, self._next_data_ns, lambda _: None, writes)
         )
-        self.acks = self._direction(
-            "acks", Sender(self._acks_cut, self._next_ack_ns, self._dropped_ns)
+        self.acks = self._create_direction(
+            "acks", Sender(self._acks_cut, self._next_ack_ns, self._dropped_at_ns)
         )
-        Watch(kernel, f"{self.path}/broken", lambda: self.broken, self._break, initial=False)
-        Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._flow, initial=False)
+        Watch(kernel, f"{self.path}/broken", lambda: self.broken, self._on_broken, initial=False)
+        Watch(
+            kernel, f"{self.path}/flows", lambda: self.flows, self._on_flow_changed, initial=False
+        )
         server.socket.fill_while(lambda: self._connected and self.data.carries)
-        server.role_listeners = (*server.role_listeners, self._role_changed)
-        Watch(kernel, f"{self.path}/alive", lambda: server.process.alive, self._life, False)
-        Watch(kernel, f"{self.path}/begins", lambda: self._has_begun, self._begin, False)
+        server.role_listeners = (*server.role_listeners, self._on_role_changed)
+        Watch(
+            kernel,
+            f"{self.path}/alive",
+            lambda: server.process.alive,
+            self._on_alive_changed,
+            False,
+        )
+        Watch(kernel, f"{self.path}/begins", lambda: self._is_ready, self._on_ready, False)
 
-    def _direction(self, name: str, sender: Sender) -> TcpDirection:
+    def _create_direction(self, name: str, sender: Sender) -> TcpDirection:
         return TcpDirection(self.kernel, f"{self.path}/{name}", lambda: self._route, sender)
 
-    # What is true of the link now ------------------------------------------------------------
+    # Current state ---------------------------------------------------------------------------
 
     @property
     def up(self) -> bool:
@@ -94,7 +103,7 @@ class Replication(Entity):
 
     @property
     def reachable(self) -> bool:
-        """Whether a new connection to the master would come about now."""
+        """Whether a new connection to the master would succeed now."""
         master, route = self.server.master, self._route
         return (
             master is not None
@@ -120,7 +129,7 @@ class Replication(Entity):
 
     @property
     def acknowledges(self) -> bool:
-        """Whether the master hears of it once a second."""
+        """Whether its ACKs, one per second, reach the master."""
         return self._streams and self.acks.carries
 
     @property
@@ -133,12 +142,12 @@ class Replication(Entity):
         master, route = self.server.master, self._route
         if self.phase != "streaming" or master is None or route is None:
             return False
-        passes = route.open and not route.connection.stalled
-        return passes and master.process.running and self._same_stream
+        is_open = route.open and not route.connection.stalled
+        return is_open and master.process.running and self._same_stream
 
     @property
     def broken(self) -> bool:
-        """Whether the connection is known to be gone: reset, refused, or silent too long."""
+        """Whether the replica knows that the connection is lost, by a reset or a timeout."""
         if self.phase not in ("syncing", "streaming"):
             return False
         if self.silence.due:
@@ -150,10 +159,10 @@ class Replication(Entity):
 
     @property
     def _notices_close(self) -> bool:
-        """Whether the replica can learn that the connection has ended.
+        """Whether the replica can detect that the connection has ended.
 
-        A master that was started again does not say so by itself: it resets the connection when the
-        replica's next ACK arrives.
+        A restarted master sends nothing by itself. It resets the connection when the replica's next
+        ACK arrives.
         """
         master, route = self.server.master, self._route
         if master is None or route is None or not (route.open and master.process.host.running):
@@ -169,20 +178,20 @@ class Replication(Entity):
             and master is not None
             and not master.loading
             and not self.server.loading
-            and (master.role == "master" or self._of(master)._is_linked)
+            and (master.role == "master" or self._link_of(master)._is_linked)
         )
 
     @property
     def _is_linked(self) -> bool:
-        """Whether it would serve replicas of its own (else NOMASTERLINK)."""
+        """Whether it can serve replicas of its own, instead of replying NOMASTERLINK."""
         return self.phase == "streaming" and self._same_stream
 
     def settle(self) -> None:
-        """Start in step with the master, as in the steady state."""
+        """Initialise the steady state, in sync with the master."""
         master = self.server.master
         self.server.resumable = self.server.has_offset = True
         if master is not None:
-            self._down("connecting")
+            self._disconnect("connecting")
             self.incarnation, self.resets_seen = master.process.incarnation, master.resets
             self.server.head = master.head_now()
             self.server.keep_what_was_sent()
@@ -191,7 +200,7 @@ class Replication(Entity):
 
     # Connecting ------------------------------------------------------------------------------
 
-    def _cron_matters(self) -> bool:
+    def _should_connect(self) -> bool:
         return self.phase == "connecting" and self._connectable
 
     def _connect(self) -> None:
@@ -201,49 +210,49 @@ class Replication(Entity):
         self.resets_seen = master.resets
         self._renew_connection()
         if self._partial_is_possible(master):
-            self._stream("partial-resync")
+            self._start_streaming("partial-resync")
             return
         self.phase = "syncing"
         self.server.record("full-resync-started", master=master.address)
-        done_ns = self._sent_ns(master) + self._load_ns + SYNC_HANDSHAKE_NS
-        self.syncing.set(done_ns, self._synced)
+        done_ns = self._transfer_ends_ns(master) + self._load_ns + SYNC_HANDSHAKE_NS
+        self.syncing.set(done_ns, self._on_sync_done)
 
     def _partial_is_possible(self, master: RedisServer) -> bool:
-        """Whether PSYNC leads to a partial resync.
+        """Return whether PSYNC results in a partial resync.
 
-        The master must know the replication id that this server follows, and its backlog must go
-        back to what this server holds. A server that was killed has an id after its start only if
-        its dump holds one (``loadDataFromDisk`` in ``server.c``), and then stands where that dump
-        was written. 2.8.19 and 3.0.0 know no id but that of the present master.
+        The master must know the replica's replication ID, and its backlog must reach back to the
+        replica's offset. A killed server has an ID after its restart only if its dump has one
+        (``loadDataFromDisk`` in ``server.c``), and resumes from the dump's offset. 2.8.19 and 3.0.0
+        know only the ID of the current master.
         """
         if not self.server.resumable:
             return False
         resyncs = RESYNCS_AFTER_FAILOVER.holds(self.server.spec.version)
         if not resyncs and self.server.head.branch != master.head.branch:
             return False
-        held = self.server.head_now()
-        known = self.server.history.continues(master.head_now(), held)
-        return known and master.goes_back_to(held, self.server.in_step_ns)
+        own_head = self.server.head_now()
+        shares_history = self.server.history.continues(master.head_now(), own_head)
+        return shares_history and master.goes_back_to(own_head, self.server.in_step_ns)
 
     @property
     def _load_ns(self) -> int:
         return round(self.server.spec.dataset.load_time * self.server.process.host.slow_factor)
 
-    def _sent_ns(self, master: RedisServer) -> int:
-        """Return when the master has sent its data set, ns.
+    def _transfer_ends_ns(self, master: RedisServer) -> int:
+        """Return the time, in ns, at which the master finishes sending its data set.
 
-        A resync by way of the disk is not shared with other replicas, though a real master lets
-        those that ask while it writes the dump have the same one.
+        Disk-based resyncs are not shared in the model, although a real master reuses a dump for
+        replicas that connect while it is being written.
 
-        Without a disk it begins at the first cron at which the whole seconds of its clock differ by
-        ``repl-diskless-sync-delay`` (``shouldStartChildReplication``). Measured: 4.1 to 5.8 s for a
-        delay of 5 s (``tests/fidelity/data/redis-real``).
+        A diskless resync starts at the first cron run at which the clock's whole seconds have
+        advanced by ``repl-diskless-sync-delay`` (``shouldStartChildReplication``). For a delay of 5
+        s, 4.1 to 5.8 s were measured (``tests/fidelity/data/redis-real``).
         """
         now, transfer_ns = self.kernel.now, master.spec.dataset.transfer_time
         if not master.spec.diskless:
             return now + transfer_ns
-        self.awaited = master.snapshots
-        return self.awaited.join(self.path, now, self._snapshot_due_ns(master), transfer_ns)
+        self.snapshots = master.snapshots
+        return self.snapshots.join(self.path, now, self._snapshot_due_ns(master), transfer_ns)
 
     def _snapshot_due_ns(self, master: RedisServer) -> int:
         now, delay_ns = self.kernel.now, master.spec.repl_diskless_sync_delay
@@ -253,40 +262,40 @@ class Replication(Entity):
         ahead_ns = round(fraction * NS_PER_S)
         asked_s = (now + ahead_ns) // NS_PER_S
         elapsed_ns = (asked_s - delay_ns // -NS_PER_S) * NS_PER_S - ahead_ns
-        return self._of(master).cron.grid.after(elapsed_ns - 1)
+        return self._link_of(master).cron.grid.after(elapsed_ns - 1)
 
-    def _synced(self) -> None:
+    def _on_sync_done(self) -> None:
         master = self.server.master
         arrives = self.reachable and self.data.carries and self._same_stream
         if master is None or not arrives:
-            self._down("connecting")
+            self._disconnect("connecting")
             return
         self.server.discard(master.head_now())
         self.server.keep_what_was_sent()
-        self._stream("full-resync")
+        self._start_streaming("full-resync")
 
-    def _stream(self, how: str) -> None:
+    def _start_streaming(self, how: str) -> None:
         self.phase = "streaming"
         self.since_ns, self.was_linked = -1, True
         self.server.resumable = self.server.has_offset = True
         self.server.record("link-up", how=how)
-        # No watch sees a change if the writes of another master arrived until this event.
+        # The watch on `flows` sees no change if another master's writes flowed until this event.
         if self.flows:
             self.server.follow()
 
-    # Losing it -------------------------------------------------------------------------------
+    # Disconnecting ---------------------------------------------------------------------------
 
-    def _break(self, broken: bool) -> None:
+    def _on_broken(self, broken: bool) -> None:
         if broken:
-            self._down("connecting")
+            self._disconnect("connecting")
             # The replica reconnects at once, or before 6.2 at the next cron.
             self._connect_at_once()
 
-    def _down(self, phase: Phase) -> None:
+    def _disconnect(self, phase: Phase) -> None:
         self.syncing.clear()
-        if self.awaited is not None:
-            self.awaited.leave(self.path)
-            self.awaited = None
+        if self.snapshots is not None:
+            self.snapshots.leave(self.path)
+            self.snapshots = None
         self.silence.disarm()
         self._renew_connection()
         if self.since_ns < 0:
@@ -296,28 +305,28 @@ class Replication(Entity):
         self.server.freeze()
         self.phase = phase
 
-    def _flow(self, flows: bool) -> None:
+    def _on_flow_changed(self, flows: bool) -> None:
         if flows:
             self.silence.disarm()
             self.server.follow()
             return
         self.server.receive_the_rest()
         if self.phase == "streaming":
-            self.silence.arm(self._given_up_ns())
+            self.silence.arm(self._timeout_at_ns())
 
-    def _given_up_ns(self) -> int:
-        """Return when a master that falls silent now is given up, ns.
+    def _timeout_at_ns(self) -> int:
+        """Return the time, in ns, at which the link times out if the master goes silent now.
 
-        At the first cron at which the whole seconds since its last word exceed ``repl-timeout``
-        (``replicationCron``).
+        This is the first cron run at which the whole seconds since the last data exceed
+        ``repl-timeout`` (``replicationCron``).
         """
         into_second = self.kernel.stream(self.path, "silent").uniform_at(self.kernel.now)
         beyond_ns = round((1 - into_second) * NS_PER_S)
         return self.cron.grid.after(self.kernel.now + self.server.spec.repl_timeout + beyond_ns)
 
-    def _role_changed(self) -> None:
-        """SLAVEOF: drop the old link, and connect to the new master, since 6.2 at once."""
-        self._down("connecting" if self.server.role == "slave" else "off")
+    def _on_role_changed(self) -> None:
+        """Drop the old link after SLAVEOF, and connect to the new master; since 6.2 at once."""
+        self._disconnect("connecting" if self.server.role == "slave" else "off")
         if self.server.role == "slave":
             self._connect_at_once()
 
@@ -325,50 +334,50 @@ class Replication(Entity):
         if CONNECTS_AT_ONCE.holds(self.server.spec.version) and self._connectable:
             self._connect()
 
-    def _life(self, alive: bool) -> None:
+    def _on_alive_changed(self, alive: bool) -> None:
         if not alive:
-            self._down("off")
+            self._disconnect("off")
             self.was_linked = False
 
     @property
-    def _has_begun(self) -> bool:
-        """Whether the program has loaded its data from disk and serves."""
+    def _is_ready(self) -> bool:
+        """Whether the process has finished loading its data."""
         return self.server.process.alive and not self.server.loading
 
-    def _begin(self, begun: bool) -> None:
-        """Count the cron from a start, and connect at once.
+    def _on_ready(self, is_ready: bool) -> None:
+        """Restart the cron schedule after a process restart, and connect at once.
 
-        Not after the very first start, which was long before the run.
+        The first start is skipped, because it lies long before the run.
         """
-        if not begun or self.server.process.incarnation == 1:
+        if not is_ready or self.server.process.incarnation == 1:
             return
         self.cron.regrid(Regular(self.kernel.now + FIRST_CRON_NS, REPLICATION_CRON_NS))
-        if self._cron_matters():
+        if self._should_connect():
             self._connect()
 
-    # Its two directions ------------------------------------------------------------------------
+    # TCP directions ----------------------------------------------------------------------------
 
     def _renew_connection(self) -> None:
         self.data.renew()
         self.acks.renew()
 
-    def _cut(self, receiver: RedisServer | None) -> bool:
-        """Whether there is a connection and nothing sent on it now reaches the other machine."""
+    def _is_blocked(self, receiver: RedisServer | None) -> bool:
+        """Return whether a connection exists but data cannot reach the receiver's host."""
         master, route = self.server.master, self._route
         if receiver is None or master is None or route is None:
             return False
         both_on = not (master.process.host.down or self.server.process.host.down)
-        passes = route.open and both_on and receiver.process.host.running
-        return self.phase in ("syncing", "streaming") and not passes
+        is_open = route.open and both_on and receiver.process.host.running
+        return self.phase in ("syncing", "streaming") and not is_open
 
     def _data_cut(self) -> bool:
-        return self._cut(self.server)
+        return self._is_blocked(self.server)
 
     def _acks_cut(self) -> bool:
-        return self._cut(self.server.master)
+        return self._is_blocked(self.server.master)
 
     def _next_data_ns(self) -> int:
-        """When the master has something for it: a write, a Sentinel's hello, or the next PING."""
+        """Draw the time of the master's next send: a write, a Sentinel's hello or a PING."""
         now, master = self.kernel.now, self.server.master
         written_per_s = master.write_rate_per_s if master is not None else 0.0
         period_s = 1.0 / (written_per_s + self.server.hellos_per_s + PINGS_PER_S)
@@ -385,10 +394,10 @@ class Replication(Entity):
     def _next_ack_ns(self) -> int:
         return self.cron.grid.after(self.kernel.now)
 
-    def _dropped_ns(self, cut_ns: int) -> int | None:
-        """When the master drops a replica that it does not hear, which then connects anew."""
+    def _dropped_at_ns(self, cut_ns: int) -> int | None:
+        """Return when the master drops a silent replica, which then reconnects."""
         master = self.server.master
         return None if master is None else cut_ns + master.spec.repl_timeout
 
-    def _of(self, server: RedisServer) -> Replication:
+    def _link_of(self, server: RedisServer) -> Replication:
         return next(link for link in self.links if link.server is server)

@@ -1,11 +1,12 @@
 """Resynchronisation of a replica: partial from the backlog, or full from a snapshot.
 
-Source: Redis 7.0.15, ``src/replication.c``. ``masterTryPartialResynchronization``: a partial resync
-sends what the backlog still holds. Full resyncs without a disk: ``shouldStartChildReplication``
-counts ``repl-diskless-sync-delay`` from the first replica that waits, and the child process that it
-starts writes to all of them. A replica that comes while it writes waits for the next one
-(``syncCommand``, case 2), which ``checkChildrenDone`` in ``server.c`` starts as soon as this one
-has ended. A child from which nobody reads any more is killed (``rdbPipeReadHandler``).
+Source: Redis 7.0.15, ``src/replication.c``. A partial resync sends the missing part of the backlog
+(``masterTryPartialResynchronization``).
+
+For a diskless full resync, ``shouldStartChildReplication`` counts ``repl-diskless-sync-delay`` from
+the first waiting replica, then forks a child that streams to all of them. A replica that arrives
+during the transfer waits for the next one (``syncCommand``, case 2), which ``checkChildrenDone`` in
+``server.c`` starts when this one ends. A child without readers is killed (``rdbPipeReadHandler``).
 """
 
 from __future__ import annotations
@@ -14,19 +15,19 @@ from dataclasses import dataclass
 from typing import Final
 
 PINGS_PER_S: Final = 0.1
-"""``repl-ping-replica-period``, 10 s: what a master sends to its replicas also without news."""
+"""The rate of a master's PINGs to its replicas (``repl-ping-replica-period``, 10 s)."""
 
-# As commands in the stream: PING, and the PUBLISH of a Sentinel's hello (addresses of nine
-# characters, a run id of forty, a master's name of eight).
+# Sizes in the replication stream of a PING and of the PUBLISH of a Sentinel's hello, assuming
+# 9-character addresses, a 40-character run ID and an 8-character master name.
 _PING_BYTES: Final = 14
 _HELLO_BYTES: Final = 133
 
 
 def bytes_since(writes: float, write_bytes: int, elapsed_s: float, hellos_per_s: float) -> float:
-    """Return how many bytes so many writes in so much time have put into the backlog.
+    """Return the bytes that ``writes`` and the background traffic add to the backlog.
 
-    Every Sentinel is taken to publish its hellos, also one that is down: the backlog fills a little
-    too fast. It is never freed (``repl-backlog-ttl``).
+    Every Sentinel is assumed to publish hellos, even while it is down, so the backlog fills
+    slightly too fast. It is never freed (``repl-backlog-ttl``).
     """
     other_per_s = PINGS_PER_S * _PING_BYTES + hellos_per_s * _HELLO_BYTES
     return writes * write_bytes + elapsed_s * other_per_s
@@ -40,30 +41,30 @@ class _Snapshot:
 
 
 class Snapshots:
-    """The snapshots that one master sends: at most one runs, and one is waited for."""
+    """The diskless snapshots of one master: at most one in progress and one scheduled."""
 
     def __init__(self) -> None:
-        self._wanted: list[_Snapshot] = []
+        self._snapshots: list[_Snapshot] = []
 
     def join(self, reader: str, now_ns: int, due_ns: int, transfer_ns: int) -> int:
-        """Wait for the next snapshot; return when it has been sent, ns.
+        """Join the next snapshot, and return the time at which its transfer ends, in ns.
 
-        ``due_ns`` is when it would begin, were this replica the first and no other one running.
+        ``due_ns`` is when a snapshot would start if no other were scheduled or in progress.
         """
         self._forget_ended(now_ns)
-        last = self._wanted[-1] if self._wanted else None
+        last = self._snapshots[-1] if self._snapshots else None
         if last is None or last.begins_ns <= now_ns:
             begins_ns = max(now_ns, due_ns, last.ends_ns if last is not None else 0)
             last = _Snapshot(begins_ns, begins_ns + transfer_ns, set())
-            self._wanted.append(last)
+            self._snapshots.append(last)
         last.readers.add(reader)
         return last.ends_ns
 
     def leave(self, reader: str) -> None:
-        """Stop waiting, or reading; a snapshot without readers ends."""
-        for snapshot in self._wanted:
+        """Remove a reader. A snapshot without readers is cancelled."""
+        for snapshot in self._snapshots:
             snapshot.readers.discard(reader)
-        self._wanted = [snapshot for snapshot in self._wanted if snapshot.readers]
+        self._snapshots = [snapshot for snapshot in self._snapshots if snapshot.readers]
 
     def _forget_ended(self, now_ns: int) -> None:
-        self._wanted = [snapshot for snapshot in self._wanted if snapshot.ends_ns > now_ns]
+        self._snapshots = [snapshot for snapshot in self._snapshots if snapshot.ends_ns > now_ns]

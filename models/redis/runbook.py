@@ -1,4 +1,4 @@
-"""The runbooks of a Redis group: its manager is asked first, and else ``redis-cli`` does it."""
+"""The runbook of a Redis group: through its manager if possible, otherwise with ``redis-cli``."""
 
 from __future__ import annotations
 
@@ -17,141 +17,164 @@ from sengu.sim.state import state
 from sengu.sim.watch import Watch
 
 _ADDRESS: Final = "$(getent ahostsv4 {} | awk '{{print $1; exit}}')"
-"""A master knows its replicas by address, and not by name (``findReplica``)."""
+"""Shell code that resolves a host, because a master knows replicas by IP (``findReplica``)."""
 
 
 class RedisRunbook(RunbookOf[RedisStore]):
     """An operator's actions on a Redis master and its replicas.
 
-    ``chosen`` is the master that an operator made last, where no manager demotes another.
+    ``chosen`` is the master that an operator promoted last. It matters if no manager demotes
+    others.
     """
 
     consul: Final[ConsulCluster | None]
     chosen: RedisServer | None = state(None)
 
     def __init__(self, store: RedisStore, manager: Manager, clusters: Clusters) -> None:
-        """Take the runbooks of a group; a check of Consul finds the master by itself."""
+        """Create the runbook of a group."""
         super().__init__(store, manager, clusters)
         self.consul = clusters.get("consul")
-        nobody: tuple[str, ...] = ()
-        Watch(store.kernel, f"{self.path}/demoted", self._demoted, self._release, nobody)
+        no_servers: tuple[str, ...] = ()
+        Watch(
+            store.kernel,
+            f"{self.path}/demoted",
+            self._fenced_replicas,
+            self._unfence_all,
+            no_servers,
+        )
 
-    def _demoted(self) -> tuple[str, ...]:
+    def _fenced_replicas(self) -> tuple[str, ...]:
         servers = self.store.servers.values()
-        return tuple(one.address for one in servers if one.fenced and one.role == "slave")
+        return tuple(
+            server.address for server in servers if server.fenced and server.role == "slave"
+        )
 
-    def _release(self, demoted: tuple[str, ...]) -> None:
-        """Take the fence away, and save that it is a replica: else it would boot as a master."""
+    def _unfence_all(self, demoted: tuple[str, ...]) -> None:
+        """Unfence demoted servers and save their role, so that they do not restart as masters."""
         for address in demoted:
             self._unfence(self.store.servers[address])
 
     def _unfence(self, server: RedisServer) -> None:
-        ended = self._by_failover and server.role == "slave"
-        back = [] if ended else [self._lets_write(server)]
-        self.execute(partial(server.fence, False), *back, f"{_cli(server)} CONFIG REWRITE")
+        ended = self._uses_failover_command and server.role == "slave"
+        unfence = [] if ended else [self._unfence_command(server)]
+        self.execute(partial(server.fence, False), *unfence, f"{_cli(server)} CONFIG REWRITE")
 
-    def _lets_write(self, server: RedisServer) -> str:
-        if self._by_failover:
+    def _unfence_command(self, server: RedisServer) -> str:
+        if self._uses_failover_command:
             return f"{_cli(server)} FAILOVER ABORT"
-        fewest = server.spec.min_replicas_to_write
-        return f"{_cli(server)} CONFIG SET min-replicas-to-write {fewest}"
+        configured = server.spec.min_replicas_to_write
+        return f"{_cli(server)} CONFIG SET min-replicas-to-write {configured}"
 
     @property
-    def _by_failover(self) -> bool:
-        """Whether the master hands over by itself; a manager would not know of that."""
+    def _uses_failover_command(self) -> bool:
+        """Whether to switch over with FAILOVER, which is safe only without a manager."""
         return not self.manager.programs and HANDS_OVER.holds(self.store.first_master.spec.version)
 
     def for_version(self, command: str) -> str:
-        """Return a command as the version of the servers understands it."""
+        """Translate a command into the syntax of the servers' version."""
         return in_words_of(command, self.store.first_master.spec.version)
 
     def promotable_replicas(self) -> list[RedisServer]:
-        """Return the replicas that run, without those that are known not to work."""
+        """Return the running replicas, excluding those known to be broken."""
         return [
-            one
-            for one in self.store.servers.values()
-            if one.role == "slave" and one.process.running and not one.process.latent_noticed
+            server
+            for server in self.store.servers.values()
+            if server.role == "slave"
+            and server.process.running
+            and not server.process.latent_noticed
         ]
 
     def in_sync(self) -> list[RedisServer]:
-        """Return those of them whose link carries what their master sends."""
-        return [one for one in self.promotable_replicas() if self.store.links[one.address].flows]
+        """Return the promotable replicas that are receiving their master's stream."""
+        return [
+            server
+            for server in self.promotable_replicas()
+            if self.store.links[server.address].flows
+        ]
 
     def caught_up(self, server: Server) -> bool:
-        """Whether its link still carries what the master sends."""
+        """Return whether a replica is still receiving the master's stream."""
         return self.store.links[server.address].flows
 
     def stop_writes(self) -> None:
-        """Have the master refuse writes until it has been demoted, by min-replicas-to-write.
+        """Make the master reject writes until it is demoted, using min-replicas-to-write.
 
-        That can be set on a running server, which still answers PINGs. CLIENT PAUSE would hold back
-        those who watch it too. FAILOVER stops writes itself.
+        That option can be set at run time, and the server still answers PINGs; CLIENT PAUSE would
+        block its monitors too. FAILOVER stops writes by itself.
         """
-        heir = self.candidate() if self._by_failover else None
+        successor = self.candidate() if self._uses_failover_command else None
         for server in self.store.servers.values():
             if server.accepts_writes:
-                order = "CONFIG SET min-replicas-to-write 100"
-                if heir is not None:
-                    order = f"FAILOVER TO {_ADDRESS.format(heir.process.host.name)} 6379"
-                fences = f"{_cli(server)} {order}"
-                self.execute(partial(server.fence, True), fences, undo=self._lets_write(server))
+                command = "CONFIG SET min-replicas-to-write 100"
+                if successor is not None:
+                    command = f"FAILOVER TO {_ADDRESS.format(successor.process.host.name)} 6379"
+                fence_command = f"{_cli(server)} {command}"
+                self.execute(
+                    partial(server.fence, True), fence_command, undo=self._unfence_command(server)
+                )
 
     def resume_writes(self) -> None:
-        """Have every fenced server accept writes again."""
+        """Make every fenced server accept writes again."""
         for server in self.store.servers.values():
             if server.fenced:
                 self._unfence(server)
 
     def promote(self, server: Server) -> None:
-        """Have the manager do it, or SLAVEOF NO ONE at it and SLAVEOF it at the others.
+        """Promote a server through the manager, or manually with SLAVEOF.
 
-        A check of Consul finds the new role by itself.
+        Consul's check detects the new role by itself.
         """
         if self.hand_over(server):
             return
         master = self.store.servers[server.address]
-        promotes = f"{_cli(master)} REPLICAOF NO ONE"
-        if self._by_failover and any(one.fenced for one in self.store.servers.values()):
-            promotes = f"{_cli(master)} ROLE | head -1   # until it prints master"
-        self.execute(partial(self.make_master, master), promotes, f"{_cli(master)} CONFIG REWRITE")
+        promote_command = f"{_cli(master)} REPLICAOF NO ONE"
+        if self._uses_failover_command and any(
+            other.fenced for other in self.store.servers.values()
+        ):
+            promote_command = f"{_cli(master)} ROLE | head -1   # until it prints master"
+        self.execute(
+            partial(self.make_master, master), promote_command, f"{_cli(master)} CONFIG REWRITE"
+        )
         for other in self.store.servers.values():
             if other is not master and other.process.running:
-                self._point(other, master)
+                self._repoint(other, master)
 
     def demote_now(self, old: Server, new: Server) -> None:
-        """SLAVEOF and CLIENT KILL: a Sentinel does that only 10 s after its failover."""
-        left, master = self.store.servers[old.address], self.store.servers[new.address]
-        if left.process.running and left.role == "master":
-            self._point(left, master)
+        """Send SLAVEOF and CLIENT KILL, which Sentinel would do only 10 s after its failover."""
+        old_master, master = self.store.servers[old.address], self.store.servers[new.address]
+        if old_master.process.running and old_master.role == "master":
+            self._repoint(old_master, master)
 
     def drop_clients(self, old: Server) -> None:
-        """CLIENT KILL once more: who came back before the proxies knew found the old master."""
+        """Repeat CLIENT KILL, for clients that reconnected before the proxies had switched."""
         server = self.store.servers[old.address]
         self.execute(server.kill_clients, f"{_cli(server)} CLIENT KILL TYPE normal")
 
-    def _point(self, server: RedisServer, master: RedisServer) -> None:
-        """REPLICAOF; its manager may have chosen another master than here."""
-        cli, asks = _cli(server), self.manager.master_query_command
-        to = f"$({asks})" if asks else f"{master.process.host.name} 6379"
-        moved = f"until it prints another address than that of {server.process.host.name}"
-        waits = [f"{asks}   # {moved}"] if asks else []
-        follows = [] if server.fenced and self._by_failover else [f"{cli} REPLICAOF {to}"]
-        commands = [*waits, *follows, f"{cli} CLIENT KILL TYPE normal"]
-        # A fenced one is saved when its fence is gone.
-        saves = [] if server.fenced else [f"{cli} CONFIG REWRITE"]
-        self.execute(partial(server.replicaof, master), *commands, *saves)
+    def _repoint(self, server: RedisServer, master: RedisServer) -> None:
+        """Send REPLICAOF. Ask the manager for the address, as it may have chosen another master."""
+        cli, query = _cli(server), self.manager.master_query_command
+        address = f"$({query})" if query else f"{master.process.host.name} 6379"
+        condition = f"until it prints another address than that of {server.process.host.name}"
+        wait = [f"{query}   # {condition}"] if query else []
+        follow = (
+            [] if server.fenced and self._uses_failover_command else [f"{cli} REPLICAOF {address}"]
+        )
+        commands = [*wait, *follow, f"{cli} CLIENT KILL TYPE normal"]
+        # A fenced server's configuration is saved when it is unfenced.
+        save = [] if server.fenced else [f"{cli} CONFIG REWRITE"]
+        self.execute(partial(server.replicaof, master), *commands, *save)
 
     def make_master(self, server: RedisServer) -> None:
-        """SLAVEOF NO ONE at that server; the others stay as they are."""
+        """Send SLAVEOF NO ONE to this server only."""
         self.chosen = server
         if server.fenced:
             server.fence(False)
         server.replicaof_no_one()
 
     def is_name_stale(self) -> bool:
-        """Whether the name that the Sentinels give is not the only master's.
+        """Return whether the published name points to a host other than the only master's.
 
-        A Sentinel runs its script once. Without a Consul leader that is in vain.
+        Each Sentinel runs its script once, and the script fails if Consul has no leader.
         """
         name, masters = self.store.spec.published, self.store.accepting
         if name is None or self.consul is None or len(masters) != 1:
@@ -166,23 +189,23 @@ class RedisRunbook(RunbookOf[RedisStore]):
             api.register_node(self.store.spec.published, host, lambda status: None)
 
     def misconfigured(self) -> tuple[str, ...]:
-        """Return the other masters that run, when no manager demotes them.
+        """Return the other running masters, unless a manager demotes them.
 
-        While the chosen one does not run, another master is all there is, and is left alone.
+        While the chosen master is not running, another master is the only one and is left alone.
         """
         if self.manager.demotes or self.chosen is None or not self.chosen.process.running:
             return ()
         return tuple(
-            one.address
-            for one in self.store.servers.values()
-            if one.process.running and one.role == "master" and one is not self.chosen
+            server.address
+            for server in self.store.servers.values()
+            if server.process.running and server.role == "master" and server is not self.chosen
         )
 
     def reconfigure(self) -> None:
-        """Make them replicas of the chosen master."""
+        """Make the other masters replicas of the chosen one."""
         for address in self.misconfigured():
             if self.chosen is not None:
-                self._point(self.store.servers[address], self.chosen)
+                self._repoint(self.store.servers[address], self.chosen)
 
 
 def _cli(server: RedisServer) -> str:

@@ -1,8 +1,8 @@
-"""The Redis server: its role, whether it accepts writes, and the data set that it holds.
+"""The Redis server: its role, whether it accepts writes, and its data set.
 
-Model card: ``docs/models/redis.md``. Source: ``src/server.c`` and ``src/replication.c`` of Redis
-7.0.15, with 2.8.19 and 3.0.0 as an option. Writes are not simulated one at a time: clients write at
-a rate, and positions in the data set are integrals of the accepted rate.
+Writes are modelled as a rate, and positions in the data set are its integral. Source:
+``src/server.c`` and ``src/replication.c`` of Redis 7.0.15, with 2.8.19 and 3.0.0 as options. Model
+card: ``docs/models/redis.md``.
 """
 
 from __future__ import annotations
@@ -24,21 +24,21 @@ from sengu.sim.timer import Timer
 
 Role = Literal["master", "slave"]
 
-# How old the unsynced end of the append-only file can be when a host dies, s, by ``appendfsync``.
-# redis.conf: everysec loses up to the last second; with no, the system writes when it wants. Linux
-# does 30 s after a change (vm.dirty_expire_centisecs, 3000).
+# The maximum age, in seconds, of unsynced data in the append-only file, by ``appendfsync``.
+# According to redis.conf, everysec loses up to a second, and no leaves it to the operating system.
+# Linux writes back after 30 s (vm.dirty_expire_centisecs, 3000).
 _UNSYNCED_S: Final = {"always": 0.0, "everysec": 1.0, "no": 30.0}
 
 
 class RedisServer(ReplicatedData):
-    """One server. ``role`` and ``master`` are what ROLE and INFO report.
+    """A Redis server. ``role`` and ``master`` are the values that ROLE and INFO report.
 
-    ``resets`` counts the moments at which it drops its replicas. ``has_offset``: it knows a
-    replication offset for its data, as a master, from its dump or from a resync.
+    ``resets`` counts how often it has dropped its replicas. ``has_offset`` is whether it knows a
+    replication offset for its data: as a master, from its dump, or from a resync.
     """
 
     drops_clients: ClassVar[bool] = True
-    """Whether a change of its role breaks the connections of its clients (CLIENT KILL)."""
+    """Whether a role change disconnects its clients (CLIENT KILL)."""
     spec: Final[RedisSpec]
     snapshots: Final[Snapshots]
     socket: Final[ReceiveBuffer]
@@ -61,8 +61,8 @@ class RedisServer(ReplicatedData):
     group: tuple[RedisServer, ...] = hidden(())
     resumable: bool = hidden(True)
     has_offset: bool = hidden(True)
-    load_ends: Final[Timer]
-    stops: Final[Timer]
+    load_timer: Final[Timer]
+    stop_timer: Final[Timer]
 
     def __init__(
         self, process: Process, spec: RedisSpec, history: History, network: Network
@@ -72,18 +72,18 @@ class RedisServer(ReplicatedData):
         self.history = history
         self.snapshots = Snapshots()
         self.socket = ReceiveBuffer(self, spec.dataset.write_size)
-        self.load_ends = Timer(self.kernel, f"{self.path}/load")
-        self.stops = Timer(self.kernel, f"{self.path}/stop")
+        self.load_timer = Timer(self.kernel, f"{self.path}/load")
+        self.stop_timer = Timer(self.kernel, f"{self.path}/stop")
         process.program = self
 
-    # What others see -------------------------------------------------------------------------
+    # Observable state ------------------------------------------------------------------------
 
     @property
     def accepts_writes(self) -> bool:
-        """Whether a write that reaches it is executed and acknowledged.
+        """Whether it executes and acknowledges writes.
 
-        After a promotion with a latent fault, such as a drifted configuration, it accepts none
-        until that has been repaired.
+        If it was promoted with a latent fault, such as configuration drift, it rejects writes until
+        that is repaired.
         """
         return (
             self.process.running
@@ -96,7 +96,7 @@ class RedisServer(ReplicatedData):
 
     @property
     def refusal(self) -> tuple[str, str]:
-        """Why a master that runs acknowledges no write, and the option that has it so, if any."""
+        """The reason why a running master acknowledges no writes, and the responsible option."""
         if self.good_replicas < self.spec.min_replicas_to_write:
             return "has too few replicas in step", "min_replicas_to_write"
         return super().refusal
@@ -108,26 +108,26 @@ class RedisServer(ReplicatedData):
 
     @property
     def display_state(self) -> str:
-        """Its role, or that it loads."""
+        """Its role, or ``loading``."""
         return "loading" if self.loading else self.role
 
     @property
     def is_master(self) -> bool:
-        """Whether ROLE says master."""
+        """Whether ROLE reports master."""
         return self.role == "master"
 
     @property
     def read_only(self) -> bool:
-        """Whether it answers a write with READONLY (``replica-read-only``, the default)."""
+        """Whether it rejects writes with READONLY (``replica-read-only``, the default)."""
         return self.role == "slave"
 
     @property
     def listening(self) -> bool:
-        """Whether its port is open; also while it loads."""
+        """Whether its port is open, which it is even while loading."""
         return self.process.alive
 
     def answer(self, question: str) -> bool | None:
-        """INFO reports the role at any time; a PING fails while it loads."""
+        """Answer a health check. While loading, INFO reports the role but PING fails."""
         return super().answer(question) and (question != "" or not self.loading)
 
     def replication_source(self) -> RedisServer | None:
@@ -135,32 +135,32 @@ class RedisServer(ReplicatedData):
         return self.master
 
     def fence(self, fenced: bool) -> None:
-        """Refuse writes by hand, with ``CONFIG SET min-replicas-to-write`` above what there is."""
+        """Block or unblock writes by setting ``min-replicas-to-write`` unreachably high."""
         self.fenced = fenced
         self.record("fenced" if fenced else "unfenced")
 
     # Commands --------------------------------------------------------------------------------
 
     def replicaof_no_one(self) -> None:
-        """SLAVEOF NO ONE with CONFIG REWRITE and CLIENT KILL, as Sentinel sends it."""
+        """Handle SLAVEOF NO ONE, CONFIG REWRITE and CLIENT KILL, as Sentinel sends them."""
         if self.role == "slave":
             self.freeze()
             self.head = self.history.fork(self.head, keeps_offset=self.has_offset)
             self.role, self.master, self.has_offset = "master", None, True
             self.process.reveal_latent_faults()
-            self._changed_role()
+            self._on_role_changed()
 
     def replicaof(self, master: RedisServer) -> None:
-        """SLAVEOF with CONFIG REWRITE and CLIENT KILL, as Sentinel sends it."""
+        """Handle SLAVEOF, CONFIG REWRITE and CLIENT KILL, as Sentinel sends them."""
         if self.role == "slave" and self.master is master:
             return
         self.freeze()
         self.role, self.master = "slave", master
         # Before 4.0 it drops its cached master (``replicationSetMaster`` in 3.2.13).
         self.has_offset &= RESYNCS_AFTER_FAILOVER.holds(self.spec.version)
-        self._changed_role()
+        self._on_role_changed()
 
-    def _changed_role(self) -> None:
+    def _on_role_changed(self) -> None:
         self.saved_role, self.saved_master = self.role, self.master
         self.disconnections += self.drops_clients
         self.resets += 1
@@ -172,13 +172,13 @@ class RedisServer(ReplicatedData):
         super().announce_role()
 
     def kill_clients(self) -> None:
-        """CLIENT KILL TYPE normal."""
+        """Handle CLIENT KILL TYPE normal."""
         self.disconnections += 1
 
     # The data set ----------------------------------------------------------------------------
 
     def freeze(self) -> None:
-        """Stop following the master: hold what has been received up to now."""
+        """Stop following the master, keeping the data received so far."""
         if self.follows or self.is_master:
             self.in_step_ns = self.kernel.now
         if self.follows:
@@ -188,7 +188,7 @@ class RedisServer(ReplicatedData):
             self.snapshot_position()
 
     def receive_the_rest(self) -> None:
-        """Stop following a master that falls silent: what it has sent still arrives."""
+        """Stop following a master that has gone silent, after receiving the writes in flight."""
         if self.follows:
             received = self.head_now()
             self.head = Head(received.branch, received.offset + self.in_flight())
@@ -196,60 +196,60 @@ class RedisServer(ReplicatedData):
             self.follows = False
 
     def follow(self) -> None:
-        """Hold whatever the master holds (less what is in flight) from now on."""
+        """Follow the master's position from now on, minus the writes in flight."""
         assert self.master is not None
         self.head, self.head_since_ns = self.master.head_now(), self.kernel.now
         self.follows = True
 
-    def discard(self, kept: Head) -> None:
-        """Replace the data set by ``kept``; what nobody else holds is lost."""
-        held = self.head_now()
+    def discard(self, new_head: Head) -> None:
+        """Replace the data set with ``new_head``. Writes that no other server has are lost."""
+        own_head = self.head_now()
         self.follows = False
-        self.head, self.head_since_ns = kept, self.kernel.now
+        self.head, self.head_since_ns = new_head, self.kernel.now
         others = [other.recoverable_head() for other in self.group if other is not self]
-        lost = self.history.discard(held, [*others, kept])
+        lost = self.history.discard(own_head, [*others, new_head])
         if lost >= 0.5:
             self.record("writes-lost", count=round(lost))
 
     def recoverable_head(self) -> Head:
-        """Return what this server could still contribute: the data in memory, or else on disk."""
+        """Return the position of the data in memory or, if the process is dead, on disk."""
         return self.socket.head if self.process.alive else self.saved_head
 
-    def _leave_replicas(self, held: Head, *, orderly: bool) -> None:
-        """Send no more to replicas; since 7.0 an orderly stop waits for them."""
+    def _detach_replicas(self, own_head: Head, *, orderly: bool) -> None:
+        """Stop streaming to the replicas. Since 7.0, a graceful shutdown lets them catch up."""
         for other in self.group:
             if other.socket.source is self:
                 other.socket.switch_to(None)
             if other.follows and other.master is self:
                 other.freeze()
                 if orderly and WAITS_FOR_REPLICAS.holds(self.spec.version):
-                    other.head = held
+                    other.head = own_head
 
-    def goes_back_to(self, held: Head, in_step_ns: int) -> bool:
-        """Whether its backlog still has all that came after ``held``."""
-        writes = self.head_now().offset - held.offset
-        elapsed_s = to_seconds(self.kernel.now - in_step_ns)
+    def goes_back_to(self, own_head: Head, since_ns: int) -> bool:
+        """Return whether its backlog still covers everything after a replica's position."""
+        writes = self.head_now().offset - own_head.offset
+        elapsed_s = to_seconds(self.kernel.now - since_ns)
         size = self.spec.dataset.write_size
         behind_bytes = bytes_since(writes, size, elapsed_s, self.hellos_per_s)
-        return self.backlog_from <= held.offset and behind_bytes <= self.spec.repl_backlog_size
+        return self.backlog_from <= own_head.offset and behind_bytes <= self.spec.repl_backlog_size
 
     def keep_what_was_sent(self) -> None:
-        """After a full resync its dump stays on the disk, and the backlog begins there.
+        """Record the dump of a full resync as the data on disk and the start of the backlog.
 
-        That holds with ``save ""`` too (``readSyncBulkPayload``; ``rdb-del-sync-files`` is no by
-        default).
+        The dump is kept even with ``save ""`` (``readSyncBulkPayload``; ``rdb-del-sync-files``
+        defaults to no).
         """
-        held = self.head_now()
-        self.backlog_from = held.offset
+        own_head = self.head_now()
+        self.backlog_from = own_head.offset
         if not self.spec.appendonly:
-            self.saved_head, self.saved_at_ns = held, self.kernel.now
+            self.saved_head, self.saved_at_ns = own_head, self.kernel.now
 
     def _dump_has_id(self, *, orderly: bool) -> bool:
-        """Whether the next start finds a replication id on the disk: then it can resync partially.
+        """Return whether the dump has a replication ID that allows a partial resync.
 
-        The id is in the dump, with the offset. A replica can go on from there. A master's replicas
-        hold more than its dump, except after SIGTERM. Source: ``finishShutdown`` and
-        ``loadDataFromDisk`` in ``server.c``; 2.8.19 and 3.0.0 store no id.
+        The dump stores the ID and the offset, from which a replica can resume. A master's replicas
+        are ahead of its dump, except after SIGTERM. Source: ``finishShutdown`` and
+        ``loadDataFromDisk`` in ``server.c``; 2.8.19 and 3.0.0 store no ID.
         """
         if self.spec.appendonly or not RESYNCS_AFTER_FAILOVER.holds(self.spec.version):
             return False
@@ -257,28 +257,28 @@ class RedisServer(ReplicatedData):
             return orderly or self.role == "slave"
         return self.saved_at_ns >= 0 and self.role == "slave"
 
-    def _save(self, held: Head, *, orderly: bool) -> None:
-        """Note what is on the disk when the process ends now; SIGTERM writes a dump first."""
+    def _save(self, own_head: Head, *, orderly: bool) -> None:
+        """Record the data on disk as the process ends. SIGTERM writes a dump first."""
         self.saved_id = self._dump_has_id(orderly=orderly)
         if not (self.spec.appendonly or self.spec.save_rules):
             return
         rate_per_s = self._arriving_per_s()
         age_s = 0.0 if orderly else self._age_on_disk_s(rate_per_s)
-        written = held.offset - rate_per_s * age_s
-        # A dump that was loaded or sent is there until a newer one is written.
-        if written >= self.history.common(self.saved_head, held):
-            self.saved_head = Head(held.branch, written)
+        written = own_head.offset - rate_per_s * age_s
+        # A dump that was loaded or received remains until a newer one is written.
+        if written >= self.history.common(self.saved_head, own_head):
+            self.saved_head = Head(own_head.branch, written)
             self.saved_at_ns = max(self.saved_at_ns, self.kernel.now - from_seconds(age_s), 0)
 
     def _age_on_disk_s(self, rate_per_s: float) -> float:
-        """Return how old the data on the disk is after a sudden death, s."""
+        """Draw the age of the data on disk after a crash, in seconds."""
         if self.spec.appendonly:
             unsynced_s = _UNSYNCED_S[self.spec.appendfsync]
             return unsynced_s * self._uniform("aof") if self.process.host.down else 0.0
         return self._snapshot_interval_s(rate_per_s) * self._uniform("rdb")
 
     def _snapshot_interval_s(self, rate_per_s: float) -> float:
-        """A rule fires when both its seconds have passed and its changes have come."""
+        """Return the time between dumps. A rule needs both its seconds and its changes."""
         rate_per_s = max(rate_per_s, 1e-9)
         return min(max(seconds, changes / rate_per_s) for seconds, changes in self.spec.save_rules)
 
@@ -289,27 +289,27 @@ class RedisServer(ReplicatedData):
     def _uniform(self, purpose: str) -> float:
         return self.kernel.stream(self.path, purpose).uniform()
 
-    # The life of the process -----------------------------------------------------------------
+    # Lifecycle -------------------------------------------------------------------------------
 
     def started(self) -> None:
-        """Come up in the role of the configuration file, with what the disk holds."""
+        """Start with the role in the configuration file and the data on disk."""
         self.role, self.master = self.saved_role, self.saved_master
         self.resumable, self.fenced = self.saved_id, False
         self.has_offset = self.saved_id or self.role == "master"
         self.head, self.head_since_ns = self.saved_head, self.kernel.now
         self.in_step_ns, self.backlog_from = self.saved_at_ns, self.saved_head.offset
         if self.role == "master":
-            # A new replication id; after an orderly stop the dump tells the one before.
+            # It gets a new replication ID. After a graceful shutdown, the dump has the old one.
             known_from = self.head.offset if self.saved_id else NOTHING
             self.head = self.history.fork(self.head, known_from, keeps_offset=self.saved_id)
         load_ns = self.spec.dataset.load_time if self.saved_head.offset > 0 else 0
         load_ns = round(load_ns * self.process.host.slow_factor)
         if load_ns:
             self.loading = True
-            self.load_ends.set(self.kernel.now + load_ns, self._loaded)
+            self.load_timer.set(self.kernel.now + load_ns, self._on_loaded)
         self.announce_role()
 
-    def _loaded(self) -> None:
+    def _on_loaded(self) -> None:
         self.loading = False
 
     def resumed(self, paused_ns: int) -> None:
@@ -317,43 +317,45 @@ class RedisServer(ReplicatedData):
         self.socket.drain()
 
     def terminate(self) -> None:
-        """SIGTERM: since 7.0 a master lets writes wait until each replica has confirmed the last.
+        """Handle SIGTERM. Since 7.0, a master pauses writes until all replicas have caught up.
 
-        Replicas do that once a second (``isReadyToShutdown`` in ``server.c``, ``replicationCron``).
+        Replicas acknowledge once a second (``isReadyToShutdown`` in ``server.c``,
+        ``replicationCron``).
         """
-        replicas = [one.address for one in self.group if one.follows and one.master is self]
+        replicas = [
+            server.address for server in self.group if server.follows and server.master is self
+        ]
         if self.stopping or not (replicas and WAITS_FOR_REPLICAS.holds(self.spec.version)):
             self.process.finished()
             return
         self.stopping = True
         stream = self.kernel.stream(self.path, "last-ack")
         last_s = max(stream.uniform() for _ in replicas)
-        self.stops.set(self.kernel.now + from_seconds(last_s), self.process.finished)
+        self.stop_timer.set(self.kernel.now + from_seconds(last_s), self.process.finished)
 
     def stopped(self) -> None:
-        """Die: replicas keep what they have received, the memory is gone."""
-        # A process that may start again (enabled) was killed; one that was stopped on purpose may
-        # not.
+        """Lose the data in memory. Replicas keep what they have received."""
+        # A process that is still enabled was killed; a deliberate stop disables it.
         orderly = self.stopping or not self.process.enabled
         self.stopping = False
-        self.stops.clear()
+        self.stop_timer.clear()
         self.freeze()
-        held = self.head
-        self._leave_replicas(held, orderly=orderly)
-        self._save(held, orderly=orderly)
-        # Only now: the writes accepted so far had to be counted first.
+        own_head = self.head
+        self._detach_replicas(own_head, orderly=orderly)
+        self._save(own_head, orderly=orderly)
+        # Reset the rates only now, after the accepted writes have been counted.
         self.write_rate_per_s = self.rate_before_per_s = 0.0
         self.loading = False
-        self.load_ends.clear()
+        self.load_timer.clear()
         self.socket.drain()
         self.discard(self.saved_head)
         self.resets += 1
 
 
-# replicationCron runs at every tenth tick of 100 ms, each up to a millisecond late; the first time
-# 6 ms after a start. Measured (tests/fidelity/data/own, M8a and M8b): a full resync without a disk
-# begins at the fifth or sixth time, 5.045 or 6.050 s after a start.
+# replicationCron runs at every tenth tick of 100 ms, and each tick is up to 1 ms late. Its first
+# run is 6 ms after the start. In measurements (tests/fidelity/data/own, M8a and M8b), a diskless
+# full resync began at the fifth or sixth run, 5.045 or 6.050 s after the start.
 REPLICATION_CRON_NS: Final = from_seconds(1.007)
 FIRST_CRON_NS: Final = from_seconds(6e-3)
-# An estimate: PSYNC takes some milliseconds, which Sentinel's INFO every second cannot resolve.
+# An estimate. PSYNC takes a few milliseconds, which Sentinel's one-second INFO cannot resolve.
 SYNC_HANDSHAKE_NS: Final = from_seconds(2e-3)

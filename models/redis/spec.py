@@ -1,4 +1,4 @@
-"""Options of a Redis server, by redis.conf's own names (2.8/3.0: ``slave`` for ``replica``)."""
+"""The options of a Redis server, named as in redis.conf (2.8/3.0: ``slave`` for ``replica``)."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from sengu.sim.clock import from_seconds
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
-# redis.conf, seconds and changes.
+# The defaults of redis.conf, as pairs of seconds and changes.
 _DEFAULT_SAVE: Final = "3600 1 300 100 60 10000"
 _DEFAULT_SAVE_BEFORE: Final = "900 1 300 10 60 10000"
 
@@ -41,22 +41,23 @@ RedisVersion = Annotated[
         }
     ),
 ]
-"""A release such as `6.2.14`, or `valkey-8.0.1`; `2015` stands for 2.8 and 3.0, `7.0` for
-7.0.15."""
+"""A release such as `6.2.14` or `valkey-8.0.1`. `2015` means 2.8 and 3.0; `7.0` means 7.0.15."""
 
 
 class DatasetSpec(StrictModel):
-    """How long the data take to move. The defaults are those of a tiny data set."""
+    """Transfer and load times of the data set. The defaults describe a tiny one."""
 
     kind: ClassVar[str] = "dataset"
     transfer_time: Duration = 0
     """Time to dump the data and send them to a replica."""
     load_time: Duration = 0
-    """Time to load the data, at a start or in a replica after a full resync. The server answers
-    LOADING meanwhile."""
+    """Time to load the data, at start-up or after a full resync. The server replies LOADING
+    meanwhile.
+    """
     write_size: int = Field(default=33, gt=0)
-    """Bytes of one write in the replication stream. The default is the shortest SET that anybody
-    writes; the longer the writes, the fewer of them the backlog holds."""
+    """Size of one write in the replication stream, in bytes. The default is a minimal SET. The
+    backlog holds fewer writes if they are larger.
+    """
 
 
 class RedisSpec(StrictModel):
@@ -72,35 +73,37 @@ class RedisSpec(StrictModel):
         ("repl-timeout", "repl-diskless-sync-delay", "min-replicas-max-lag"), "s"
     )
     version: RedisVersion = "7.0"
-    """Such as `6.2.14`, or `valkey-8.0.1`. `7.0` stands for 7.0.15, and `2015` for 2.8 and 3.0.
-    Before 4.0 there is no partial resync across a failover. Before 6.2.2 no Sentinel promotes a
-    replica that has started without its master."""
+    """The version, such as `6.2.14` or `valkey-8.0.1`. `7.0` means 7.0.15, and `2015` means 2.8 and
+    3.0. Before 4.0, a failover forces a full resync. Before 6.2.2, Sentinel never promotes a
+    replica that started while its master was down.
+    """
     appendonly: YesNo = False
-    """Write each change to disk, so that a restart finds it there."""
+    """Log each write to disk, so that it survives a restart."""
     appendfsync: Literal["always", "everysec", "no"] = "everysec"
-    """With `appendonly`: when these writes are synced. When a host loses power, `everysec` costs up
-    to the last second, `no` up to 30 s, `always` nothing."""
+    """When the append-only file is synced. On power loss, `everysec` loses up to 1 s of writes,
+    `no` up to 30 s, and `always` none.
+    """
     save: str | None = Field(default=None, pattern=r"^(\d+ \d+( \d+ \d+)*)?$")
     """When a snapshot is written to disk: pairs of seconds and changes, such as `"900 1 300 10"`,
     or `""` for never. Default: `3600 1 300 100 60 10000`, before 6.2 `900 1 300 10 60 10000`"""
     repl_timeout: PositiveDuration = from_seconds(60)
     """How long a master may be silent before its replica drops the connection."""
     repl_diskless_sync: YesNo | None = None
-    """Send the data of a full resync without writing them to disk first. Default: yes,
-    before 7.0 no"""
+    """Stream a full resync without writing it to disk first. Default: yes, before 7.0 no"""
     repl_diskless_sync_delay: Duration = from_seconds(5)
-    """How long such a resync waits for more replicas."""
+    """How long a diskless resync waits for more replicas."""
     repl_backlog_size: int = Field(default=1 << 20, gt=0)
-    """Bytes of writes that the master keeps for replicas that were away. A replica that missed more
-    takes all data anew."""
+    """Size of the master's replication backlog, in bytes. A replica that has missed more needs a
+    full resync.
+    """
     min_replicas_to_write: int = Field(default=0, ge=0)
-    """Refuse writes with fewer replicas in step than this."""
+    """Reject writes while fewer replicas than this are in sync."""
     min_replicas_max_lag: Duration = from_seconds(10)
-    """A replica counts as in step if it was heard of within this time."""
+    """A replica counts as in sync if its last acknowledgement is at most this old."""
     replica_priority: int = Field(default=100, ge=0)
-    """The priority of each server that `replica-priorities` does not name."""
+    """The priority of each server that is not listed in `replica-priorities`."""
     dataset: DatasetSpec = DatasetSpec()
-    """How long the data take to move."""
+    """Transfer and load times of the data set."""
 
     @property
     def diskless(self) -> bool:
@@ -119,9 +122,9 @@ class RedisSpec(StrictModel):
 
 
 class RedisGroupSpec(RedisSpec):
-    """A Redis master and its replicas, under the option names of redis.conf.
+    """A Redis master and its replicas.
 
-    Defaults are those of Redis 7.0.15.
+    Option names are those of redis.conf, and defaults are those of Redis 7.0.15.
     """
 
     short_form: ClassVar[tuple[str, ...] | None] = ("master", "replicas")
@@ -130,27 +133,29 @@ class RedisGroupSpec(RedisSpec):
         "slave-priority": "replica-priority",
         "min-slaves-to-write": "min-replicas-to-write",
         "min-slaves-max-lag": "min-replicas-max-lag",
-        "sentinels": "they have a block of their own at the top level: sentinel",
+        "sentinels": "Sentinels are defined in the top-level block sentinel",
         "replicaof": "name the hosts instead, in master and replicas",
         "slaveof": "name the hosts instead, in master and replicas",
-        "repl-backlog-ttl": "a master keeps its backlog for ever here; leave it out",
-        "client-output-buffer-limit": "replicas are taken to keep up; leave it out",
-        "maxmemory": "memory is taken to suffice; leave it out",
-        "no-appendfsync-on-rewrite": "the disk is taken to keep up; leave it out",
-        "stop-writes-on-bgsave-error": "snapshots are taken to succeed; leave it out",
-        "replica-serve-stale-data": "a replica is taken to answer without its master; leave it out",
-        "slave-serve-stale-data": "a replica is taken to answer without its master; leave it out",
+        "repl-backlog-ttl": "the simulated backlog never expires; remove it",
+        "client-output-buffer-limit": "replicas are assumed to keep up; remove it",
+        "maxmemory": "memory is assumed to suffice; remove it",
+        "no-appendfsync-on-rewrite": "the disk is assumed to keep up; remove it",
+        "stop-writes-on-bgsave-error": "snapshots are assumed to succeed; remove it",
+        "replica-serve-stale-data": "replicas are assumed to serve stale data; remove it",
+        "slave-serve-stale-data": "replicas are assumed to serve stale data; remove it",
     }
     master: Name = Field(examples=["a"])
-    """The host of the first master."""
+    """The host of the initial master."""
     replicas: tuple[Name, ...] = ()
     """The hosts of the replicas."""
     replica_priorities: dict[Name, Annotated[int, Field(ge=0)]] = Field(default={})
-    """The `replica-priority` of single hosts, such as `{a02: 10}`. The lowest is promoted first,
-    and one of 0 never."""
+    """The `replica-priority` of individual hosts, such as `{a02: 10}`. The lowest is promoted
+    first; 0 is never promoted.
+    """
     published: Name | None = None
-    """The name of the master in Consul, one of its `external-nodes`. Sentinels give it to a new
-    master, as `client-reconfig-script` of sentinel.conf does."""
+    """The master's name in Consul, one of its `external-nodes`. After a failover the Sentinels
+    point it to the new master, as with `client-reconfig-script` in sentinel.conf.
+    """
     restart: SupervisorDelay = None
 
     @property
@@ -164,7 +169,7 @@ class RedisGroupSpec(RedisSpec):
         return self.model_copy(update={"replica_priority": priority})
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Where its servers run."""
+        """Yield each server process with its host."""
         text = f"Redis {name}"
         yield PlacedProgram(REDIS, ("master",), "redis", self.master, f"{text}, master")
         for number, host in enumerate(self.replicas):
@@ -172,21 +177,21 @@ class RedisGroupSpec(RedisSpec):
             yield PlacedProgram(REDIS, place, "redis", host, f"{text}, replica", copies=self.master)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless its servers can do what it says."""
+        """Raise FieldError if its hosts, replica count or published name are inconsistent."""
         if self.master in self.replicas:
-            raise FieldError((*place, "replicas"), f"'{self.master}' is the master and a replica")
+            raise FieldError((*place, "replicas"), f"'{self.master}' is both master and replica")
         if self.min_replicas_to_write > len(self.replicas):
             raise FieldError(
                 (*place, "min-replicas-to-write"),
-                f"{self.min_replicas_to_write} replicas, and there are {len(self.replicas)}: "
+                f"needs {self.min_replicas_to_write} replicas, but there are {len(self.replicas)}: "
                 "no write could ever be accepted",
             )
         require_distinct_hosts(self.replicas, (*place, "replicas"))
         known = design.consul.external_nodes if design.consul is not None else {}
         if self.published is not None and self.published not in known:
-            told = f"consul has no '{self.published}' among its external-nodes"
-            raise FieldError((*place, "published"), told)
+            message = f"consul has no '{self.published}' among its external-nodes"
+            raise FieldError((*place, "published"), message)
         for host in self.replica_priorities:
             if host not in self.hosts:
-                here = (*place, "replica-priorities", host)
-                raise FieldError(here, f"'{host}' has no Redis of the group")
+                location = (*place, "replica-priorities", host)
+                raise FieldError(location, f"'{host}' runs no server of this Redis group")

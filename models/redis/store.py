@@ -1,4 +1,4 @@
-"""A Redis group as a data store of a world."""
+"""The data store that consists of a Redis master and its replicas."""
 
 from __future__ import annotations
 
@@ -29,17 +29,19 @@ class RedisStore(BranchingStore[RedisServer]):
     links: Final[Mapping[str, Replication]]
 
     def __init__(self, ground: Infrastructure, name: str) -> None:
-        """Build the group in its steady state, replicas in step."""
+        """Build the group in its steady state, with all replicas in sync."""
         kernel, network = ground.kernel, ground.network
         spec, history = self.spec_of(ground, name), History()
         first, *others = spec.programs(name, ())
         servers: dict[str, RedisServer] = {}
-        for one in sorted((first, *others), key=lambda one: (one.host, one.process)):
+        for program in sorted(
+            (first, *others), key=lambda program: (program.host, program.process)
+        ):
             process = ground.server_process(
-                one.process, one.host, name, spec.restart, one.system.process
+                program.process, program.host, name, spec.restart, program.system.process
             )
-            own = spec.server_on(one.host)
-            server = self.server_class(process, own, history, network)
+            server_spec = spec.server_on(program.host)
+            server = self.server_class(process, server_spec, history, network)
             servers[server.address] = server
         master = servers[f"{first.process}@{first.host}"]
         super().__init__(kernel, name, servers, master, history)
@@ -47,26 +49,26 @@ class RedisStore(BranchingStore[RedisServer]):
         self.history = history
         links = {address: Replication(server) for address, server in servers.items()}
         self.links = MappingProxyType(links)
-        self._acquaint()
+        self._connect_servers()
         for server in servers.values():
             server.process.start()
         for link in self.links.values():
             link.settle()
 
     def spec_of(self, ground: Infrastructure, name: str) -> RedisGroupSpec:
-        """Return what the design says of it."""
+        """Return the group's block in the design."""
         return ground.design.redis[name]
 
     @property
     def registered_as(self) -> str | None:
-        """The name that the Sentinels give the master."""
+        """The name under which the Sentinels publish the master in Consul."""
         return self.spec.published
 
     def have_count(self, server: RedisServer, links: tuple[Replication, ...]) -> None:
-        """Have a server count those that follow it, as a master."""
+        """Make a server count its good replicas whenever it is a master."""
         count_good_replicas(server, links)
 
-    def _acquaint(self) -> None:
+    def _connect_servers(self) -> None:
         links = tuple(self.links.values())
         for server in self.servers.values():
             if server is not self.first_master:
@@ -77,17 +79,17 @@ class RedisStore(BranchingStore[RedisServer]):
             link.links = links
 
     def in_sync(self, master: Server) -> list[RedisServer]:
-        """Return the replicas whose link carries what that master sends."""
+        """Return the replicas that are receiving this master's stream."""
         links = self.links.values()
         return [link.server for link in links if link.flows and link.server.master is master]
 
     def promoted(self, address: str) -> bool:
-        """Whether that master is alive and its configuration says master."""
+        """Return whether a server is alive and configured as a master."""
         server = self.servers[address]
         return server.process.alive and server.saved_role == "master"
 
     def role_on(self, host: str) -> Role:
-        """``redis-cli info | grep role`` on a host."""
+        """Return the result of ``redis-cli info | grep role`` on a host."""
         server = self.on_hosts[host]
         if not server.process.alive:
             return "down"

@@ -1,8 +1,7 @@
-"""Redis Sentinel: detection, election, failover.
+"""Redis Sentinel: failure detection, leader election and failover.
 
-The real program looks at everything at each tick of its timer. Here a tick is an event only if it
-changes something: it begins or ends an SDOWN or ODOWN, starts or advances a failover, or drops an
-old answer. A PING is an event only if it stays unanswered, an INFO only if its reply has news or
-leads to a reconfiguration, a hello only if somebody learns from it, and a question to another
-Sentinel only if the answer differs from the last one.
+The real program checks everything at each timer tick. The model simulates a tick only if it changes
+something: it starts or ends SDOWN or ODOWN, starts or advances a failover, or expires a reply.
+Likewise, it simulates only unanswered PINGs, INFOs that bring news or cause a reconfiguration,
+hellos that a receiver learns from, and queries to peers whose reply has changed.
 """

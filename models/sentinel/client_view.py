@@ -1,9 +1,8 @@
-"""The public state of a Sentinel: its log, and the master that it names to clients.
+"""The externally visible state of a Sentinel: its log, and the master that it reports.
 
-Whatever it logs or answers after a write of its configuration comes when that write has ended.
-Source: Redis 7.0.15, ``src/sentinel.c``: ``sentinelVoteLeader``, ``sentinelProcessHelloMessage``
-and ``sentinelRefreshInstanceInfo`` write the file first and log afterwards; a switch of the master
-is logged first.
+Log lines and replies that follow a configuration write appear only when the write has finished.
+Source: Redis 7.0.15, ``src/sentinel.c``. ``sentinelVoteLeader``, ``sentinelProcessHelloMessage``
+and ``sentinelRefreshInstanceInfo`` write the file before they log; a master switch is logged first.
 """
 
 from __future__ import annotations
@@ -42,22 +41,22 @@ class ClientView(Entity):
         )
 
     def update(self) -> None:
-        """Answer with the master that the Sentinel believes in now."""
+        """Report the Sentinel's current master from now on."""
         self.master = self.sentinel.current_master
 
-    def record(self, event: str, about: RedisView | PeerView | None, **more: object) -> None:
-        """Log an event under the name that the real log gives it."""
+    def record(self, event: str, subject: RedisView | PeerView | None, **details: object) -> None:
+        """Trace an event under its name in the real log."""
         sentinel = self.sentinel
         trace, kernel = sentinel.process.host.trace, sentinel.kernel
         if not trace.enabled:
             return
         fields: dict[str, object] = {}
-        if about is not None:
-            fields = {"role": about.role, "name": about.address}
+        if subject is not None:
+            fields = {"role": subject.role, "name": subject.address}
         sentinel.event_loop.show(
-            lambda: trace.add(kernel.now, sentinel.name, event, **fields, **more)
+            lambda: trace.add(kernel.now, sentinel.name, event, **fields, **details)
         )
 
     def retire(self) -> None:
-        """The Sentinel is gone for good."""
+        """Stop watching the Sentinel, which has been removed."""
         self.changes.retire()

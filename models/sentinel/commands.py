@@ -8,18 +8,20 @@ from sengu.models.base.spec.commands import Command
 from sengu.models.sentinel.sentinel import Sentinel
 
 
-def _force(at: Sentinel, name: str) -> str:
-    if not at.failover.force():
+def _force_failover(sentinel: Sentinel, name: str) -> str:
+    if not sentinel.failover.force():
         raise OSError("NOGOODSLAVE No suitable replica to promote")
     return "OK"
 
 
 SENTINEL_COMMANDS: Final = (
-    Command("PING", lambda at: "PONG", '`"PONG"`'),
+    Command("PING", lambda sentinel: "PONG", '`"PONG"`'),
     Command(
         "SENTINEL get-master-addr-by-name <name>",
-        lambda at, name: at.answer.partition("@")[2],
+        lambda sentinel, name: sentinel.answer.partition("@")[2],
         "the host of the master",
     ),
-    Command("SENTINEL FAILOVER <name>", _force, '`"OK"`; it promotes a replica', acts=True),
+    Command(
+        "SENTINEL FAILOVER <name>", _force_failover, '`"OK"`; it promotes a replica', acts=True
+    ),
 )

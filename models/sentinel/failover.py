@@ -1,8 +1,8 @@
-"""The failover of one Sentinel: when an attempt may start, and its states, one step a timer tick.
+"""A Sentinel's failover state machine, which advances one step per tick, and its election.
 
-Source: Redis 7.0.15, ``src/sentinel.c``: ``sentinelStartFailoverIfNeeded`` (after an attempt the
-next one starts 2 x ``failover-timeout`` later at the earliest), ``sentinelFailoverStateMachine``
-and the functions that it calls, ``sentinelSelectSlave`` (which replica is promoted).
+Source: Redis 7.0.15, ``src/sentinel.c``: ``sentinelStartFailoverIfNeeded`` (attempts are at least 2
+x ``failover-timeout`` apart), ``sentinelFailoverStateMachine`` and its callees, and
+``sentinelSelectSlave`` (the choice of replica).
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 
 MIN_BUCKETS: Final = 4
-"""The smallest hash table of Redis (``src/dict.h``, ``DICT_HT_INITIAL_SIZE``)."""
+"""The minimum size of a Redis hash table (``DICT_HT_INITIAL_SIZE`` in ``src/dict.h``)."""
 
 Stage = Literal[
     "none",
@@ -51,9 +51,9 @@ class Failover(Entity):
 
     sentinel: Final[Sentinel]
     may_try: Final[Alarm]
-    election_over: Final[Alarm]
-    step_over: Final[Alarm]
-    reconf_over: Final[Alarm]
+    election_timeout: Final[Alarm]
+    step_timeout: Final[Alarm]
+    reconf_timeout: Final[Alarm]
     stage: Stage = state("none")
     chosen: RedisView | None = state(None)
     forced: bool = state(False)
@@ -65,9 +65,9 @@ class Failover(Entity):
         super().__init__(kernel, f"{sentinel.name}/failover")
         self.sentinel = sentinel
         self.may_try = Alarm(kernel, f"{self.path}/may-try")
-        self.election_over = Alarm(kernel, f"{self.path}/election-over")
-        self.step_over = Alarm(kernel, f"{self.path}/step-over")
-        self.reconf_over = Alarm(kernel, f"{self.path}/reconf-over")
+        self.election_timeout = Alarm(kernel, f"{self.path}/election-over")
+        self.step_timeout = Alarm(kernel, f"{self.path}/step-over")
+        self.reconf_timeout = Alarm(kernel, f"{self.path}/reconf-over")
         self.may_try.arm(kernel.now)
 
     # Starting --------------------------------------------------------------------------------
@@ -78,32 +78,32 @@ class Failover(Entity):
         return self.sentinel.odown and self.stage == "none" and self.may_try.due
 
     def hold_off(self) -> None:
-        """Start no attempt before 2 x failover-timeout (a vote was given to somebody else)."""
-        self._began()
+        """Delay the next attempt by 2 x failover-timeout, after voting for another Sentinel."""
+        self._delay_next_attempt()
         if self.stage == "wait-start":
-            self._time_election()
+            self._arm_election_timeout()
 
-    def _began(self) -> None:
+    def _delay_next_attempt(self) -> None:
         desync_ms = self.kernel.stream(self.path, "desync").between(0, MAX_DESYNC_NS // NS_PER_MS)
         self.start_ns = self.kernel.now + desync_ms * NS_PER_MS
         self.may_try.arm(self.start_ns + 2 * self.sentinel.spec.failover_timeout)
 
     def start(self) -> None:
-        """Begin an attempt: a new epoch, and the race for votes."""
-        me = self.sentinel
-        me.current_epoch += 1
-        self.epoch = me.current_epoch
-        me.record("+new-epoch", epoch=self.epoch)
-        me.record("+try-failover", me.master_view)
+        """Start an attempt: open a new epoch and begin collecting votes."""
+        sentinel = self.sentinel
+        sentinel.current_epoch += 1
+        self.epoch = sentinel.current_epoch
+        sentinel.record("+new-epoch", epoch=self.epoch)
+        sentinel.record("+try-failover", sentinel.master_view)
         self.stage = "wait-start"
-        self._began()
-        self._time_election()
+        self._delay_next_attempt()
+        self._arm_election_timeout()
 
     def force(self) -> bool:
-        """SENTINEL FAILOVER: promote a replica in a new epoch, without waiting for a majority.
+        """Handle SENTINEL FAILOVER: promote a replica in a new epoch, without an election.
 
-        Source: ``SRI_FORCE_FAILOVER`` in ``sentinel.c``. Returns False where the command answers
-        with an error: a failover is in progress, or there is no good replica.
+        Return False if the command fails, because a failover is in progress or no replica is
+        suitable. Source: ``SRI_FORCE_FAILOVER`` in ``sentinel.c``.
         """
         if self.stage != "none" or self._best_replica() is None:
             return False
@@ -111,15 +111,15 @@ class Failover(Entity):
         self.start()
         return True
 
-    def _time_election(self) -> None:
+    def _arm_election_timeout(self) -> None:
         timeout_ns = min(MAX_ELECTION_NS, self.sentinel.spec.failover_timeout)
-        self.election_over.arm(self.start_ns + timeout_ns)
+        self.election_timeout.arm(self.start_ns + timeout_ns)
 
     # Stepping --------------------------------------------------------------------------------
 
     @property
     def step_due(self) -> bool:
-        """Whether the machine would do anything at the next tick."""
+        """Whether the state machine would advance at the next tick."""
         match self.stage:
             case "none":
                 return False
@@ -128,42 +128,46 @@ class Failover(Entity):
                 return (
                     self.forced
                     or election.may_vote(self.epoch)
-                    or self.election_over.due
+                    or self.election_timeout.due
                     or election.winner(self.epoch) == self.sentinel.name
                 )
             case "wait-promotion":
-                return self.step_over.due
+                return self.step_timeout.due
             case "reconf-slaves":
-                return self._next_to_send() is not None or self._reconfigured or self._times_out
+                return (
+                    self._next_to_send() is not None
+                    or self._all_reconfigured
+                    or self._has_timed_out
+                )
             case _:
                 return True
 
     def step(self) -> None:
-        """Do one step, as the timer does once a tick."""
+        """Advance the state machine by one step."""
         match self.stage:
             case "wait-start":
                 self._elect()
             case "select-slave":
-                self._select()
+                self._select_replica()
             case "send-slaveof-noone":
                 self._send_slaveof_noone()
             case "wait-promotion":
-                if self.step_over.due:
+                if self.step_timeout.due:
                     self._abort("-failover-abort-slave-timeout")
             case "reconf-slaves":
-                self._reconf()
+                self._reconfigure_replicas()
 
     def _elect(self) -> None:
-        me = self.sentinel
-        me.election.cast_own_vote(self.epoch)
-        if self.forced or me.election.winner(self.epoch) == me.name:
-            me.record("+elected-leader", me.master_view)
-            self.election_over.disarm()
+        sentinel = self.sentinel
+        sentinel.election.cast_own_vote(self.epoch)
+        if self.forced or sentinel.election.winner(self.epoch) == sentinel.name:
+            sentinel.record("+elected-leader", sentinel.master_view)
+            self.election_timeout.disarm()
             self.stage = "select-slave"
-        elif self.election_over.due:
+        elif self.election_timeout.due:
             self._abort("-failover-abort-not-elected")
 
-    def _select(self) -> None:
+    def _select_replica(self) -> None:
         self.chosen = self._best_replica()
         if self.chosen is None:
             self._abort("-failover-abort-no-good-slave")
@@ -171,122 +175,124 @@ class Failover(Entity):
         self.sentinel.record("+selected-slave", self.chosen)
         self.sentinel.record("+failover-state-send-slaveof-noone", self.chosen)
         self.stage = "send-slaveof-noone"
-        self.step_over.arm(self.kernel.now + self.sentinel.spec.failover_timeout)
+        self.step_timeout.arm(self.kernel.now + self.sentinel.spec.failover_timeout)
 
     def _send_slaveof_noone(self) -> None:
         assert self.chosen is not None
         if not self.chosen.link.connected:
-            if self.step_over.due:
+            if self.step_timeout.due:
                 self._abort("-failover-abort-slave-timeout")
             return
         self.sentinel.record("+failover-state-wait-promotion", self.chosen)
         self.chosen.send_replicaof_no_one()
         self.stage = "wait-promotion"
-        self.step_over.arm(self.kernel.now + self.sentinel.spec.failover_timeout)
+        self.step_timeout.arm(self.kernel.now + self.sentinel.spec.failover_timeout)
 
     def promoted(self) -> None:
-        """The chosen replica's INFO says master: from here on the attempt cannot be aborted."""
-        me = self.sentinel
+        """Handle the chosen replica's report that it is master. The attempt can no longer abort."""
+        sentinel = self.sentinel
         assert self.chosen is not None
-        me.config_epoch = self.epoch
-        me.event_loop.flush_config()
+        sentinel.config_epoch = self.epoch
+        sentinel.event_loop.flush_config()
         self.stage = "reconf-slaves"
-        self.step_over.arm(self.kernel.now + me.spec.failover_timeout)
-        me.record("+promoted-slave", self.chosen)
-        me.group.reconfigured(me.process.host.name, self.chosen.address)
-        me.publish_hellos_soon()
+        self.step_timeout.arm(self.kernel.now + sentinel.spec.failover_timeout)
+        sentinel.record("+promoted-slave", self.chosen)
+        sentinel.group.reconfig_script(sentinel.process.host.name, self.chosen.address)
+        sentinel.publish_hellos_soon()
 
     # Reconfiguring the other replicas ----------------------------------------------------------
 
-    def _others(self) -> list[RedisView]:
-        me = self.sentinel
-        return [view for view in me.views if not view.is_master and view is not self.chosen]
+    def _other_replicas(self) -> list[RedisView]:
+        sentinel = self.sentinel
+        return [view for view in sentinel.views if not view.is_master and view is not self.chosen]
 
     @property
-    def _reconfigured(self) -> bool:
+    def _all_reconfigured(self) -> bool:
         if self.chosen is None or self.chosen.sdown:
             return False
-        return all(view.sdown or view.reconf == "done" for view in self._others())
+        return all(view.sdown or view.reconf == "done" for view in self._other_replicas())
 
     @property
-    def _times_out(self) -> bool:
-        return self._gives_up or self._too_long
+    def _has_timed_out(self) -> bool:
+        return self._replica_timed_out or self._failover_timed_out
 
     @property
-    def _gives_up(self) -> bool:
-        return self.reconf_over.due and self._may_send
+    def _replica_timed_out(self) -> bool:
+        return self.reconf_timeout.due and self._may_send
 
     @property
-    def _too_long(self) -> bool:
-        return self.step_over.due and self.chosen is not None and not self.chosen.sdown
+    def _failover_timed_out(self) -> bool:
+        return self.step_timeout.due and self.chosen is not None and not self.chosen.sdown
 
     @property
     def _may_send(self) -> bool:
-        busy = sum(view.reconf in ("sent", "inprog") for view in self._others())
-        return busy < self.sentinel.spec.parallel_syncs
+        syncing = sum(view.reconf in ("sent", "inprog") for view in self._other_replicas())
+        return syncing < self.sentinel.spec.parallel_syncs
 
     def _next_to_send(self) -> RedisView | None:
         if not self._may_send:
             return None
-        free = [one for one in self._others() if one.reconf == "none" and one.link.connected]
-        return min(free, key=self._place_in_table, default=None)
+        pending = [
+            view for view in self._other_replicas() if view.reconf == "none" and view.link.connected
+        ]
+        return min(pending, key=self._dict_order, default=None)
 
-    def _place_in_table(self, view: RedisView) -> tuple[int, int]:
-        """Return where a replica stands in the order in which SLAVEOF is sent.
+    def _dict_order(self, view: RedisView) -> tuple[int, int]:
+        """Return the sort key for the order in which replicas are sent SLAVEOF.
 
-        The real program goes through a hash table, whose seed is new at each start. The table has
-        4, 8, 16 ... buckets, at least one a replica; in one bucket the replica found last comes
-        first (``src/dict.c``: ``dictNext``, ``dictAddRaw``).
+        The real program iterates over a hash table whose seed changes at each start. It has 4, 8,
+        16 ... buckets, at least one per replica. Within a bucket, the newest entry comes first
+        (``dictNext`` and ``dictAddRaw`` in ``src/dict.c``).
         """
-        me = self.sentinel
-        buckets = max(MIN_BUCKETS, 1 << (len(me.views) - 2).bit_length())
-        drawn = self.kernel.stream(self.path, "table", view.address)
-        bucket = int(drawn.uniform_at(me.process.incarnation) * buckets)
-        return bucket, -me.views.index(view)
+        sentinel = self.sentinel
+        buckets = max(MIN_BUCKETS, 1 << (len(sentinel.views) - 2).bit_length())
+        stream = self.kernel.stream(self.path, "table", view.address)
+        bucket = int(stream.uniform_at(sentinel.process.incarnation) * buckets)
+        return bucket, -sentinel.views.index(view)
 
-    def _reconf(self) -> None:
+    def _reconfigure_replicas(self) -> None:
         assert self.chosen is not None
-        # As in the real loop, replicas without progress are looked at only while more may be sent.
-        if self._gives_up:
-            self._give_up_sent()
-        told = []
+        # As in the real loop, stalled replicas time out only while parallel-syncs allows more.
+        if self._replica_timed_out:
+            self._expire_stalled_replicas()
+        newly_sent = []
         while (view := self._next_to_send()) is not None:
             self.sentinel.record("+slave-reconf-sent", view)
-            told.append(view)
+            newly_sent.append(view)
             view.reconf = "sent"
             view.reconf_sent_ns = self.kernel.now
-        if self._reconfigured or self._too_long:
-            if not self._reconfigured:
+        if self._all_reconfigured or self._failover_timed_out:
+            if not self._all_reconfigured:
                 self.sentinel.record("+failover-end-for-timeout", self.sentinel.master_view)
             self.sentinel.record("+failover-end", self.sentinel.master_view)
-            # The switch at the end of this tick frees all connections before the SLAVEOFs are
-            # written (``redisAsyncFree``): these replicas are reconfigured later, when their INFO
-            # names the wrong master.
+            # The master switch at the end of this tick frees all connections before the SLAVEOFs
+            # are written (``redisAsyncFree``). These replicas are fixed later, when their INFO
+            # shows the wrong master.
             self.stage = "update-config"
             return
-        for view in told:
+        for view in newly_sent:
             view.send_replicaof(self.chosen.address)
-        if told:
-            self._time_sent()
+        if newly_sent:
+            self._arm_reconf_timeout()
 
-    def _give_up_sent(self) -> None:
-        """A replica that shows no progress 10 s after SLAVEOF is called done."""
-        for view in self._others():
+    def _expire_stalled_replicas(self) -> None:
+        """Mark replicas as done that have made no progress 10 s after SLAVEOF."""
+        for view in self._other_replicas():
             if view.reconf == "sent" and self.kernel.now - view.reconf_sent_ns >= RECONF_TIMEOUT_NS:
                 self.sentinel.record("-slave-reconf-sent-timeout", view)
                 view.reconf = "done"
-        self._time_sent()
+        self._arm_reconf_timeout()
 
-    def _time_sent(self) -> None:
-        """Arm ``reconf_over`` for 10 s after the earliest SLAVEOF that shows no progress."""
-        sent_ns = [view.reconf_sent_ns for view in self._others() if view.reconf == "sent"]
+    def _arm_reconf_timeout(self) -> None:
+        """Arm ``reconf_timeout`` for 10 s after the oldest SLAVEOF without progress."""
+        sent_ns = [view.reconf_sent_ns for view in self._other_replicas() if view.reconf == "sent"]
         if sent_ns:
-            self.reconf_over.arm(min(sent_ns) + RECONF_TIMEOUT_NS)
+            self.reconf_timeout.arm(min(sent_ns) + RECONF_TIMEOUT_NS)
         else:
-            self.reconf_over.disarm()
+            self.reconf_timeout.disarm()
 
     def follow_reconfiguration(self, view: RedisView) -> None:
-        """Advance a replica's progress by its INFO: SENT -> INPROG -> DONE."""
+        """Advance a replica from SENT to INPROG to DONE, according to its INFO."""
         if self.stage != "reconf-slaves" or self.chosen is None or view.seen is None:
             return
         if view.reconf == "sent" and view.seen.master == self.chosen.address:
@@ -296,12 +302,12 @@ class Failover(Entity):
             self.sentinel.record("+slave-reconf-done", view)
             view.reconf = "done"
 
-    # Choosing, ending ------------------------------------------------------------------------
+    # Replica selection and clean-up ----------------------------------------------------------
 
     def _best_replica(self) -> RedisView | None:
-        good = [view for view in self.sentinel.views if self._is_good(view)]
+        candidates = [view for view in self.sentinel.views if self._is_good(view)]
         return min(
-            good,
+            candidates,
             key=lambda view: (
                 view.instance.priority(),
                 -self._offset(view),
@@ -311,33 +317,34 @@ class Failover(Entity):
         )
 
     def _offset(self, view: RedisView) -> float:
-        """Return the replication offset by which replicas are compared.
+        """Return the replication offset by which replicas are ranked.
 
-        Of a slave it is the present one; really that of its last INFO, up to 1 s old. A master's
-        INFO has none: the last one that it told as a slave counts, or 0. Only INFOs with news are
-        simulated, so that one can be too old: a replica that was promoted in vain is promoted again
-        in 81 of 100 trials (measured in 49 of 60: ``tests/fidelity/data/own``, M4b).
+        For a replica this is the current offset; the real program uses that of the last INFO, up to
+        1 s old. A master's INFO has no such offset, so the last one that it reported as a replica
+        is used, or 0. That value can be too old, because only INFOs with news are simulated. As a
+        result, a replica from an aborted failover is promoted again in 81 of 100 trials (measured:
+        49 of 60; ``tests/fidelity/data/own``, M4b).
         """
         assert view.seen is not None
         return view.instance.offset() if view.seen.role == "slave" else view.slave_offset
 
     def _runid(self, view: RedisView) -> str:
-        """Between equal replicas the run id decides, which is random and new at each start."""
-        start = view.link.peer.incarnation
-        return self.kernel.stream(view.address, "runid").digest_at(start).hex()
+        """Return the run ID that breaks ties between replicas. It is random for each start."""
+        incarnation = view.link.peer.incarnation
+        return self.kernel.stream(view.address, "runid").digest_at(incarnation).hex()
 
     def _is_good(self, view: RedisView) -> bool:
-        me = self.sentinel
+        sentinel = self.sentinel
         if view.is_master or view.sdown or not view.link.connected or view.seen is None:
             return False
         if view.instance.priority() == 0:
             return False
-        master = me.master_view
+        master = sentinel.master_view
         info_limit_ns = FRESH_NS if master.sdown else FRESH_CALM_INFO_NS
         if view.link.pong_age_ns() > FRESH_NS or not view.informed_within(info_limit_ns):
             return False
         down_ns = self.kernel.now - master.down_since_ns if master.sdown else 0
-        limit_ns = down_ns + 10 * me.spec.down_after_milliseconds
+        limit_ns = down_ns + 10 * sentinel.spec.down_after_milliseconds
         return view.master_link_down_time() <= limit_ns
 
     def _abort(self, event: str) -> None:
@@ -348,27 +355,27 @@ class Failover(Entity):
         self.stage = "none"
         self.forced = False
         self.chosen = None
-        for alarm in (self.election_over, self.step_over, self.reconf_over):
+        for alarm in (self.election_timeout, self.step_timeout, self.reconf_timeout):
             alarm.disarm()
         for view in self.sentinel.views:
             view.reconf = "none"
 
     def clear(self, *, may_try: bool) -> None:
-        """Forget any attempt (the master was switched, or this Sentinel restarted)."""
+        """Abandon any attempt, after a master switch, a reset or a restart."""
         self._end()
         if may_try:
             self.may_try.arm(self.kernel.now)
 
 
-# Who leads a failover: each Sentinel has one vote per epoch, and gives it to the first who asks.
+# Leader election: each Sentinel has one vote per epoch, and gives it to the first candidate.
 #
 # Source: Redis 7.0.15, ``src/sentinel.c``: ``sentinelVoteLeader`` and ``sentinelGetLeader``. The
-# winner needs a majority of all Sentinels ever seen, dead ones included, and at least ``quorum``
-# votes. A Sentinel votes even if it does not hold the master for down, and also in TILT.
+# winner needs a majority of all known Sentinels, including dead ones, and at least ``quorum``
+# votes. A Sentinel votes even if it does not consider the master down, and even in TILT mode.
 
 
 class Election(Entity):
-    """The last vote that this Sentinel gave, for ``leader`` in ``leader_epoch``; it is on disk."""
+    """A Sentinel's latest vote, for ``leader`` in ``leader_epoch``. It survives restarts."""
 
     sentinel: Final[Sentinel]
     leader: str = state("")
@@ -379,20 +386,20 @@ class Election(Entity):
         self.sentinel = sentinel
 
     def vote(self, epoch: int, candidate: str) -> tuple[str, int]:
-        """Vote for ``candidate`` if this epoch is still free; return the standing vote."""
-        me = self.sentinel
-        if epoch > me.current_epoch:
-            me.adopt_epoch(epoch)
+        """Vote for ``candidate`` if possible in this epoch, and return the latest vote."""
+        sentinel = self.sentinel
+        if epoch > sentinel.current_epoch:
+            sentinel.adopt_epoch(epoch)
         if self.may_vote(epoch):
             self.leader, self.leader_epoch = candidate, epoch
-            me.event_loop.flush_config()
-            me.record("+vote-for-leader", leader=candidate, epoch=epoch)
-            if candidate != me.name:
-                me.failover.hold_off()
+            sentinel.event_loop.flush_config()
+            sentinel.record("+vote-for-leader", leader=candidate, epoch=epoch)
+            if candidate != sentinel.name:
+                sentinel.failover.hold_off()
         return self.leader, self.leader_epoch
 
     def may_vote(self, epoch: int) -> bool:
-        """Whether its vote of this epoch is still free, and the epoch not over."""
+        """Return whether it has not voted in this epoch yet, and knows no later epoch."""
         return self.leader_epoch < epoch and self.sentinel.current_epoch <= epoch
 
     def _votes_of_others(self) -> Counter[str]:
@@ -401,25 +408,25 @@ class Election(Entity):
         return Counter(peer.vote for peer in peers if peer.vote and peer.vote_epoch == epoch)
 
     def winner(self, epoch: int) -> str:
-        """Return the Sentinel that has won the election of ``epoch``, or "".
+        """Return the winner of the election in ``epoch``, or an empty string.
 
-        As ``sentinelGetLeader`` does, this counts the others' votes of the current epoch and the
-        own vote of ``epoch``. The two epochs differ if a newer one has come up meanwhile.
+        Like ``sentinelGetLeader``, this counts the peers' votes in the current epoch and its own
+        vote in ``epoch``. The two differ if a newer epoch has started meanwhile.
         """
-        me = self.sentinel
+        sentinel = self.sentinel
         votes = self._votes_of_others()
         if self.leader_epoch == epoch and self.leader:
             votes[self.leader] += 1
         if not votes:
             return ""
-        first, count = min(votes.items(), key=lambda item: (-item[1], item[0]))
-        known = len(me.peers) + 1
-        return first if count >= known // 2 + 1 and count >= me.spec.quorum else ""
+        front_runner, count = min(votes.items(), key=lambda item: (-item[1], item[0]))
+        voters = len(sentinel.peers) + 1
+        return front_runner if count >= voters // 2 + 1 and count >= sentinel.spec.quorum else ""
 
     def cast_own_vote(self, epoch: int) -> None:
-        """Vote, if not done yet: for whoever has most votes so far, else for itself."""
+        """Vote for the Sentinel with the most votes so far, or for itself if there are none."""
         if not self.may_vote(epoch):
             return
         votes = self._votes_of_others()
-        leads = min(votes, key=lambda name: (-votes[name], name), default=self.sentinel.name)
-        self.vote(epoch, leads)
+        candidate = min(votes, key=lambda name: (-votes[name], name), default=self.sentinel.name)
+        self.vote(epoch, candidate)

@@ -1,4 +1,4 @@
-"""The Sentinels of one monitored master, and the Redis servers that they may come to know."""
+"""The Sentinels of one monitored master, and the Redis servers that they can discover."""
 
 from __future__ import annotations
 
@@ -19,17 +19,18 @@ from sengu.sim.state import Entity, hidden, state
 class SentinelGroup(Entity):
     """The Sentinels that monitor one master.
 
-    ``members`` are the Sentinels in service, ``ever`` all that were set up.
-
-    ``instances`` are the Redis servers, by address. ``reconfigured`` is the
-    ``client-reconfig-script``: each Sentinel calls it with its host and the new master.
+    Attributes:
+        members: the Sentinels in service.
+        ever: all Sentinels that were ever added, including removed ones.
+        instances: the Redis servers, by address.
+        reconfig_script: the ``client-reconfig-script``, called with a host and the new master.
     """
 
     members: tuple[Sentinel, ...] = state(())
     ever: tuple[Sentinel, ...] = hidden(())
     instances: dict[str, Instance] = hidden({})
     first_master: Final[str]
-    reconfigured: Final[Callable[[str, str], object]]
+    reconfig_script: Final[Callable[[str, str], object]]
 
     def __init__(
         self,
@@ -37,15 +38,15 @@ class SentinelGroup(Entity):
         name: str,
         instances: dict[str, Instance],
         first_master: str,
-        reconfigured: Callable[[str, str], object] = lambda host, master: None,
+        reconfig_script: Callable[[str, str], object] = lambda host, master: None,
     ) -> None:
         super().__init__(kernel, f"sentinel-group/{name}")
-        self.reconfigured = reconfigured
+        self.reconfig_script = reconfig_script
         self.first_master = first_master
         self.instances = instances
 
     def add(self, process: Process, spec: SentinelSpec, network: Network, master: str) -> Sentinel:
-        """Set up a Sentinel that knows the master's address and nothing else."""
+        """Add a Sentinel that knows only the master's address."""
         stream = self.kernel.stream(process.path, "phases")
         phases = draw_phases(stream, self.kernel.now, spec, len(self.ever))
         sentinel = Sentinel(process, spec, network, self, master, phases)
@@ -58,13 +59,13 @@ class SentinelGroup(Entity):
         return next(member for member in self.ever if member.name == name)
 
     def remove(self, sentinel: Sentinel) -> None:
-        """Stop a Sentinel for good; those that know it go on counting it."""
+        """Stop a Sentinel permanently. Its peers keep counting it."""
         sentinel.process.remove()
         sentinel.retire()
         self.members = tuple(member for member in self.members if member is not sentinel)
 
     def settle(self) -> None:
-        """Know everything and be connected, as in the steady state."""
+        """Initialise the steady state, in which all Sentinels know and reach every instance."""
         for sentinel in self.members:
             master = self.instances[sentinel.master]
             for replica in master.info.replicas:

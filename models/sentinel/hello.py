@@ -1,8 +1,8 @@
-"""Hello messages: Sentinels find each other by them, and pass on epochs and the master's address.
+"""Hello messages, by which Sentinels discover each other and spread epochs and the master.
 
-Every 2 s each Sentinel publishes one on the master, on every replica, and to every other Sentinel
-directly (Redis 7.0.15, ``src/sentinel.c``, ``sentinelSendHello``). Here only those messages are
-simulated that tell somebody something new.
+Every 2 s, each Sentinel publishes a hello on the master, on every replica and directly to every
+peer (Redis 7.0.15, ``sentinelSendHello`` in ``src/sentinel.c``). Only hellos that give a receiver
+new information are simulated.
 """
 
 from __future__ import annotations
@@ -21,10 +21,10 @@ if TYPE_CHECKING:
 
 
 class HelloChannel(Entity):
-    """The hellos of one Sentinel through one instance: a Redis server, or another Sentinel.
+    """The hellos that one Sentinel publishes on one Redis server or peer.
 
-    ``published_ns`` is ``last_pub_time`` of ``sentinel.c`` when the period was last counted anew:
-    when the last hello had arrived, or the record was made.
+    ``published_ns`` is ``last_pub_time`` of ``sentinel.c`` as of the last restart of the period:
+    the arrival of a hello, or the creation of the record.
     """
 
     sentinel: Final[Sentinel]
@@ -41,42 +41,42 @@ class HelloChannel(Entity):
         self.link = link
         self.target = target
         self.rank = kernel.claim_rank(f"{path}/message")
-        self._publish_a_period_after(kernel.now)
+        self._start_period(kernel.now)
         self.publish = Ticker(
             kernel, f"{path}/publish", self._grid(sentinel.ticks), self._has_news, self._publish
         )
 
-    def _hears(self, listener: Sentinel) -> bool:
-        """Whether ``listener`` gets the message: it is the target, or subscribed to the target."""
+    def _reaches(self, listener: Sentinel) -> bool:
+        """Return whether ``listener`` is the target or is subscribed to it."""
         return listener.name == self.target or listener.hears(self.target)
 
     def _has_news(self) -> bool:
-        # Cheapest first: there is hardly ever anything new.
+        # Test the cheapest condition first: there is rarely any news.
         uninformed = self.sentinel.uninformed
-        return bool(uninformed) and self.link.answering and any(map(self._hears, uninformed))
+        return bool(uninformed) and self.link.answering and any(map(self._reaches, uninformed))
 
     def _publish(self) -> None:
         sender = self.sentinel
         hello = sender.hello()
-        through = self.link.peer.host.name
+        via_host = self.link.peer.host.name
         for listener in sender.uninformed:
-            if self._hears(listener):
-                self._send(listener, hello, through)
+            if self._reaches(listener):
+                self._send(listener, hello, via_host)
 
-    def _send(self, listener: Sentinel, hello: tuple[str, int, str, int], through: str) -> None:
-        def heard() -> None:
+    def _send(self, listener: Sentinel, hello: tuple[str, int, str, int], via_host: str) -> None:
+        def deliver() -> None:
             listener.event_loop.receive(lambda: listener.process_hello(*hello))
 
-        def relayed() -> None:
-            self.sentinel.network.send(through, listener.process.host.name, self.rank, heard)
+        def relay() -> None:
+            self.sentinel.network.send(via_host, listener.process.host.name, self.rank, deliver)
 
         direct = listener.name == self.target
-        self.sentinel.event_loop.send(through, self.rank, heard if direct else relayed)
+        self.sentinel.event_loop.send(via_host, self.rank, deliver if direct else relay)
 
-    # When the next one is due ------------------------------------------------------------------
+    # Scheduling --------------------------------------------------------------------------------
 
     def last_published(self) -> int:
-        """Return when the last hello arrived, ns; none does while the link is silent."""
+        """Return the arrival time of the last hello, in ns. None arrives over a silent link."""
         return (
             self._published_until(self.kernel.now)
             if self.link.answered
@@ -88,48 +88,48 @@ class HelloChannel(Entity):
         return self.published_ns if silenced is None else self._published_until(silenced[1])
 
     def _published_until(self, until_ns: int) -> int:
-        turn = self.publish.grid.until(until_ns)
-        # A timer that has started anew since then has no tick that early.
-        if turn is None or turn > until_ns:
+        tick = self.publish.grid.until(until_ns)
+        # A timer that has restarted since then has no tick that early.
+        if tick is None or tick > until_ns:
             return self.published_ns
-        return max(turn, self.published_ns)
+        return max(tick, self.published_ns)
 
     def catch_up(self) -> None:
-        """The link has just begun to answer: publish now if a hello fell due in the silence."""
-        turn = self.publish.grid.until(self.kernel.now)
-        if turn is not None and turn > self._published_before_silence():
+        """Publish now if a hello became due while the link was silent."""
+        tick = self.publish.grid.until(self.kernel.now)
+        if tick is not None and tick > self._published_before_silence():
             if self._has_news():
                 self._publish()
             self.count_from(self.kernel.now)
 
     def count_from(self, published_ns: int) -> None:
-        """Publish a period after ``published_ns``, and from then on at each period."""
-        self._publish_a_period_after(published_ns)
+        """Restart the periodic schedule, with the next hello one period after ``published_ns``."""
+        self._start_period(published_ns)
         self.publish.regrid(self._grid(self.sentinel.ticks))
 
     def publish_soon(self) -> None:
-        """Publish at the next tick (the address has just changed)."""
+        """Publish at the next tick, because the master's address has changed."""
         self.published_ns = self.last_published()
         self.phase_ns = self.kernel.now
         self.publish.regrid(self._grid(self.sentinel.ticks))
 
-    def _publish_a_period_after(self, published_ns: int) -> None:
+    def _start_period(self, published_ns: int) -> None:
         self.published_ns = published_ns
         self.phase_ns = published_ns + HELLO_NS + TURNAROUND_NS
 
-    # Life --------------------------------------------------------------------------------------
+    # Lifecycle ---------------------------------------------------------------------------------
 
     def settle(self) -> None:
-        """Start amid the cycle, as in the steady state: with the Sentinel's other hellos."""
+        """Start mid-cycle, in phase with the Sentinel's other hellos, as in the steady state."""
         self.count_from(self.sentinel.phases.hello_ns - HELLO_NS - TURNAROUND_NS)
 
     def regrid(self, ticks: Ticks) -> None:
-        """Follow the Sentinel's timer, which has started anew."""
+        """Switch to the ticks of the Sentinel's restarted timer."""
         self.published_ns = self.last_published()
         self.publish.regrid(self._grid(ticks))
 
     def retire(self) -> None:
-        """Publish no more."""
+        """Stop publishing permanently."""
         self.publish.retire()
 
     def _grid(self, ticks: Ticks) -> Grid:

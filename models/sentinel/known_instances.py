@@ -1,7 +1,7 @@
-"""The instances that a Sentinel knows: records of Redis servers and of other Sentinels.
+"""Create and drop a Sentinel's records of Redis servers and peers.
 
-A Sentinel that was ever seen counts towards the majority until SENTINEL RESET. Source: Redis
-7.0.15, ``src/sentinel.c``: ``sentinelProcessHelloMessage``, ``sentinelRefreshInstanceInfo``,
+Once seen, a peer counts towards the majority until SENTINEL RESET. Source: Redis 7.0.15,
+``src/sentinel.c``: ``sentinelProcessHelloMessage``, ``sentinelRefreshInstanceInfo``,
 ``sentinelResetMaster``, ``sentinelGetLeader``.
 """
 
@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from sengu.models.base.hosts.process import Process
+from sengu.models.prefix.hosts.process import Process
 from sengu.models.redis.instance import Instance
 from sengu.models.redis.versions import RECONNECTS_EACH_SECOND
 from sengu.models.sentinel.hello import HelloChannel
@@ -22,75 +22,74 @@ if TYPE_CHECKING:
     from sengu.models.sentinel.sentinel import Sentinel
 
 
-def add_redis(me: Sentinel, instance: Instance) -> RedisView:
-    """Make a record of a Redis server and a connection to it."""
-    base = f"{me.name}>{instance.address}"
-    link = _link(me, base, instance.process)
-    view = RedisView(me.kernel, f"{base}/view", me, instance, link)
-    me.views = (*me.views, view)
-    _open_channel(me, base, link, instance.address)
+def add_redis(sentinel: Sentinel, instance: Instance) -> RedisView:
+    """Add a record of a Redis server, with its link and hello channel."""
+    prefix = f"{sentinel.name}>{instance.address}"
+    link = _create_link(sentinel, prefix, instance.process)
+    view = RedisView(sentinel.kernel, f"{prefix}/view", sentinel, instance, link)
+    sentinel.views = (*sentinel.views, view)
+    _open_channel(sentinel, prefix, link, instance.address)
     return view
 
 
-def add_sentinel(me: Sentinel, other: Sentinel) -> PeerView:
-    """Make a record of another Sentinel; from now on it counts as known."""
-    base = f"{me.name}>{other.name}"
-    link = _link(me, base, other.process)
-    peer = PeerView(me.kernel, f"{base}/view", me, other, link)
-    me.peers = (*me.peers, peer)
-    _open_channel(me, base, link, other.name)
-    me.record("+sentinel", name=other.name)
+def add_sentinel(sentinel: Sentinel, other: Sentinel) -> PeerView:
+    """Add a record of another Sentinel, which counts towards the majority from now on."""
+    prefix = f"{sentinel.name}>{other.name}"
+    link = _create_link(sentinel, prefix, other.process)
+    peer = PeerView(sentinel.kernel, f"{prefix}/view", sentinel, other, link)
+    sentinel.peers = (*sentinel.peers, peer)
+    _open_channel(sentinel, prefix, link, other.name)
+    sentinel.record("+sentinel", name=other.name)
     return peer
 
 
-def discover_replica(me: Sentinel, replica: str) -> bool:
-    """Make a record of a replica that the master lists; return whether it was unknown."""
-    if any(view.address == replica for view in me.views):
+def discover_replica(sentinel: Sentinel, replica: str) -> bool:
+    """Add a record of a replica that the master lists, and return whether it was new."""
+    if any(view.address == replica for view in sentinel.views):
         return False
-    me.record("+slave", name=replica)
-    add_redis(me, me.group.instances[replica])
+    sentinel.record("+slave", name=replica)
+    add_redis(sentinel, sentinel.group.instances[replica])
     return True
 
 
-def forget_all(me: Sentinel) -> None:
+def forget_all(sentinel: Sentinel) -> None:
     """Drop the records of all other Sentinels and of all replicas."""
-    replicas = tuple(view for view in me.views if not view.is_master)
-    forgotten = {peer.address for peer in me.peers} | {view.address for view in replicas}
-    closed = tuple(channel for channel in me.channels if channel.target in forgotten)
-    records: tuple[PeerView | RedisView | HelloChannel, ...] = (*me.peers, *replicas, *closed)
+    replicas = tuple(view for view in sentinel.views if not view.is_master)
+    forgotten = {peer.address for peer in sentinel.peers} | {view.address for view in replicas}
+    closed = tuple(channel for channel in sentinel.channels if channel.target in forgotten)
+    records: tuple[PeerView | RedisView | HelloChannel, ...] = (*sentinel.peers, *replicas, *closed)
     for record in records:
         record.retire()
-    me.channels = tuple(channel for channel in me.channels if channel not in closed)
-    me.peers = ()
-    me.views = (me.master_view,)
+    sentinel.channels = tuple(channel for channel in sentinel.channels if channel not in closed)
+    sentinel.peers = ()
+    sentinel.views = (sentinel.master_view,)
 
 
-def _link(me: Sentinel, base: str, peer: Process) -> Link:
-    route = me.network.route(me.process.host.name, peer.host.name)
+def _create_link(sentinel: Sentinel, prefix: str, peer: Process) -> Link:
+    route = sentinel.network.route(sentinel.process.host.name, peer.host.name)
     return Link(
-        me.kernel,
-        f"{base}/link",
-        (me.process, peer, route),
-        me.ticks,
-        _ping_phase_ns(me, base, peer),
-        me.spec.down_after_milliseconds,
-        every_tick=not RECONNECTS_EACH_SECOND.holds(me.spec.version),
+        sentinel.kernel,
+        f"{prefix}/link",
+        (sentinel.process, peer, route),
+        sentinel.ticks,
+        _ping_phase_ns(sentinel, prefix, peer),
+        sentinel.spec.down_after_milliseconds,
+        every_tick=not RECONNECTS_EACH_SECOND.holds(sentinel.spec.version),
     )
 
 
-def _ping_phase_ns(me: Sentinel, base: str, peer: Process) -> int:
-    """The PINGs to the first master keep the phase of the start; each other link has its own.
+def _ping_phase_ns(sentinel: Sentinel, prefix: str, peer: Process) -> int:
+    """Return a link's PING phase: the initial one for the first master, otherwise a random one.
 
-    Measured (``tests/fidelity/data/redis-real``, ``C4_hostB_down``): the +sdown of a replica and of
-    a Sentinel on the same host come at the same tick in 26 of 100 trials, as they would if their
-    PINGs were independent.
+    In ``C4_hostB_down`` of ``tests/fidelity/data/redis-real``, a replica and a Sentinel on the same
+    host get +sdown at the same tick in 26 of 100 trials, which matches independent phases.
     """
-    if peer.path == me.group.first_master:
-        return me.phases.ping_ns
-    cycle_ns = ping_cycle_ns(me.spec.down_after_milliseconds)
-    return me.kernel.now + me.kernel.stream(base, "ping").between(0, cycle_ns)
+    if peer.path == sentinel.group.first_master:
+        return sentinel.phases.ping_ns
+    cycle_ns = ping_cycle_ns(sentinel.spec.down_after_milliseconds)
+    return sentinel.kernel.now + sentinel.kernel.stream(prefix, "ping").between(0, cycle_ns)
 
 
-def _open_channel(me: Sentinel, base: str, link: Link, target: str) -> None:
-    channel = HelloChannel(me.kernel, f"{base}/hello", me, link, target)
-    me.channels = (*me.channels, channel)
+def _open_channel(sentinel: Sentinel, prefix: str, link: Link, target: str) -> None:
+    channel = HelloChannel(sentinel.kernel, f"{prefix}/hello", sentinel, link, target)
+    sentinel.channels = (*sentinel.channels, channel)

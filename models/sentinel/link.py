@@ -1,24 +1,24 @@
-"""A Sentinel's connection to one instance: reconnect, PING, and the oldest unanswered PING.
+"""A Sentinel's connection to one instance: reconnection, PINGs and SDOWN timing.
 
 Source: Redis 7.0.15, ``src/sentinel.c``: ``sentinelReconnectInstance``,
-``sentinelSendPeriodicCommands``, ``sentinelCheckSubjectivelyDown``. An instance is down when a PING
-has been unanswered for ``down-after-milliseconds``. Which PING that is depends on the fault:
+``sentinelSendPeriodicCommands``, ``sentinelCheckSubjectivelyDown``. An instance is down once a PING
+has been unanswered for ``down-after-milliseconds``. The fault determines which PING that is:
 
-* the process has died, its host answers: the connection is reset at once, and the PING that is sent
-  with the reconnection stays unanswered;
-* silence (the host is down, the network cut): the first PING after the fault stays unanswered.
+- If the process died but its host is up, the connection is reset at once, and the PING sent on
+  reconnecting goes unanswered.
+- If the host is down or partitioned, it is the first PING after the fault.
 
-Until Redis 4.0.9 a tick sends one command only, INFO before PING (redis issue 2819). If INFO falls
-due first in a silence, it is sent again at each tick, and no PING ever is. So there is no SDOWN
-until TCP gives the connection up, a quarter of an hour later: a new connection begins with a PING.
+Up to Redis 4.0.9, a tick sends only one command, and INFO takes precedence over PING (redis issue
+2819). If INFO becomes due first on a silent link, it is resent at every tick and no PING is ever
+sent. SDOWN then has to wait about 15 minutes, until TCP times out and a new connection starts with
+a PING.
 
-The next PING is due a period after the last answer. So an answer that comes late, or first on a new
-connection, sets the phase of all later PINGs.
+The next PING is due one period after the last reply. A late reply, or the first one on a new
+connection, therefore sets the phase of all later PINGs.
 
-Here a silent link stays connected, because in the real program a connection that is being opened
-counts as connected. :class:`~sengu.models.sentinel.link.TcpConnection` tells when it
-carries data again after a cut, :class:`~sengu.models.sentinel.link.LateAnswers` when lost
-packets delay an answer.
+A silent link counts as connected, because the real program treats a connection in progress that
+way. :class:`TcpConnection` models when it carries data again after a partition, and
+:class:`LateAnswers` models replies that packet loss delays.
 """
 
 from __future__ import annotations
@@ -56,18 +56,19 @@ from sengu.sim.watch import Watch
 _STANDARD_NORMAL: Final = NormalDist()
 
 Condition = Literal["closed", "answering", "silent", "reset"]
-"""``reset``: the peer's host has answered with RST, because the process is gone or a new one."""
+"""The state of a link. ``reset`` means that the peer's process died or was restarted."""
 
 
 class Link(Entity):
     """A Sentinel's command link to a server or a peer.
 
-    ``pending_ns`` is the send time of the oldest unanswered PING, -1 for none.
-
-    ``info_first()`` says whether INFO is due, too. ``info_since_ns``: when the INFO was first sent
-    that keeps PINGs away, -1 for none.
-    ``silenced``: the ticks of the PINGs up to the last silence, and when that silence began.
-    ``heard()`` and ``silent()`` are called when it begins to answer, and when it ceases to.
+    Attributes:
+        pending_ns: the send time of the oldest unanswered PING, or -1.
+        info_first: returns whether an INFO is due that takes precedence over the PING.
+        info_since_ns: the first send time of an INFO that is blocking PINGs, or -1.
+        silenced: the PING schedule before the last silence, and when that silence began.
+        heard: called when the peer starts answering.
+        silent: called when the peer stops answering.
     """
 
     own: Final[Process]
@@ -92,7 +93,7 @@ class Link(Entity):
     silenced: tuple[Grid, int] | None = hidden(None)
     answered: bool = hidden(False)
     ticks: Ticks | None = hidden(None)
-    giving_up: Final[Timer]
+    tcp_timeout: Final[Timer]
     info_first: Callable[[], bool] = hidden(lambda: False)
     heard: Callable[[], object] = hidden(lambda: None)
     silent: Callable[[], object] = hidden(lambda: None)
@@ -109,38 +110,42 @@ class Link(Entity):
     ) -> None:
         super().__init__(kernel, path)
         self.own, self.peer, route = ends
-        self.tcp = TcpConnection(kernel, f"{path}/carrier", route, self.peer, self._timer)
+        self.tcp = TcpConnection(kernel, f"{path}/carrier", route, self.peer, self._current_ticks)
         self.tcp.waiting_since = self._waiting_since
-        self.tcp.opened = self._opened
-        self.tcp.returned = self._attempt_ends
+        self.tcp.opened = self._first_attempt_ns
+        self.tcp.on_resumed = self._on_tcp_resumed
         self.down_after_ns = down_after_ns
         self.ping_period_ns = ping_period_ns(down_after_ns)
         self.every_tick = every_tick
         self.ticks = ticks
         self.ping_phase_ns = ping_phase_ns
-        self.giving_up = Timer(kernel, f"{path}/gives-up")
-        self._try_again_from_now()
+        self.tcp_timeout = Timer(kernel, f"{path}/gives-up")
+        self._reset_reconnect_phase()
         self.overdue = Alarm(kernel, f"{path}/overdue")
         self.ping = Ticker(
-            kernel, f"{path}/ping", self._ping_grid(ticks), self._unanswered, self._ping
+            kernel, f"{path}/ping", self._ping_grid(ticks), self._ping_would_hang, self._ping
         )
         self.reconnect = Ticker(
-            kernel, f"{path}/reconnect", self._grid(ticks), self._to_reconnect, self._reconnect
+            kernel,
+            f"{path}/reconnect",
+            self._reconnect_grid(ticks),
+            self._should_reconnect,
+            self._reconnect,
         )
-        at_first: Condition = "closed"
+        initial: Condition = "closed"
         self.late_answers = LateAnswers(
             kernel, f"{path}/late-answers", route, down_after_ns, self.ping
         )
         self.changes = Watch(
-            kernel, f"{path}/turns", lambda: self.condition, self._changed, at_first
+            kernel, f"{path}/turns", lambda: self.condition, self._on_change, initial
         )
-        self._pend()
+        self._mark_ping_pending()
 
-    # What is true of it now ------------------------------------------------------------------
+    # Current state ---------------------------------------------------------------------------
 
     @computed
     def condition(self) -> Condition:
-        """The fate of a message that is sent now; cached for all loops that depend on it."""
+        """The outcome of sending a message now. It is cached because several loops read it."""
         if not self.connected:
             return "closed"
         if not (self.own.running and self.tcp.carries) or self.late_answers.stalled:
@@ -151,115 +156,116 @@ class Link(Entity):
 
     @property
     def answering(self) -> bool:
-        """Whether what is sent over it now is answered at once."""
+        """Whether a command sent now gets an immediate reply."""
         return self.condition == "answering"
 
     @property
     def too_late(self) -> bool:
         """Whether a PING has been pending for longer than down-after-milliseconds."""
-        # Cheapest first: a PING is unanswered in each short silence, and hardly ever overdue.
+        # Test the rare condition first: every short silence leaves a PING pending, but few make it
+        # overdue.
         return self.overdue.due and self.pending_ns >= 0
 
     def pong_age_ns(self) -> int:
-        """Return the age of the last good PONG, ns (a period or less while it answers)."""
+        """Return the age of the last valid PONG in ns, or 0 while the peer is answering."""
         if self.answering:
             return 0
         if self.silenced is None:
             return self.kernel.now
-        # Looked up only now: hardly anybody asks during a silence.
+        # Computed on demand, because it is rarely needed during a silence.
         pings, until_ns = self.silenced
         last_ns = pings.until(until_ns)
         return self.kernel.now - (until_ns if last_ns is None else last_ns)
 
-    # Life ------------------------------------------------------------------------------------
+    # Lifecycle -------------------------------------------------------------------------------
 
     def renew(self) -> None:
-        """Start anew with a new instance record: not connected, first try at the next tick.
+        """Reset the link for a new instance record. It connects at the next tick.
 
-        A PING counts as unanswered from the beginning (``createInstanceLink`` and
-        ``sentinelResetMaster``), as there may be nobody to connect to.
+        A PING counts as pending from the start (``createInstanceLink`` and
+        ``sentinelResetMaster``), in case the connection never succeeds.
         """
         self.connected = self.answered = False
         self.silenced = None
-        self._stop_repeating()
-        self._pend()
+        self._stop_repeating_info()
+        self._mark_ping_pending()
         self._reconnect_from_now()
 
     def settle(self) -> None:
-        """Start connected and answered, as in the steady state."""
+        """Initialise the steady state: connected, with no pending PING."""
         self.connected, self.incarnation = True, self.peer.incarnation
-        self._unpend()
+        self._clear_pending_ping()
         self.changes.last = "answering"
         self.answered = True
 
     def retire(self) -> None:
-        """Close for good: the record that it belonged to has been forgotten."""
+        """Close the link permanently, because its record was dropped."""
         super().retire()
         self.info_first = self.heard = self.silent = do_nothing
         for part in (self.ping, self.reconnect, self.changes, self.tcp, self.late_answers):
             part.retire()
         self.overdue.disarm()
-        self._stop_repeating()
+        self._stop_repeating_info()
 
     def regrid(self, ticks: Ticks) -> None:
-        """Follow the Sentinel's timer, which has started anew."""
+        """Switch to the ticks of the Sentinel's restarted timer."""
         self.ticks = ticks
         self.ping.regrid(self._ping_grid(ticks))
-        self.reconnect.regrid(self._grid(ticks))
+        self.reconnect.regrid(self._reconnect_grid(ticks))
 
     def _ping_grid(self, ticks: Ticks) -> Grid:
         return every(self.ping_period_ns + self.ping_drift_ns, self.ping_phase_ns, ticks)
 
-    def _grid(self, ticks: Ticks) -> Grid:
+    def _reconnect_grid(self, ticks: Ticks) -> Grid:
         # 7.0.15 tries at most once a second; 2.8.19 and 3.0.0 at every tick.
         if self.every_tick:
             return ticks
         return every(RECONNECT_NS + self.reconnect_drift_ns, self.reconnect_phase_ns, ticks)
 
-    def _timer(self) -> Ticks:
+    def _current_ticks(self) -> Ticks:
         assert self.ticks is not None
         return self.ticks
 
     def _waiting_since(self, cut_ns: int) -> int | None:
-        """When the oldest unanswered command was sent; None without one."""
+        """Return the send time of the oldest unanswered command, or None."""
         first_ns = max(self.pending_ns, self.info_since_ns)
         return first_ns if first_ns >= 0 else None
 
-    def _opened(self, cut_ns: int) -> int | None:
-        """Return when the first connection attempt since the cut begins."""
+    def _first_attempt_ns(self, cut_ns: int) -> int | None:
+        """Return the start of the first connection attempt after a partition began, or None."""
         if not self.connected:
             return self.reconnect.grid.after(max(cut_ns, self.reconnect_phase_ns) - 1)
         if self.pending_ns < 0:
             return None
-        ticks = self._timer()
+        ticks = self._current_ticks()
         return ticks.after(ticks.after(self.pending_ns + self.down_after_ns // 2))
 
     # Loops -----------------------------------------------------------------------------------
 
-    def _unanswered(self) -> bool:
-        # Cheapest first: a link hardly ever breaks off.
-        broken_off = self.condition in ("silent", "reset")
-        return broken_off and self.pending_ns < 0 and self.info_since_ns < 0 and self.own.running
+    def _ping_would_hang(self) -> bool:
+        # Test the rare condition first: links seldom break.
+        is_broken = self.condition in ("silent", "reset")
+        return is_broken and self.pending_ns < 0 and self.info_since_ns < 0 and self.own.running
 
     def _ping(self) -> None:
         if self.info_first():
             self.info_since_ns = self.kernel.now
-            self.giving_up.set(self.kernel.now + TCP_TIMEOUT_NS, self._give_up)
+            self.tcp_timeout.set(self.kernel.now + TCP_TIMEOUT_NS, self._on_tcp_timeout)
         else:
-            self._pend()
+            self._mark_ping_pending()
 
-    def _give_up(self) -> None:
-        """End the connection, unless only the process stands still: its host acknowledges."""
+    def _on_tcp_timeout(self) -> None:
+        """Close the connection, unless the peer merely hangs and its host still sends ACKs."""
         if not self.tcp.carries:
-            self._stop_repeating()
+            self._stop_repeating_info()
             self.connected = False
             self._reconnect_from_now()
 
-    def _stop_repeating(self) -> None:
+    def _stop_repeating_info(self) -> None:
         self.info_since_ns = -1
-        self.giving_up.clear()
+        self.tcp_timeout.clear()
 
-    def _to_reconnect(self) -> bool:
+    def _should_reconnect(self) -> bool:
         return (
             not self.connected
             and self.own.running
@@ -268,91 +274,93 @@ class Link(Entity):
 
     def _reconnect(self) -> None:
         if self.pending_ns < 0:
-            self._pend()
+            self._mark_ping_pending()
         if self.tcp.carries and self.peer.listening:
             self._connect()
 
     def _connect(self) -> None:
         self.connected, self.incarnation = True, self.peer.incarnation
 
-    def _attempt_ends(self) -> None:
-        """A connection attempt that was made during a silence succeeds, or is refused."""
+    def _on_tcp_resumed(self) -> None:
+        """Complete a connection attempt from during the silence, or retry if it is refused."""
         if not self.connected and self.own.running:
             if self.peer.listening:
                 self._connect()
             else:
                 self._reconnect_from_now()
 
-    def _pend(self) -> None:
+    def _mark_ping_pending(self) -> None:
         self.pending_ns = self.kernel.now
         self.overdue.arm(self.kernel.now + self.down_after_ns)
 
-    def _unpend(self) -> None:
+    def _clear_pending_ping(self) -> None:
         self.pending_ns = -1
         self.overdue.disarm()
 
-    # What happens to it ----------------------------------------------------------------------
+    # State changes ---------------------------------------------------------------------------
 
-    def _changed(self, condition: Condition) -> None:
+    def _on_change(self, condition: Condition) -> None:
         if condition == "answering":
             self.answered = True
             if self.pending_ns >= 0 or self.info_since_ns >= 0:
                 self._ping_after_answer()
-            self._stop_repeating()
-            self._unpend()
+            self._stop_repeating_info()
+            self._clear_pending_ping()
             self.heard()
         elif self.answered:
             self.answered = False
             self.silenced = self.ping.grid, self.kernel.now
             self.silent()
         if condition == "reset":
-            self._stop_repeating()
-            # It tries again at the next tick. Really one Sentinel in a few dozen has tried less
-            # than a second ago, and waits for the rest of that second.
+            self._stop_repeating_info()
+            # Reconnect at the next tick. In reality, one Sentinel in a few dozen made an attempt
+            # less than a second ago, and waits for the rest of that second.
             self.connected = False
             self._reconnect_from_now()
 
     def _ping_after_answer(self) -> None:
-        """The unanswered PING is answered now: the next one is due a period later."""
-        self.ping_drift_ns = self._drift("ping-drift")
+        """Schedule the next PING one period after the reply that has just arrived."""
+        self.ping_drift_ns = self._draw_drift_ns("ping-drift")
         self.ping_phase_ns = self.kernel.now + self.ping_period_ns + TURNAROUND_NS
-        self.ping.regrid(self._ping_grid(self._timer()))
+        self.ping.regrid(self._ping_grid(self._current_ticks()))
 
-    def _drift(self, purpose: str) -> int:
-        """Draw by how many ns the cycles from now on are longer than the mean."""
-        drawn = self.kernel.stream(self.path, purpose).uniform_at(self.kernel.now)
-        return round(_STANDARD_NORMAL.inv_cdf(drawn) * DRIFT_SD_S * NS_PER_S)
+    def _draw_drift_ns(self, purpose: str) -> int:
+        """Draw the deviation of the following cycles from their mean length, in ns."""
+        uniform = self.kernel.stream(self.path, purpose).uniform_at(self.kernel.now)
+        return round(_STANDARD_NORMAL.inv_cdf(uniform) * DRIFT_SD_S * NS_PER_S)
 
-    def _try_again_from_now(self) -> None:
+    def _reset_reconnect_phase(self) -> None:
         self.reconnect_phase_ns = self.kernel.now
         if not self.every_tick:
-            self.reconnect_drift_ns = self._drift("reconnect-drift")
+            self.reconnect_drift_ns = self._draw_drift_ns("reconnect-drift")
 
     def _reconnect_from_now(self) -> None:
-        self._try_again_from_now()
+        self._reset_reconnect_phase()
         if not self.every_tick:
-            self.reconnect.regrid(self._grid(self._timer()))
+            self.reconnect.regrid(self._reconnect_grid(self._current_ticks()))
 
 
-# Whether a TCP connection of a Sentinel carries data, and when it does again after a cut ----------
+# The TCP connection of a link ---------------------------------------------------------------------
 #
-# Sentinel closes a connection that is older than 15 s and silent, and opens it again at the next
-# tick: the command connection when a PING has been pending for half of ``down-after-
-# milliseconds``, the subscription after 6 s (Redis 7.0.15, ``src/sentinel.c``,
-# ``sentinelCheckSubjectivelyDown``). One that is being opened counts as connected. So after a
-# cut the next try is the next SYN of that attempt or, 15 s after the attempt began, a new one.
-# Packet traces of 138 healed cuts (Linux 6.18) agree.
+# Sentinel closes a silent connection that is older than 15 s, and reopens it at the next tick. The
+# command connection counts as silent when a PING has been pending for half of
+# ``down-after-milliseconds``, and the subscription after 6 s (Redis 7.0.15,
+# ``sentinelCheckSubjectivelyDown`` in ``src/sentinel.c``). A connection in progress counts as
+# connected. After a partition, traffic therefore resumes with that attempt's next SYN, or with a
+# new attempt 15 s after it began. Packet traces of 138 healed partitions (Linux 6.18) confirm this.
 
 
 class TcpConnection(Entity):
-    """The TCP connection below a link.
+    """The TCP connection under a link.
 
-    ``carries`` is false from a cut until the first try that succeeds after it.
+    Attributes:
+        carries: false from the start of a partition until the first successful retry after it.
+        fresh: whether the resumed connection is so new that no hello is queued in it.
+        waiting_since: returns the send time of the oldest unanswered data, or None.
+        opened: returns when the program opens its first new connection, or None for never.
+        on_resumed: called when it carries data again.
 
-    ``waiting_since(cut_ns)`` returns when the oldest unanswered data was sent, None for none;
-    ``opened(cut_ns)`` when the program opens its first new connection, None for never. ``fresh``:
-    the connection that carries again was opened so recently that no hello waits in it.
-    ``returned()`` is called when it carries again.
+    ``waiting_since`` and ``opened`` take the start time of the partition.
     """
 
     route: Final[Route]
@@ -361,11 +369,11 @@ class TcpConnection(Entity):
     carries: bool = state(True)
     fresh: bool = hidden(False)
     cut_ns: int = hidden(0)
-    returning: Final[Timer]
+    resume_timer: Final[Timer]
     ticks: Callable[[], Ticks] = hidden(do_nothing)
     waiting_since: Callable[[int], int | None] = hidden(lambda cut_ns: None)
     opened: Callable[[int], int | None] = hidden(lambda cut_ns: None)
-    returned: Callable[[], object] = hidden(lambda: None)
+    on_resumed: Callable[[], object] = hidden(lambda: None)
 
     def __init__(
         self, kernel: Kernel, path: str, route: Route, peer: Process, ticks: Callable[[], Ticks]
@@ -374,23 +382,23 @@ class TcpConnection(Entity):
         self.route = route
         self.peer = peer
         self.ticks = ticks
-        self.returning = Timer(kernel, f"{path}/return")
+        self.resume_timer = Timer(kernel, f"{path}/return")
         self.silence = Watch(
-            kernel, f"{path}/silence", lambda: self._silence, self._changed, initial=False
+            kernel, f"{path}/silence", lambda: self._is_silent, self._on_change, initial=False
         )
 
     def retire(self) -> None:
-        """The connection is closed for good."""
+        """Close the connection permanently."""
         self.silence.retire()
-        self.returning.clear()
-        self.ticks = self.waiting_since = self.opened = self.returned = do_nothing
+        self.resume_timer.clear()
+        self.ticks = self.waiting_since = self.opened = self.on_resumed = do_nothing
 
     @property
-    def _silence(self) -> bool:
+    def _is_silent(self) -> bool:
         return not (self.route.open and self.peer.host.running)
 
-    def _changed(self, silence: bool) -> None:
-        self.returning.clear()
+    def _on_change(self, silence: bool) -> None:
+        self.resume_timer.clear()
         if silence:
             if self.carries:
                 self.cut_ns = self.kernel.now
@@ -398,9 +406,9 @@ class TcpConnection(Entity):
             return
         next_ns = self._next_try_ns()
         if next_ns == self.kernel.now:
-            self._returned()
+            self._resume()
         else:
-            self.returning.set(next_ns, self._returned)
+            self.resume_timer.set(next_ns, self._resume)
 
     def _next_try_ns(self) -> int:
         now = self.kernel.now
@@ -408,46 +416,45 @@ class TcpConnection(Entity):
         if opened_ns is None or opened_ns > now:
             self.fresh = False
             return resumes_at(now, self.waiting_since(self.cut_ns), opened_ns)
-        # A long outage is many attempts: all but the last few are counted, not followed.
+        # A long outage spans many attempts. Skip all but the last few.
         skipped = (now - opened_ns) // REOPENED_EVERY_NS - 3
         opened_ns += max(0, skipped) * REOPENED_EVERY_NS
-        try_ns, begun_ns = connects_at(now, opened_ns, self._reopened, self.route.syns_ns)
-        # No hello has fallen due since it was opened, so none waits in it.
+        try_ns, begun_ns = connects_at(now, opened_ns, self._next_attempt_ns, self.route.syns_ns)
+        # If no hello has become due since it was opened, none is queued.
         self.fresh = try_ns - begun_ns < HELLO_NS
         return try_ns
 
-    def _reopened(self, opened_ns: int) -> int:
-        """The next attempt: closed at the first tick after 15 s, opened at the tick after that."""
+    def _next_attempt_ns(self, opened_ns: int) -> int:
+        """Return the start of the next attempt: one tick after the first tick past 15 s."""
         ticks = self.ticks()
         return ticks.after(ticks.after(opened_ns + MIN_RECONNECT_NS))
 
-    def _returned(self) -> None:
+    def _resume(self) -> None:
         self.carries = True
-        self.returned()
+        self.on_resumed()
 
 
-# PINGs of one connection whose answers come late because packets are lost -------------------------
+# PING replies that packet loss delays -------------------------------------------------------------
 #
-# Each connection has its own late answers. A false failover needs two Sentinels that hold the
-# master for down at the same time, which independent losses hardly ever bring about. After half
-# of ``down-after-milliseconds`` the Sentinel opens a new connection (Redis 7.0.15,
-# ``src/sentinel.c``, ``sentinelCheckSubjectivelyDown``), whose SYNs and first PING may get lost
-# as well. INFO, votes and hellos are late only while a PING is.
+# Each connection stalls independently. A false failover needs two Sentinels to consider the master
+# down at the same time, so packet loss rarely causes one. After half of
+# ``down-after-milliseconds``, Sentinel opens a new connection (Redis 7.0.15,
+# ``sentinelCheckSubjectivelyDown`` in ``src/sentinel.c``), whose SYNs and first PING can be lost
+# too. INFOs, votes and hellos are delayed only while a PING is.
 
 
-# Closed at one tick, opened at the next.
+# A connection is closed at one tick and reopened at the next.
 _REOPENING_S: Final = 1.5 * sum(TICK_GAPS_NS) / len(TICK_GAPS_NS) / NS_PER_S
 _CLOSED_AFTER_S: Final = to_seconds(MIN_RECONNECT_NS)
 _REOPENED_EVERY_S: Final = to_seconds(REOPENED_EVERY_NS)
 
 
 class LateAnswers(LossyConnection):
-    """Replies on a link that packet loss delays.
+    """The stalls that packet loss causes on a link.
 
-    ``stalled`` begins with the PING whose answer is late; ``pings`` is when they are sent.
-
-    Silences that a Sentinel does not react to are left out: those that end before half of
-    ``down-after-milliseconds`` and before the last answer is too old to count (5 s).
+    Each stall begins with a PING of the ticker ``pings``. Stalls that Sentinel would not react to
+    are ignored: those shorter than both half of ``down-after-milliseconds`` and the 5 s for which a
+    reply is valid.
     """
 
     route: Final[Route]
@@ -469,15 +476,15 @@ class LateAnswers(LossyConnection):
         self.pings = pings
 
     def next_at_ns(self, drawn_ns: int) -> int:
-        """Return the moment before the next PING: that one finds the connection silent."""
+        """Return the instant before the next PING, so that this PING is the one that stalls."""
         return self.pings.grid.after(drawn_ns) - 1
 
     def length_s(self) -> float:
-        """Return after how many seconds the first answer comes, on whichever connection."""
+        """Draw the time in seconds until the first reply, on this or a later connection."""
         answered_s = super().length_s()
         age_s = to_seconds(self.kernel.now - self.opened_ns)
         opened_s = max(self.shortest_s, _CLOSED_AFTER_S - age_s) + _REOPENING_S
-        # With nearly all packets lost this could go on for ever; TCP itself gives up after 15 min.
+        # With near-total loss this could loop forever, but TCP gives up after 15 min.
         while opened_s < min(answered_s, TCP_TIMEOUT_S):
             answered_s = opened_s + self._first_answer_s()
             self.opened_ns = self.kernel.now + round(opened_s * NS_PER_S)
@@ -485,19 +492,19 @@ class LateAnswers(LossyConnection):
         return min(answered_s, TCP_TIMEOUT_S)
 
     def _first_answer_s(self) -> float:
-        """Return how long a new connection takes to bring its first answer, s (inf: for ever)."""
-        p_loss, peer_knows = self.loss.p, False
+        """Draw the time in seconds until a new connection's first reply; inf if none comes."""
+        p_loss, peer_got_syn = self.loss.p, False
         for syn_ns in self.route.syns_ns:
-            # The peer repeats its half of the handshake too, about as often.
-            peer_repeats, peer_knows = peer_knows, peer_knows or self.uniform() > p_loss
-            chances = peer_repeats + peer_knows
+            # The peer retransmits its SYN-ACK about as often.
+            peer_repeats, peer_got_syn = peer_got_syn, peer_got_syn or self.uniform() > p_loss
+            chances = peer_repeats + peer_got_syn
             if chances and self.uniform() > p_loss**chances:
                 return to_seconds(syn_ns) + self._late_by_s()
         return float("inf")
 
     def _late_by_s(self) -> float:
-        """Return how late the answer to the first PING is; the connection is new to loss."""
-        p_again = self.loss.p * (2.0 - self.loss.p)
-        if self.uniform() > p_again:
+        """Draw the delay of the first PING's reply, on a connection with the minimum RTO."""
+        p_retransmit = self.loss.p * (2.0 - self.loss.p)
+        if self.uniform() > p_retransmit:
             return 0.0
         return silence_s(self.loss.p, FIRST_WAIT_S, 0.0, self.uniform())

@@ -1,7 +1,7 @@
-"""One Sentinel's view of a peer: reachability, its "down" report, and its vote.
+"""One Sentinel's view of a peer: its reachability, its "down" report and its vote.
 
 Source: Redis 7.0.15, ``src/sentinel.c``: ``sentinelAskMasterStateToOtherSentinels`` (asks once a
-second; an answer counts for 5 s) and ``sentinelReceiveIsMasterDownReply``.
+second; a reply is valid for 5 s) and ``sentinelReceiveIsMasterDownReply``.
 """
 
 from __future__ import annotations
@@ -24,21 +24,21 @@ if TYPE_CHECKING:
 class PeerView(Entity):
     """The record of another Sentinel, which counts towards the majority until SENTINEL RESET.
 
-    ``says_down``, ``vote`` and ``vote_epoch`` are what it last answered. ``waits``: it has been
-    asked since, and has not answered.
+    ``says_down``, ``vote`` and ``vote_epoch`` are from its last reply. ``awaiting_reply`` is true
+    while a later request is unanswered.
     """
 
     sentinel: Final[Sentinel]
     peer: Final[Sentinel]
     link: Final[Link]
     ask: Final[Ticker]
-    asked: Final[Watch[bool]]
+    polling_changes: Final[Watch[bool]]
     stale: Final[Alarm]
     sdown: bool = state(False)
     says_down: bool = state(False)
     vote: str = state("")
     vote_epoch: int = state(0)
-    waits: bool = state(False)
+    awaiting_reply: bool = state(False)
     sent_ns: int = hidden(-1)
     ask_phase_ns: int = hidden(0)
     answer_ns: int = hidden(0)
@@ -57,14 +57,18 @@ class PeerView(Entity):
         self.ask = Ticker(
             kernel, f"{path}/ask", self._grid(sentinel.ticks), self._ask_due, self.send_ask
         )
-        self.asked = Watch(
-            kernel, f"{path}/asked", lambda: self._asked, self._asking, initial=False
+        self.polling_changes = Watch(
+            kernel,
+            f"{path}/asked",
+            lambda: self._is_polling,
+            self._on_polling_changed,
+            initial=False,
         )
-        link.heard = self._heard
+        link.heard = self._on_link_up
 
     @property
     def role(self) -> str:
-        """Its role as the log names it."""
+        """Its role in log messages."""
         return "sentinel"
 
     @property
@@ -74,7 +78,7 @@ class PeerView(Entity):
 
     @property
     def down_now(self) -> bool:
-        """Whether SDOWN of the other Sentinel should hold."""
+        """Whether the peer meets the condition for SDOWN."""
         return self.link.too_late
 
     @computed
@@ -84,127 +88,127 @@ class PeerView(Entity):
 
     @property
     def expired(self) -> bool:
-        """Whether a recorded answer is too old to count, and still recorded."""
+        """Whether the recorded reply has expired and must be dropped."""
         return self.stale.due and (self.says_down or self.vote != "")
 
-    def _heard(self) -> None:
-        """The connection carries again: hellos that waited in it arrive."""
+    def _on_link_up(self) -> None:
+        """Deliver the hellos that were queued while the link was silent."""
         if not self.link.tcp.fresh:
             self.sentinel.channel_of(self).catch_up()
 
-    # Asking ----------------------------------------------------------------------------------
+    # Polling ---------------------------------------------------------------------------------
 
     @property
-    def _asked(self) -> bool:
-        me = self.sentinel
-        return me.master_sdown and not me.tilt and self.link.answering
+    def _is_polling(self) -> bool:
+        sentinel = self.sentinel
+        return sentinel.master_sdown and not sentinel.tilt and self.link.answering
 
     def _would_differ(self) -> bool:
-        """Whether asking now would bring another answer than the recorded one, or a vote."""
-        if not self._asked:
+        """Return whether asking now would change the recorded reply or obtain a vote."""
+        if not self._is_polling:
             return False
         if self.peer.opinion(self.sentinel.master) != self.says_down:
             return True
         return self.sentinel.failing_over and self.vote_epoch < self.sentinel.current_epoch
 
     def _ask_due(self) -> bool:
-        return not self.waits and self._would_differ()
+        return not self.awaiting_reply and self._would_differ()
 
     @property
     def unanswered(self) -> bool:
-        """Whether it is asked again at each tick: the second counts from the last answer."""
-        return self.waits and self._asked
+        """Whether the request repeats at each tick, as the period runs from the last reply."""
+        return self.awaiting_reply and self._is_polling
 
     def repeat_ask(self) -> None:
-        """Ask again unless this very tick has asked."""
+        """Repeat an unanswered request, unless it was sent at this tick."""
         if self.unanswered and self.sent_ns < self.kernel.now:
             self.send_ask()
 
     def ask_now(self) -> None:
-        """Ask at this tick, and then every second, counted from the last answer."""
-        self._ask_a_period_from_now()
+        """Ask at this tick, and then one second after each reply."""
+        self._restart_ask_period()
         # A silent connection has been closed by now, and the new one is not established.
         if self.link.connected and self.link.tcp.carries:
             self.send_ask()
 
     def send_ask(self) -> None:
-        """Send is-master-down-by-addr, with the own id while a failover is in progress here."""
-        self.waits, self.sent_ns = True, self.kernel.now
+        """Send is-master-down-by-addr. During a failover, it also requests a vote."""
+        self.awaiting_reply, self.sent_ns = True, self.kernel.now
         sender, peer = self.sentinel, self.peer
-        here, there = sender.process.host.name, peer.process.host.name
-        mine, its = sender.event_loop, peer.event_loop
+        own_host, peer_host = sender.process.host.name, peer.process.host.name
+        own_loop, peer_loop = sender.event_loop, peer.event_loop
         candidate = sender.name if sender.failing_over else ""
         master, epoch = sender.master, sender.current_epoch
 
-        def asked() -> None:
+        def handle_request() -> None:
             is_down = peer.opinion(master)
             leader, leader_epoch = "", 0
             if candidate and peer.master == master:
                 leader, leader_epoch = peer.election.vote(epoch, candidate)
-            its.send(
-                here,
+            peer_loop.send(
+                own_host,
                 self.ask_rank,
-                lambda: mine.receive(lambda: self._answered(is_down, leader, leader_epoch)),
+                lambda: own_loop.receive(lambda: self._on_reply(is_down, leader, leader_epoch)),
             )
 
-        mine.send(there, self.ask_rank, lambda: its.receive(asked))
+        own_loop.send(peer_host, self.ask_rank, lambda: peer_loop.receive(handle_request))
 
-    def _answered(self, is_down: bool, leader: str, leader_epoch: int) -> None:
+    def _on_reply(self, is_down: bool, leader: str, leader_epoch: int) -> None:
         self.answer_ns = self.kernel.now
-        self.waits = False
-        self._ask_a_period_from_now()
+        self.awaiting_reply = False
+        self._restart_ask_period()
         self.says_down = is_down
         if leader:
             self.vote, self.vote_epoch = leader, leader_epoch
-        if not self._asked:
+        if not self._is_polling:
             self.stale.arm(self.kernel.now + ANSWER_VALID_NS)
 
-    def _ask_a_period_from_now(self) -> None:
+    def _restart_ask_period(self) -> None:
         self.ask_phase_ns = self.kernel.now + ASK_NS
         self.ask.regrid(self._grid(self.sentinel.ticks))
 
-    def _asking(self, asked: bool) -> None:
-        """Let the answer expire 5 s after the last question, or keep it fresh while asking."""
-        if asked:
+    def _on_polling_changed(self, is_polling: bool) -> None:
+        """Keep the reply valid while polling, and expire it 5 s after the last request."""
+        if is_polling:
             self.stale.disarm()
             return
-        turn = self.ask.grid.until(self.kernel.now)
-        last_ns = self.answer_ns if turn is None else max(turn, self.answer_ns)
+        tick = self.ask.grid.until(self.kernel.now)
+        last_ns = self.answer_ns if tick is None else max(tick, self.answer_ns)
         if self.says_down or self.vote:
             self.stale.arm(last_ns + ANSWER_VALID_NS)
 
     def forget_answer(self) -> None:
-        """Drop an answer that is too old, or that was given to a record that is gone."""
+        """Drop the recorded reply."""
         self.stale.disarm()
         self.says_down = False
         self.vote = ""
 
-    # Life ------------------------------------------------------------------------------------
+    # Lifecycle -------------------------------------------------------------------------------
 
     def _grid(self, ticks: Ticks) -> Grid:
         return every(ASK_NS + self._answer_lag_ns(), self.ask_phase_ns, ticks)
 
     def _answer_lag_ns(self) -> int:
-        """Return the time from the first question to the last answer, ns: each tick asks anew."""
+        """Return the time from the first request to the last reply, in ns. Each tick asks again."""
         route = self.link.tcp.route
         round_trip_ns = route.forward.delay_ns + route.back.delay_ns
         return round_trip_ns + max(0, round_trip_ns - MEAN_WAIT_NS)
 
     def regrid(self, ticks: Ticks) -> None:
-        """Follow the Sentinel's timer, which has started anew."""
+        """Switch to the ticks of the Sentinel's restarted timer."""
         self.link.regrid(ticks)
         self.ask.regrid(self._grid(ticks))
 
     def retire(self) -> None:
-        """The record is gone for good, by SENTINEL RESET or with its Sentinel."""
+        """Drop the record, after SENTINEL RESET or the removal of its owner."""
         super().retire()
-        for part in (self.link, self.ask, self.asked):
+        for part in (self.link, self.ask, self.polling_changes):
             part.retire()
         self.stale.disarm()
 
     def renew(self) -> None:
-        """Start anew: not connected, nothing answered."""
+        """Reset the record: disconnected, and without a reply."""
         self.link.renew()
         self.sentinel.channel_of(self).count_from(self.kernel.now)
-        self.sdown = self.waits = False
+        self.sdown = self.awaiting_reply = False
         self.forget_answer()

@@ -1,7 +1,7 @@
-"""Operators who see to Sentinels.
+"""Manual operations on Sentinels.
 
-The talk's operator moves one to the other host after each failover. Those on call make a second
-master a replica when no Sentinel does it.
+The talk's operator moves a Sentinel to the other host after each failover. The on-call operator
+demotes a second master if no Sentinel does.
 """
 
 from __future__ import annotations
@@ -22,18 +22,19 @@ from sengu.sim.watch import Watch
 
 
 class SentinelMover(Entity):
-    """Moves a Sentinel from the new master's host to the other, as slide 39 of the talk asks.
+    """An operator who moves a Sentinel off the new master's host, as on slide 39 of the talk.
 
-    The counts are 1 on the master's host and 2 on the slave's. After a failover one Sentinel on
-    the new master's host is stopped and another is set up on the old master's host: a new process
-    with a new run id. Without SENTINEL RESET the others go on counting the stopped one. A RESET
-    also forgets a Redis that is not attached at that moment, which then comes back as a second
-    master that no Sentinel knows; so the operator resets once all of them follow the master.
+    The goal is one Sentinel on the master's host and two on the replica's. After a failover, the
+    operator stops one on the new master's host, and starts one with a new run ID on the old
+    master's host. Without SENTINEL RESET, the others keep counting the stopped one.
+
+    RESET also forgets any Redis server that is detached at that moment, which would return as an
+    unmonitored second master. The operator therefore waits until all replicas follow the master.
     """
 
     spec: Final[MoveSpec]
     store: Final[RedisStore]
-    watchers: Final[SentinelSpec]
+    sentinel_spec: Final[SentinelSpec]
     group: Final[SentinelGroup]
     network: Final[Network]
     table: Final[ProcessTable]
@@ -46,63 +47,65 @@ class SentinelMover(Entity):
         ground: Infrastructure,
         spec: MoveSpec,
         store: RedisStore,
-        watchers: SentinelSpec,
+        sentinel_spec: SentinelSpec,
         group: SentinelGroup,
     ) -> None:
         kernel = ground.kernel
         super().__init__(kernel, f"operator/sentinel-mover/{store.name}")
         self.spec = spec
         self.store = store
-        self.watchers = watchers
+        self.sentinel_spec = sentinel_spec
         self.group = group
         self.network = ground.network
         self.table = ground.table
         self.operator = Operator(kernel, f"sentinel-mover/{store.name}", ground.trace)
-        Watch(kernel, f"{self.path}/sees", self._wrong_host, self._plan, initial="")
+        Watch(kernel, f"{self.path}/sees", self._overloaded_host, self._schedule_move, initial="")
         Watch(kernel, f"{self.path}/may-reset", self._may_reset, self._reset, initial=False)
 
-    def _living(self) -> list[Sentinel]:
+    def _running(self) -> list[Sentinel]:
         return [sentinel for sentinel in self.group.members if sentinel.process.running]
 
-    def _wrong_host(self) -> str:
-        """Return the master's host if all running Sentinels agree on it and it has too many."""
-        living = self._living()
-        masters = {sentinel.answer for sentinel in living}
+    def _overloaded_host(self) -> str:
+        """Return the master's host if the Sentinels agree on it and most of them run there."""
+        running = self._running()
+        masters = {sentinel.answer for sentinel in running}
         if len(masters) != 1:
             return ""
         host = masters.pop().partition("@")[2]
-        here = sum(sentinel.process.host.name == host for sentinel in living)
-        return host if here > len(living) - here else ""
+        colocated = sum(sentinel.process.host.name == host for sentinel in running)
+        return host if colocated > len(running) - colocated else ""
 
-    def _plan(self, host: str) -> None:
+    def _schedule_move(self, host: str) -> None:
         if host:
             self.operator.do_after(self.spec.after, self._move)
 
     def _move(self) -> bool:
-        host = self._wrong_host()
+        host = self._overloaded_host()
         others = [name for name in self.store.spec.hosts if name != host]
         targets = [name for name in others if not self.table.hosts[name].down]
         if not host:
             return False
         if not targets:
-            # Nowhere to put it yet: look again when that host is back, not sooner.
+            # All other hosts are down, so try again after another delay.
             self.operator.do_after(self.spec.after, self._move)
             return False
         self._relocate(host, targets[0])
         return True
 
     def _relocate(self, host: str, target: str) -> None:
-        leaving = next(s for s in self._living() if s.process.host.name == host)
+        leaving = next(
+            sentinel for sentinel in self._running() if sentinel.process.host.name == host
+        )
         master = leaving.answer
         self.group.remove(leaving)
         self.moved += 1
         program = f"{self.store.name}-moved{self.moved}"
-        process = self.table.make(program, target, self.watchers.restart)
+        process = self.table.make(program, target, self.sentinel_spec.restart)
         process.start()
-        made = self.group.add(process, self.watchers, self.network, master)
-        self.operator.record("sentinel-moved", stopped=leaving.name, started=made.name)
+        added = self.group.add(process, self.sentinel_spec, self.network, master)
+        self.operator.record("sentinel-moved", stopped=leaving.name, started=added.name)
         self.reset_wanted = self.spec.reset
-        if self._wrong_host() == host:
+        if self._overloaded_host() == host:
             self.operator.do_after(self.spec.after, self._move)
 
     def _may_reset(self) -> bool:
@@ -118,22 +121,22 @@ class SentinelMover(Entity):
     def _reset(self, may_reset: bool) -> None:
         if may_reset:
             self.reset_wanted = False
-            for sentinel in self._living():
+            for sentinel in self._running():
                 sentinel.reset()
 
 
 def rejoin_second_master(on_call: OnCall, store: RedisStore, group: SentinelGroup) -> None:
-    """Have operators make a second master a replica again, when no Sentinel does it."""
+    """Add an alert for a second master that no Sentinel demotes."""
 
     def masters() -> list[RedisServer]:
         servers = store.servers.values()
-        return [one for one in servers if one.process.running and one.role == "master"]
+        return [server for server in servers if server.process.running and server.role == "master"]
 
-    def two() -> bool:
+    def has_two_masters() -> bool:
         return len(masters()) > 1
 
     def rejoin(operator: Operator) -> bool:
-        """SLAVEOF, sent to every master but the one that all Sentinels name, once they agree."""
+        """Send SLAVEOF to every other master, once all Sentinels agree on the current one."""
         answers = {sentinel.answer for sentinel in group.members if sentinel.process.running}
         if len(answers) != 1:
             operator.record("cannot-rejoin", reason="the Sentinels disagree")
@@ -145,4 +148,6 @@ def rejoin_second_master(on_call: OnCall, store: RedisStore, group: SentinelGrou
                 server.replicaof(master)
         return False
 
-    on_call.add_alert(f"{REJOIN}/{store.name}", two, rejoin, name=f"rejoiner/{store.name}")
+    on_call.add_alert(
+        f"{REJOIN}/{store.name}", has_two_masters, rejoin, name=f"rejoiner/{store.name}"
+    )

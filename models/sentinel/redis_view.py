@@ -1,9 +1,8 @@
-"""One Sentinel's view of one Redis server, from PING and INFO replies.
+"""One Sentinel's view of one Redis server, based on PING and INFO replies.
 
-Source: Redis 7.0.15, ``src/sentinel.c``: ``sentinelCheckSubjectivelyDown`` (when it is down),
-``sentinelSendPeriodicCommands`` (how often it is asked for INFO) and
-``sentinelRefreshInstanceInfo`` (what an INFO reply leads to: old masters and replicas of the wrong
-master are reconfigured).
+Source: Redis 7.0.15, ``src/sentinel.c``: ``sentinelCheckSubjectivelyDown`` (SDOWN),
+``sentinelSendPeriodicCommands`` (the INFO period) and ``sentinelRefreshInstanceInfo`` (the
+reconfiguration of old masters and of replicas that follow the wrong master).
 """
 
 from __future__ import annotations
@@ -41,14 +40,15 @@ Reconfiguration = Literal["none", "sent", "inprog", "done"]
 
 
 class RedisView(Entity):
-    """The record of a Redis server, master or replica, in one Sentinel.
+    """A Sentinel's record of a Redis master or replica.
 
-    ``seen`` is the last INFO reply that told something new; ``has_info``: whether any INFO has been
-    answered (else ``info_refresh`` is 0 in ``sentinel.c``). ``slave_offset`` and ``link_down_ns``
-    (since when its link to its master is down, -1 while it is up) are those of the last simulated
-    INFO in which it said slave. ``down_since_ns`` is the start of the last SDOWN; the real program
-    does not clear it either when the SDOWN ends. ``silenced``: the ticks of the INFOs up to the
-    last silence, and when that silence began.
+    Attributes:
+        seen: the last INFO reply that had news.
+        has_info: whether any INFO was answered (``info_refresh`` is not 0 in ``sentinel.c``).
+        slave_offset: the offset in the last simulated INFO that reported the role slave.
+        link_down_ns: when its replication link went down according to that INFO; None if up.
+        down_since_ns: the start of the last SDOWN. As in Redis, it remains after the SDOWN ends.
+        silenced: the INFO schedule before the last silence, and when that silence began.
     """
 
     sentinel: Final[Sentinel]
@@ -88,7 +88,7 @@ class RedisView(Entity):
             kernel, f"{path}/subscription", route, link.peer, lambda: sentinel.ticks
         )
         self.subscription.waiting_since = lambda cut_ns: cut_ns
-        self.subscription.opened = self._subscribes_again
+        self.subscription.opened = self._resubscribes_at_ns
         self.info_rank = kernel.claim_rank(f"{path}/info-message")
         self.info_phase_ns = sentinel.phases.info_ns
         self.wrong_role = Alarm(kernel, f"{path}/wrong-role")
@@ -98,28 +98,28 @@ class RedisView(Entity):
             kernel, f"{path}/info", self._grid(sentinel.ticks), self._has_news, self.ask_info
         )
         self.period_changes = Watch(
-            kernel, f"{path}/info-period", lambda: self.fast, self._period, initial=False
+            kernel, f"{path}/info-period", lambda: self.fast, self._on_period_changed, initial=False
         )
         if not PINGS_BESIDE_INFO.holds(sentinel.spec.version):
-            link.info_first = lambda: self._info_fell_due
-        link.heard = self._heard
-        link.silent = self._silent
+            link.info_first = lambda: self._is_info_overdue
+        link.heard = self._on_link_up
+        link.silent = self._on_link_silent
 
-    # What the Sentinel believes --------------------------------------------------------------
+    # The Sentinel's view ---------------------------------------------------------------------
 
     @property
     def is_master(self) -> bool:
-        """Whether this is the configured master (and not one of its replicas)."""
+        """Whether this is the configured master rather than one of its replicas."""
         return self.sentinel.master_view is self
 
     @property
     def role(self) -> str:
-        """Its role as the log names it."""
+        """Its role in log messages."""
         return "master" if self.is_master else "slave"
 
     @property
     def down_now(self) -> bool:
-        """Whether SDOWN should hold: PONG overdue, or a master that is none, or loads too long."""
+        """Whether SDOWN applies: no PONG, or a master with the wrong role or a slow load."""
         return self.link.too_late or (
             self.is_master and (self.wrong_role.due or self.reboot.loads_too_long)
         )
@@ -131,10 +131,10 @@ class RedisView(Entity):
 
     @property
     def fast(self) -> bool:
-        """Whether INFO is asked for every second, not every 10 s.
+        """Whether INFO is sent every second instead of every 10 s.
 
-        For replicas, while their master is ODOWN or a failover is in progress; since 3.2.2 also
-        while the replica's link to its master is down.
+        This applies to replicas while the master is ODOWN or a failover is in progress. Since 3.2.2
+        it also applies while the replica's link to its master is down.
         """
         if self.is_master:
             return False
@@ -143,7 +143,7 @@ class RedisView(Entity):
         return self.sentinel.odown or self.sentinel.failing_over or fast_by_link
 
     def informed_within(self, limit_ns: int) -> bool:
-        """Whether the last INFO reply is no older than this."""
+        """Return whether the last INFO reply is at most ``limit_ns`` old."""
         return self.has_info and self.kernel.now - self._last_info_ns() <= limit_ns
 
     @property
@@ -154,16 +154,16 @@ class RedisView(Entity):
         return says_master and is_up and self.informed_within(MASTER_SANE_INFO_NS)
 
     def not_down_for(self, wait_ns: int) -> bool:
-        """Whether the last SDOWN began longer ago than ``wait_ns`` (or never)."""
+        """Return whether no SDOWN has begun within the last ``wait_ns``."""
         return self.down_since_ns < 0 or self.kernel.now - self.down_since_ns > wait_ns
 
     @property
     def subscribed(self) -> bool:
-        """Whether it hears what is published on this server."""
+        """Whether the Sentinel receives the messages published on this server."""
         return self.link.connected and self.link.own.running and self.subscription.carries
 
-    def _subscribes_again(self, cut_ns: int) -> int | None:
-        """When the subscription is opened again: with a new record, or after 6 s of silence."""
+    def _resubscribes_at_ns(self, cut_ns: int) -> int | None:
+        """Return when the subscription reopens: with a new record, or after 6 s of silence."""
         if not self.link.connected:
             return self.link.reconnect.grid.after(max(cut_ns, self.link.reconnect_phase_ns) - 1)
         others = range(max(1, len(self.sentinel.peers)))
@@ -178,90 +178,91 @@ class RedisView(Entity):
         return every(FAST_INFO_NS if self.fast else INFO_NS, self.info_phase_ns, ticks)
 
     def _has_news(self) -> bool:
-        """Whether an INFO reply would bring anything new, or give occasion to correct a role."""
+        """Return whether an INFO reply would bring news or could trigger a reconfiguration."""
         return self.link.answering and (self.instance.info != self.seen or self.misconfigured)
 
     @property
     def misconfigured(self) -> bool:
-        """Whether this replica says that it is a master, or follows another master."""
+        """Whether this replica reports that it is a master, or follows the wrong master."""
         if self.seen is None or self.is_master:
             return False
         return self.seen.role == "master" or self.seen.master != self.sentinel.master
 
     def ask_info(self) -> None:
         """Send INFO; the reply describes the server as it is when the request arrives."""
-        here, there = self.sentinel.process.host.name, self.link.peer.host.name
+        own_host, server_host = self.sentinel.process.host.name, self.link.peer.host.name
         network = self.sentinel.network
         self.info_ns = self.kernel.now
 
         def reply() -> None:
-            said = self.instance.info
-            more = self._replication_state(said)
+            info_reply = self.instance.info
+            replication = self._replication_state(info_reply)
             event_loop = self.sentinel.event_loop
             network.send(
-                there,
-                here,
+                server_host,
+                own_host,
                 self.info_rank,
-                lambda: event_loop.receive(lambda: self._info_arrived(said, *more)),
+                lambda: event_loop.receive(lambda: self._info_arrived(info_reply, *replication)),
             )
 
-        network.send(here, there, self.info_rank, lambda: self.link.peer.deliver(reply))
+        network.send(own_host, server_host, self.info_rank, lambda: self.link.peer.deliver(reply))
 
-    def _replication_state(self, said: Info) -> tuple[float, int | None]:
-        """Return a slave's offset, and since when its link to its master is down, ns (None: up).
+    def _replication_state(self, info_reply: Info) -> tuple[float, int | None]:
+        """Return a replica's offset, and when its replication link went down (None if it is up).
 
-        Both change all the time, so they are no part of :class:`Info`. Of a master neither is used.
+        Both change continuously, so they are not part of :class:`Info`. They are unused for a
+        master.
         """
-        if said.role != "slave":
+        if info_reply.role != "slave":
             return 0.0, None
         down_ns = self.instance.link_down_ns()
         return self.instance.offset(), self.kernel.now - down_ns if down_ns else None
 
     def _last_info_ns(self) -> int:
         answered = (self.info.grid, self.kernel.now) if self.link.answering else self.silenced
-        return self._last_turn_ns(answered)
+        return self._last_poll_ns(answered)
 
-    def _last_turn_ns(self, answered: tuple[Grid, int] | None) -> int:
+    def _last_poll_ns(self, answered: tuple[Grid, int] | None) -> int:
         if answered is None:
             return self.info_ns
-        turns, until_ns = answered
-        turn = turns.until(until_ns)
-        return self.info_ns if turn is None else max(turn, self.info_ns)
+        grid, until_ns = answered
+        tick = grid.until(until_ns)
+        return self.info_ns if tick is None else max(tick, self.info_ns)
 
     def master_link_down_time(self) -> int:
-        """Return for how long its link to its master had been down at the last INFO, in ns."""
+        """Return for how long its replication link had been down at the last INFO, in ns."""
         since_ns = self.link_down_ns
         down_ns = 0 if since_ns is None else self._last_info_ns() - since_ns
         return max(0, down_ns // NS_PER_S * NS_PER_S)
 
     def last_answer_ns(self) -> int | None:
-        """Return when the last INFO was answered, ns; None for never."""
+        """Return the time of the last INFO reply in ns, or None if there was none."""
         return self._last_info_ns() if self.has_info else None
 
     def keep_cycles(self, info_ns: int | None, last_published_ns: int) -> None:
-        """Go on in the cycles of INFO and hello of the record that this one replaces."""
+        """Continue the INFO and hello schedules of the record that this one replaces."""
         self.sentinel.channel_of(self).count_from(last_published_ns)
         if info_ns is not None:
             self.has_info = True
             self.info_ns = info_ns
             self.count_info_from(info_ns + INFO_NS + TURNAROUND_NS)
 
-    def _period(self, fast: bool) -> None:
-        """Change the INFO period, counted from the last INFO; one that is overdue is sent now."""
+    def _on_period_changed(self, fast: bool) -> None:
+        """Switch the INFO period, counting from the last INFO. Send an overdue one now."""
         period_ns = FAST_INFO_NS if fast else INFO_NS
         self.info_ns = self._last_info_ns()
         if self.link.answering and self.kernel.now - self.info_ns > period_ns:
             if self.sentinel.failover.forced:
-                # SENTINEL FAILOVER began it between two ticks: the next tick asks.
+                # SENTINEL FAILOVER arrived between two ticks, so the next tick sends the INFO.
                 self.count_info_from(self.kernel.now)
                 return
-            # Even without news, for the offset: a master's INFO has none.
+            # Ask even without news, to get the offset, which a master's INFO lacks.
             self.ask_info()
         self.count_info_from(self.info_ns + period_ns + TURNAROUND_NS)
 
-    def _heard(self) -> None:
-        """The link answers again: an INFO that fell due in the silence is answered now."""
-        if self._info_fell_due:
+    def _on_link_up(self) -> None:
+        """Handle the link's recovery: an INFO that became due in the silence is answered now."""
+        if self._is_info_overdue:
             if self._has_news():
                 self.ask_info()
             self.info_ns = self.kernel.now
@@ -271,69 +272,69 @@ class RedisView(Entity):
             self.sentinel.channel_of(self).catch_up()
 
     @property
-    def _info_fell_due(self) -> bool:
-        """Whether an INFO has fallen due since the last answer (``sentinelSendPeriodicCommands``).
+    def _is_info_overdue(self) -> bool:
+        """Whether an INFO has become due since the last reply (``sentinelSendPeriodicCommands``).
 
-        A new record asks at once.
+        For a new record it is due immediately.
         """
-        turn = self.info.grid.until(self.kernel.now)
-        return not self.has_info or (turn is not None and turn > self._last_turn_ns(self.silenced))
+        tick = self.info.grid.until(self.kernel.now)
+        return not self.has_info or (tick is not None and tick > self._last_poll_ns(self.silenced))
 
-    def _silent(self) -> None:
+    def _on_link_silent(self) -> None:
         self.silenced = self.info.grid, self.kernel.now
 
     def count_info_from(self, phase_ns: int) -> None:
-        """Ask INFO at ``phase_ns`` (kernel's time, ns) and from then on at each period."""
+        """Schedule INFO at the absolute time ``phase_ns``, and periodically after that."""
         self.info_phase_ns = phase_ns
         self.info.regrid(self._grid(self.sentinel.ticks))
 
     def regrid(self, ticks: Ticks) -> None:
-        """Follow the Sentinel's timer, which has started anew."""
+        """Switch to the ticks of the Sentinel's restarted timer."""
         self.link.regrid(ticks)
         self.info.regrid(self._grid(ticks))
 
-    # What an INFO reply leads to ---------------------------------------------------------------
+    # Handling of INFO replies ------------------------------------------------------------------
 
-    def _info_arrived(self, said: Info, offset: float, link_down_ns: int | None) -> None:
+    def _info_arrived(self, info_reply: Info, offset: float, link_down_ns: int | None) -> None:
         before = self.seen
-        self._note(said, offset, link_down_ns)
+        self._store_info(info_reply, offset, link_down_ns)
         now = self.kernel.now
-        if before is not None and before.incarnation != said.incarnation:
+        if before is not None and before.incarnation != info_reply.incarnation:
             self.sentinel.record("+reboot", self)
-            self.reboot.noticed(said.incarnation)
-        if said.role != (self.role if before is None else before.role):
+            self.reboot.start(info_reply.incarnation)
+        if info_reply.role != (self.role if before is None else before.role):
             self.role_ns = now
-            as_configured = said.role == self.role
+            as_configured = info_reply.role == self.role
             self.sentinel.record("+role-change" if as_configured else "-role-change", self)
-        if before is None or before.master != said.master:
+        if before is None or before.master != info_reply.master:
             self.master_ns = now
-        self._check_masters_role(said)
-        if self.is_master and said.role == "master":
-            self.sentinel.discover_replicas(said.replicas)
+        self._check_master_role(info_reply)
+        if self.is_master and info_reply.role == "master":
+            self.sentinel.discover_replicas(info_reply.replicas)
         if not self.sentinel.tilt:
             self.sentinel.act_on_info(self)
 
-    def _note(self, said: Info, offset: float, link_down_ns: int | None) -> None:
-        self.seen, self.has_info = said, True
+    def _store_info(self, info_reply: Info, offset: float, link_down_ns: int | None) -> None:
+        self.seen, self.has_info = info_reply, True
         self.link_down_ns = link_down_ns
-        if said.role == "slave":
+        if info_reply.role == "slave":
             self.slave_offset = offset
 
-    def _check_masters_role(self, said: Info) -> None:
-        if not self.is_master or said.role == "master":
+    def _check_master_role(self, info_reply: Info) -> None:
+        if not self.is_master or info_reply.role == "master":
             self.wrong_role.disarm()
         elif not self.wrong_role.due:
             grace_ns = self.sentinel.spec.down_after_milliseconds + WRONG_ROLE_GRACE_NS
             self.wrong_role.arm(self.role_ns + grace_ns)
 
     def may_convert(self) -> bool:
-        """Whether an old master that has returned may be made a replica: 8 s after it was seen."""
+        """Return whether a returned old master may be demoted, which takes at least 8 s."""
         long_enough = self.kernel.now - self.role_ns > CONVERT_WAIT_NS
         sane = self.sentinel.master_view.looks_sane
         return sane and long_enough and self.not_down_for(CONVERT_WAIT_NS)
 
     def may_fix(self) -> bool:
-        """Whether a replica of the wrong master may be reconfigured, after ``failover-timeout``."""
+        """Return whether a replica of the wrong master may be fixed, after ``failover-timeout``."""
         wait_ns = self.sentinel.spec.failover_timeout
         return (
             self.sentinel.master_view.looks_sane
@@ -342,7 +343,7 @@ class RedisView(Entity):
         )
 
     def send_replicaof(self, address: str) -> None:
-        """Send REPLICAOF ``address``, unless the connection is down."""
+        """Send REPLICAOF ``address``. It is lost if the server is unreachable."""
         self._send(lambda: self.instance.replicaof(address))
 
     def send_replicaof_no_one(self) -> None:
@@ -350,23 +351,23 @@ class RedisView(Entity):
         self._send(self.instance.replicaof_no_one)
 
     def _send(self, command: Callable[[], object]) -> None:
-        """Send a command, and after it the INFO that is due at the same tick.
+        """Send a command, followed by any INFO that is due at the same tick.
 
-        The real loop works on a master before its replicas
-        (``sentinelHandleDictOfRedisInstances``), and both go over one connection: the reply already
-        shows what the command did.
+        The real loop handles a master before its replicas (``sentinelHandleDictOfRedisInstances``),
+        and both commands share one connection. The INFO reply therefore already reflects the
+        command.
         """
-        here, there = self.sentinel.process.host.name, self.link.peer.host.name
+        own_host, server_host = self.sentinel.process.host.name, self.link.peer.host.name
         self.sentinel.network.send(
-            here, there, self.info_rank, lambda: self.link.peer.deliver(command)
+            own_host, server_host, self.info_rank, lambda: self.link.peer.deliver(command)
         )
         if self.link.answering and self.info.grid.until(self.kernel.now) == self.kernel.now:
             self.ask_info()
 
-    # Life ------------------------------------------------------------------------------------
+    # Lifecycle -------------------------------------------------------------------------------
 
     def renew(self) -> None:
-        """Start anew, as after a switch of the master: nothing is known yet."""
+        """Reset the record to know nothing about the server, as after a master switch."""
         self.link.renew()
         self.sentinel.channel_of(self).count_from(self.kernel.now)
         self.wrong_role.disarm()
@@ -380,55 +381,54 @@ class RedisView(Entity):
         self.down_since_ns = -1
 
     def retire(self) -> None:
-        """The record is gone for good, by SENTINEL RESET or with its Sentinel."""
+        """Drop the record, after SENTINEL RESET or the removal of its owner."""
         super().retire()
         for part in (self.link, self.subscription, self.info, self.period_changes):
             part.retire()
         self.wrong_role.disarm()
 
     def settle(self) -> None:
-        """Start with the server's present state known, as in the steady state."""
+        """Initialise the steady state, in which the server's current state is known."""
         self.link.settle()
-        said = self.instance.info
-        self._note(said, *self._replication_state(said))
+        info_reply = self.instance.info
+        self._store_info(info_reply, *self._replication_state(info_reply))
 
 
-# A master that has restarted and loads its data: for how long does it still count as alive?.
+# A restarted master answers PING with LOADING while it loads its data, and Sentinel accepts that as
+# a sign of life. With a large data set there is thus neither a master nor a failover.
+# ``master-reboot-down-after-period`` limits this time.
 #
-# It answers PING with LOADING, which Sentinel takes for a sign of life. So with a large data set
-# there is no failover, and no master either. ``master-reboot-down-after-period`` sets a limit.
-#
-# Source: Redis 7.0.15, ``src/sentinel.c``. ``sentinelRefreshInstanceInfo`` notes the restart by
-# the new run id in INFO, ``sentinelPingReplyCallback`` forgets it at the first PONG, and
-# ``sentinelCheckSubjectivelyDown`` compares the time. Simplified: the end of the loading is seen
-# at once, not at the next PING.
+# Source: Redis 7.0.15, ``src/sentinel.c``. ``sentinelRefreshInstanceInfo`` detects the restart by
+# the new run ID, ``sentinelPingReplyCallback`` clears it at the first PONG, and
+# ``sentinelCheckSubjectivelyDown`` checks the limit. The model notices the end of loading at once,
+# not at the next PING.
 
 
 class Reboot(Entity):
-    """The last restart of one server that a Sentinel has noticed.
+    """The last restart of a server that a Sentinel has detected.
 
-    ``incarnation`` is the run that began with it. ``limit_ns`` 0: it may load for ever.
+    ``incarnation`` identifies the restarted process. A ``limit_ns`` of 0 means no limit.
     """
 
     instance: Final[Instance]
     limit_ns: Final[int]
-    over: Final[Alarm]
+    timeout: Final[Alarm]
     incarnation: int = state(0)
 
     def __init__(self, kernel: Kernel, path: str, instance: Instance, limit_ns: int) -> None:
         super().__init__(kernel, path)
         self.instance = instance
         self.limit_ns = limit_ns
-        self.over = Alarm(kernel, f"{path}/over")
+        self.timeout = Alarm(kernel, f"{path}/over")
 
-    def noticed(self, incarnation: int) -> None:
-        """Count from now how long it loads."""
+    def start(self, incarnation: int) -> None:
+        """Start timing the load after a restart."""
         if self.limit_ns:
             self.incarnation = incarnation
-            self.over.arm(self.kernel.now + self.limit_ns)
+            self.timeout.arm(self.kernel.now + self.limit_ns)
 
     @property
     def loads_too_long(self) -> bool:
-        """Whether it has been loading for longer than it may."""
+        """Whether the server has been loading for longer than the limit."""
         same_run = self.instance.process.incarnation == self.incarnation
-        return self.over.due and same_run and self.instance.loading
+        return self.timeout.due and same_run and self.instance.loading

@@ -1,7 +1,7 @@
-"""One Sentinel process: its timer, what it holds for true, and what it does about it.
+"""A Sentinel process: its timer, its view of the group, and its reactions.
 
-Model card: ``docs/models/sentinel.md``. Source: ``src/sentinel.c`` of Redis 7.0.15, with 2.8.19 and
-3.0.0 as an option. The functions that docstrings of this package name are in that file.
+Source: ``src/sentinel.c`` of Redis 7.0.15, with 2.8.19 and 3.0.0 as options. The C functions named
+in this package are in that file. Model card: ``docs/models/sentinel.md``.
 """
 
 from __future__ import annotations
@@ -35,12 +35,10 @@ if TYPE_CHECKING:
 
 
 class Sentinel(Entity):
-    """One Sentinel process.
+    """A Sentinel process.
 
-    ``name`` stands for the run id: a Sentinel that is set up anew has a new name.
-
-    ``views`` are the Redis servers that it knows, ``peers`` the other Sentinels, dead ones
-    included.
+    ``name`` serves as its run ID, so a replacement Sentinel has a new name. ``views`` are its
+    records of Redis servers, and ``peers`` those of other Sentinels, including dead ones.
     """
 
     name: Final[str]
@@ -53,7 +51,7 @@ class Sentinel(Entity):
     election: Final[Election]
     failover: Final[Failover]
     phases: Final[Phases]
-    tilt_over: Final[Alarm]
+    tilt_timeout: Final[Alarm]
     timer: Final[Ticker]
     current_epoch: int = state(0)
     config_epoch: int = state(0)
@@ -64,7 +62,7 @@ class Sentinel(Entity):
     peers: tuple[PeerView, ...] = state(())
     channels: tuple[HelloChannel, ...] = hidden(())
     ticks: Shuffled = hidden(cast("Shuffled", None))
-    timings: int = hidden(0)
+    timer_restarts: int = hidden(0)
 
     def __init__(
         self,
@@ -85,12 +83,12 @@ class Sentinel(Entity):
         self.phases = phases
         fsyncs = 3 if SYNCS_DIRECTORY.holds(spec.version) else 1
         fsyncs -= SYNCS_FILE_ONCE.holds(spec.version)
-        self.event_loop = EventLoop(process, network, fsyncs, self._blocked)
+        self.event_loop = EventLoop(process, network, fsyncs, self._on_blocked)
         phase_ns = kernel.now + kernel.stream(self.path, "timer").between(0, max(TICK_GAPS_NS))
         self.ticks = self._new_ticks(phase_ns)
         self.election = Election(self)
         self.failover = Failover(self)
-        self.tilt_over = Alarm(kernel, f"{self.path}/tilt-over")
+        self.tilt_timeout = Alarm(kernel, f"{self.path}/tilt-over")
         self.master_view = known_instances.add_redis(self, group.instances[master])
         self.client_view = ClientView(self)
         self.timer = Ticker(
@@ -98,7 +96,7 @@ class Sentinel(Entity):
         )
         process.program = self
 
-    # What it believes ------------------------------------------------------------------------
+    # Its view of the group -------------------------------------------------------------------
 
     @property
     def master(self) -> str:
@@ -107,42 +105,42 @@ class Sentinel(Entity):
 
     @property
     def master_sdown(self) -> bool:
-        """Whether it holds the master SDOWN."""
+        """Whether it considers the master subjectively down (SDOWN)."""
         return self.master_view.sdown
 
     @property
     def failing_over(self) -> bool:
-        """Whether an attempt is in progress here."""
+        """Whether this Sentinel is attempting a failover."""
         return self.failover.stage != "none"
 
     @property
     def odown_now(self) -> bool:
-        """Whether ODOWN should hold: SDOWN here, and enough answers that say down."""
+        """Whether ODOWN applies: the master is SDOWN here, and a quorum agrees."""
         if not self.master_view.sdown:
             return False
         return 1 + sum([peer.says_down for peer in self.peers]) >= self.spec.quorum
 
     @property
     def answer(self) -> str:
-        """The answer of ``SENTINEL get-master-addr-by-name``."""
+        """The reply to ``SENTINEL get-master-addr-by-name``."""
         return self.client_view.master
 
     @property
     def current_master(self) -> str:
-        """The master that it announces: from +promoted-slave on, the promoted one."""
+        """The master that it announces, which changes as early as +promoted-slave."""
         chosen = self.failover.chosen
         if chosen is not None and self.failover.stage in ("reconf-slaves", "update-config"):
             return chosen.address
         return self.master
 
     def opinion(self, master: str) -> bool:
-        """Answer ``is-master-down-by-addr``: in TILT, and for another master, "not down"."""
+        """Answer ``is-master-down-by-addr``. The reply is False in TILT or for another master."""
         return not self.tilt and self.master == master and self.master_view.sdown
 
     # The timer -------------------------------------------------------------------------------
 
     def _tick_due(self) -> bool:
-        due = self.tilt_over.due if self.tilt else self._work_due
+        due = self.tilt_timeout.due if self.tilt else self._work_due
         return due and self.process.running
 
     @property
@@ -158,25 +156,25 @@ class Sentinel(Entity):
         return self.failover.start_due or self.failover.step_due
 
     def _tick(self) -> None:
-        """One tick of ``sentinelTimer``: the master first, then replicas, then Sentinels."""
+        """Run one tick of ``sentinelTimer``: first the master, then replicas, then peers."""
         if not self.process.running:
             return
-        asks = self.tilt
+        should_ask = self.tilt
         if self.tilt:
-            if not self.tilt_over.due:
+            if not self.tilt_timeout.due:
                 return
             self.tilt = False
             self.record("-tilt")
-        asks |= self._check_sdown(self.master_view)
-        asks &= self.master_sdown
+        should_ask |= self._check_sdown(self.master_view)
+        should_ask &= self.master_sdown
         self._check_odown()
         if self.failover.start_due:
             self.failover.start()
-            asks = True
+            should_ask = True
         self.failover.step()
         self._expire_answers()
         for peer in self.peers:
-            if asks:
+            if should_ask:
                 peer.ask_now()
             else:
                 peer.repeat_ask()
@@ -208,13 +206,13 @@ class Sentinel(Entity):
     # INFO, hello, switching ---------------------------------------------------------------------
 
     def discover_replicas(self, replicas: tuple[str, ...]) -> None:
-        """Take note of the replicas that the master's INFO lists."""
+        """Add the unknown replicas that the master's INFO lists."""
         for address in replicas:
             if known_instances.discover_replica(self, address):
                 self.event_loop.flush_config()
 
     def act_on_info(self, view: RedisView) -> None:
-        """Act on an INFO reply (never in TILT)."""
+        """Advance the failover or reconfigure a replica after its INFO. Not called in TILT."""
         if view.is_master or view.seen is None:
             return
         self.failover.follow_reconfiguration(view)
@@ -230,12 +228,12 @@ class Sentinel(Entity):
             view.send_replicaof(self.master)
 
     def hello(self) -> tuple[str, int, str, int]:
-        """Return what a hello says: name, current epoch, the master's address and its epoch."""
+        """Return the fields of a hello: name, current epoch, master and configuration epoch."""
         return self.name, self.current_epoch, self.current_master, self.config_epoch
 
     @computed
     def uninformed(self) -> tuple[Sentinel, ...]:
-        """The other Sentinels that would learn from a hello of this one, if they heard it."""
+        """The other Sentinels to which a hello from this one would bring news."""
         return tuple(
             other
             for other in self.group.members
@@ -243,7 +241,7 @@ class Sentinel(Entity):
         )
 
     def _would_learn_from(self, other: Sentinel) -> bool:
-        """Whether a hello of ``other`` would bring anything new."""
+        """Return whether a hello from ``other`` would bring news."""
         return (
             other.current_epoch > self.current_epoch
             or other.config_epoch > self.config_epoch
@@ -252,11 +250,11 @@ class Sentinel(Entity):
 
     @computed
     def known(self) -> frozenset[str]:
-        """The names of the other Sentinels that it counts."""
+        """The names of its peers."""
         return frozenset(peer.address for peer in self.peers)
 
     def hears(self, address: str) -> bool:
-        """Whether it is subscribed to the hello channel of the Redis at ``address``."""
+        """Return whether it is subscribed to the hello channel of the server at ``address``."""
         for view in self.views:
             if view.address == address:
                 return view.subscribed
@@ -274,24 +272,24 @@ class Sentinel(Entity):
             if master != self.master:
                 self.record("+config-update-from", source=name)
                 self.switch_master(master)
-                self.group.reconfigured(self.process.host.name, master)
+                self.group.reconfig_script(self.process.host.name, master)
 
     def channel_of(self, view: RedisView | PeerView) -> HelloChannel:
-        """Return the channel of its hellos through this instance."""
+        """Return its hello channel to this instance."""
         return next(channel for channel in self.channels if channel.target == view.address)
 
     def publish_hellos_soon(self) -> None:
-        """Say hello everywhere at the next tick."""
+        """Publish a hello on every channel at the next tick."""
         for channel in self.channels:
             channel.publish_soon()
 
     def switch_master(self, address: str) -> None:
-        """Take on a new master: records of Redis servers are made anew, Sentinels stay known.
+        """Switch to a new master, resetting the records of Redis servers but not of peers.
 
-        The master's record keeps the cycles of INFO and hello
-        (``sentinelResetMasterAndChangeAddress`` changes its address only). So the new master is
-        asked for INFO when the old one was due, and the replicas at once. What other Sentinels said
-        of the old master counts until it is 5 s old.
+        The master's record keeps its INFO and hello schedules, because
+        ``sentinelResetMasterAndChangeAddress`` changes only its address. The new master is
+        therefore polled when the old one was due, and the replicas at once. The peers' replies
+        about the old master remain valid for their 5 s.
         """
         old, info_ns = self.master, self.master_view.last_answer_ns()
         last_published_ns = self.channel_of(self.master_view).last_published()
@@ -302,33 +300,34 @@ class Sentinel(Entity):
         self.failover.clear(may_try=True)
         self.master_view = view
         self.odown = False
-        for known in self.views:
-            known.renew()
+        for record in self.views:
+            record.renew()
         view.keep_cycles(info_ns, last_published_ns)
         self.event_loop.flush_config()
 
     def adopt_epoch(self, epoch: int) -> None:
-        """Take on a higher epoch."""
+        """Adopt a higher epoch."""
         self.current_epoch = epoch
         self.event_loop.flush_config()
         self.record("+new-epoch", epoch=epoch)
 
-    # Life ------------------------------------------------------------------------------------
+    # Lifecycle -------------------------------------------------------------------------------
 
     def _new_ticks(self, phase_ns: int) -> Shuffled:
-        self.timings += 1
-        stream = self.kernel.stream(self.path, "hz", str(self.timings))
+        self.timer_restarts += 1
+        stream = self.kernel.stream(self.path, "hz", str(self.timer_restarts))
         return Shuffled(phase_ns, TICK_GAPS_NS, stream)
 
-    def _blocked(self, until_ns: int) -> None:
-        """A flush holds the program up: a tick that falls into it comes late."""
+    def _on_blocked(self, until_ns: int) -> None:
+        """Delay the next tick if it falls within a configuration write."""
         if self.ticks.after(self.kernel.now) < until_ns:
-            self._retime(until_ns, until_ns - self.kernel.now)
+            self._restart_timer(until_ns, until_ns - self.kernel.now)
 
-    def _retime(self, phase_ns: int, gap_ns: int) -> None:
-        """Tick from ``phase_ns`` on, after a gap; a gap of more than 2 s leads to TILT.
+    def _restart_timer(self, phase_ns: int, gap_ns: int) -> None:
+        """Restart the timer at ``phase_ns`` after a gap, and enter TILT if that exceeds 2 s.
 
-        The gap is the length of the pause. Really it counts from the last tick, up to 0.1 s more.
+        The gap is the length of the pause. The real one runs from the last tick, up to 0.1 s
+        earlier.
         """
         self.ticks = self._new_ticks(phase_ns)
         self.timer.regrid(self.ticks)
@@ -336,22 +335,22 @@ class Sentinel(Entity):
             record.regrid(self.ticks)
         if gap_ns > TILT_TRIGGER_NS:
             self.tilt = True
-            self.tilt_over.arm(phase_ns + TILT_NS)
+            self.tilt_timeout.arm(phase_ns + TILT_NS)
             self.record("+tilt")
 
     def resumed(self, paused_ns: int) -> None:
-        """The timer fires at once, late."""
-        self._retime(self.kernel.now, paused_ns)
+        """Fire the overdue timer immediately."""
+        self._restart_timer(self.kernel.now, paused_ns)
 
     def stopped(self) -> None:
-        """Forget what is only in memory: who is down, delays, the attempt in progress.
+        """Lose the in-memory state: SDOWN flags, delays and any attempt in progress.
 
-        From +promoted-slave on the configuration on disk names the promoted master
-        (``rewriteConfigSentinelOption`` asks ``sentinelGetCurrentMasterAddress``).
+        From +promoted-slave on, the configuration file names the promoted master
+        (``rewriteConfigSentinelOption`` calls ``sentinelGetCurrentMasterAddress``).
         """
         self.master_view = next(view for view in self.views if view.address == self.current_master)
         self.tilt = False
-        self.tilt_over.disarm()
+        self.tilt_timeout.disarm()
         self.odown = False
         self.failover.clear(may_try=True)
         for view in self.views:
@@ -360,8 +359,8 @@ class Sentinel(Entity):
             peer.renew()
 
     def started(self) -> None:
-        """Start with the configuration on disk: epochs, vote, master, known instances."""
-        self._retime(self.kernel.now, 0)
+        """Start from the configuration file: epochs, vote, master and known instances."""
+        self._restart_timer(self.kernel.now, 0)
         for view in self.views:
             view.renew()
         for peer in self.peers:
@@ -369,11 +368,11 @@ class Sentinel(Entity):
         self.client_view.update()
 
     def reset(self) -> None:
-        """SENTINEL RESET: forget replicas, other Sentinels and any attempt.
+        """Handle SENTINEL RESET: forget the replicas, the peers and any attempt.
 
-        The master's next INFO brings back its replicas, and hellos the Sentinels that live. Neither
-        comes earlier than without the reset (``sentinelResetMaster`` leaves ``info_refresh`` and
-        ``last_pub_time`` as they are).
+        The master's next INFO restores its replicas, and hellos restore the live peers. The reset
+        speeds up neither, because ``sentinelResetMaster`` preserves ``info_refresh`` and
+        ``last_pub_time``.
         """
         info_ns = self.master_view.last_answer_ns()
         last_published_ns = self.channel_of(self.master_view).last_published()
@@ -385,7 +384,7 @@ class Sentinel(Entity):
         self.master_view.keep_cycles(info_ns, last_published_ns)
 
     def retire(self) -> None:
-        """An operator has stopped it for good and deleted its configuration."""
+        """Release a Sentinel that an operator has removed permanently."""
         super().retire()
         self.timer.retire()
         self.client_view.retire()
@@ -395,6 +394,8 @@ class Sentinel(Entity):
     def _records(self) -> tuple[RedisView | PeerView | HelloChannel, ...]:
         return (*self.views, *self.peers, *self.channels)
 
-    def record(self, event: str, about: RedisView | PeerView | None = None, **more: object) -> None:
-        """Trace an event under the name that the real log gives it."""
-        self.client_view.record(event, about, **more)
+    def record(
+        self, event: str, subject: RedisView | PeerView | None = None, **details: object
+    ) -> None:
+        """Trace an event under its name in the real log."""
+        self.client_view.record(event, subject, **details)

@@ -1,4 +1,4 @@
-"""The Sentinels of a Redis group, which promote its replicas."""
+"""The failover manager that consists of the Sentinels of a Redis group."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 
 class Sentinels(ManagerOf[RedisStore]):
-    """The Sentinels that watch the master of one group."""
+    """The Sentinels that monitor the master of one group."""
 
     hands_over_safely: ClassVar[bool] = False
     title: ClassVar[str] = "Sentinel"
@@ -40,69 +40,71 @@ class Sentinels(ManagerOf[RedisStore]):
     group: Final[SentinelGroup]
 
     def __init__(self, ground: Infrastructure, store: RedisStore, clusters: Clusters) -> None:
-        """Start them in the steady state: they know the servers and each other."""
+        """Start the Sentinels in the steady state, knowing the servers and each other."""
         super().__init__(ground, store)
         self.spec = spec = ground.design.sentinel[store.name]
         self.network = ground.network
-        first = store.first_master.address
-        known = instances_of(store.links)
-        told = _names_master(ground, store, clusters)
-        self.group = SentinelGroup(self.kernel, store.name, known, first, *told)
+        master = store.first_master.address
+        instances = instances_of(store.links)
+        scripts = _reconfig_scripts(ground, store, clusters)
+        self.group = SentinelGroup(self.kernel, store.name, instances, master, *scripts)
         for program in sorted(spec.processes):
             process = ground.table.make(program, spec.processes[program], spec.restart)
             process.start()
-            self.group.add(process, spec, ground.network, first)
+            self.group.add(process, spec, ground.network, master)
         self.group.settle()
         for server in store.servers.values():
             server.hellos_per_s = len(self.group.members) * NS_PER_S / HELLO_NS
 
     # For meters --------------------------------------------------------------------------------
 
-    def would_promote(self, stand_by: Server, without: str) -> bool:
-        """Whether enough run elsewhere for the quorum and for a majority of all that are known.
+    def would_promote(self, replica: Server, without: str) -> bool:
+        """Return whether the Sentinels on other hosts form both a quorum and a majority.
 
-        Operators cannot do it without them: whom they promote, Sentinels demote.
+        Operators cannot fail over without them, because Sentinel would demote the new master.
         """
-        left = [
+        survivors = [
             sentinel
             for sentinel in self.group.members
             if sentinel.process.running and sentinel.process.host.name != without
         ]
-        known = max((len(sentinel.peers) + 1 for sentinel in left), default=0)
-        return bool(left) and len(left) >= max(known // 2 + 1, left[0].spec.quorum)
+        voters = max((len(sentinel.peers) + 1 for sentinel in survivors), default=0)
+        return bool(survivors) and len(survivors) >= max(voters // 2 + 1, survivors[0].spec.quorum)
 
     @property
     def stage(self) -> Stage:
-        """The stage of the Sentinel that is furthest.
+        """The stage of the most advanced Sentinel.
 
-        A Sentinel that stands still counts: it goes on. One that is dead is restarted, and counts
-        then. A running master that does not accept writes answers their PINGs.
+        A hung Sentinel counts because it will resume; a dead one counts only after its restart. A
+        running master that rejects writes still answers PINGs, so no failover starts.
         """
-        alive = [one for one in self.group.members if one.process.alive]
-        stages = {one.failover.stage for one in alive}
+        alive = [sentinel for sentinel in self.group.members if sentinel.process.alive]
+        stages = {sentinel.failover.stage for sentinel in alive}
         if stages - {"none", "wait-start"}:
             return "promote"
-        if not any(_could_win(one) for one in alive):
+        if not any(_could_win(sentinel) for sentinel in alive):
             return "repair"
-        if "wait-start" in stages or any(one.odown for one in alive):
+        if "wait-start" in stages or any(sentinel.odown for sentinel in alive):
             return "elect"
-        if any(one.master_sdown for one in alive):
+        if any(sentinel.master_sdown for sentinel in alive):
             return "agree"
-        stands = any(one.process.running and one.is_master for one in self.store.servers.values())
-        return "repair" if stands else "detect"
+        has_master = any(
+            server.process.running and server.is_master for server in self.store.servers.values()
+        )
+        return "repair" if has_master else "detect"
 
     @property
     def obstacle(self) -> str:
-        """Too few Sentinels are in contact with each other."""
+        """The reason why too few Sentinels can reach each other to fail over, if so."""
         alive = [sentinel for sentinel in self.group.members if sentinel.process.alive]
         if not alive:
             return "no Sentinel is running"
         if any(map(_could_win, alive)):
             return ""
         best = max(alive, key=_votes_within_reach)
-        have, known = _votes_within_reach(best), len(best.peers) + 1
-        rule = "quorum" if best.spec.quorum > known // 2 + 1 else "a majority"
-        return f"{describe_shortfall(have, known, 'Sentinels', _votes_needed(best))} ({rule})"
+        reachable, voters = _votes_within_reach(best), len(best.peers) + 1
+        rule = "quorum" if best.spec.quorum > voters // 2 + 1 else "a majority"
+        return f"{describe_shortfall(reachable, voters, 'Sentinels', _votes_needed(best))} ({rule})"
 
     @property
     def stall_option(self) -> str:
@@ -111,7 +113,7 @@ class Sentinels(ManagerOf[RedisStore]):
 
     @property
     def fencing_gap(self) -> str:
-        """Redis stops by itself only with ``min-replicas-to-write``."""
+        """The reason why ``min-replicas-to-write``, Redis's only fence, does not stop a master."""
         store, needed = self.store, self.store.spec.min_replicas_to_write
         if needed and all(len(store.in_sync(master)) >= needed for master in store.accepting):
             return f"each master keeps enough replicas for min-replicas-to-write {needed}"
@@ -121,32 +123,32 @@ class Sentinels(ManagerOf[RedisStore]):
 
     @property
     def detection_ns(self) -> int:
-        """``down-after-milliseconds``."""
+        """The value of ``down-after-milliseconds``."""
         return self.spec.down_after_milliseconds
 
     def superseded(self, server: Server) -> bool:
-        """Whether most of those that run name another master."""
-        named = [one.answer for one in self.group.members if one.process.running]
-        return 2 * named.count(server.address) < len(named)
+        """Return whether most running Sentinels report another master."""
+        reported = [sentinel.answer for sentinel in self.group.members if sentinel.process.running]
+        return 2 * reported.count(server.address) < len(reported)
 
     @property
     def remembered(self) -> Mapping[str, object]:
         """Each Sentinel's host, number of peers, and view of the master."""
-        kept: dict[str, object] = {one.process.path: None for one in self.group.ever}
-        for one in self.group.members:
-            host, running = one.process.host.name, one.process.running
-            kept[one.process.path] = host, running, len(one.peers), one.master
-        return kept
+        states: dict[str, object] = {sentinel.process.path: None for sentinel in self.group.ever}
+        for sentinel in self.group.members:
+            host, running = sentinel.process.host.name, sentinel.process.running
+            states[sentinel.process.path] = host, running, len(sentinel.peers), sentinel.master
+        return states
 
     @property
     def lanes(self) -> tuple[Lane, ...]:
-        """The lanes of those that are there now."""
+        """The timeline lanes of the Sentinels in service."""
         return tuple(_lane_of(sentinel) for sentinel in self.group.members)
 
     # For clients -------------------------------------------------------------------------------
 
     def ask(self, host: str) -> Resolution:
-        """SENTINEL get-master-addr-by-name, at the first one that answers."""
+        """Send SENTINEL get-master-addr-by-name to the first Sentinel that answers."""
         for sentinel in self.group.members:
             route = self.network.route(host, sentinel.process.host.name)
             if sentinel.process.running and route.tcp:
@@ -157,96 +159,98 @@ class Sentinels(ManagerOf[RedisStore]):
 
     @property
     def programs(self) -> tuple[Sentinel, ...]:
-        """Those that are there now."""
+        """The Sentinels in service."""
         return self.group.members
 
     @property
     def demotes(self) -> bool:
-        """Yes: they make a second master a replica."""
+        """True: Sentinel demotes a second master."""
         return True
 
     @property
     def reports_all_healthy(self) -> bool:
-        """Whether no Sentinel holds a server for down.
+        """Whether no Sentinel considers any server down.
 
-        A failover leaves such a replica with the old master, for ``failover-timeout``.
+        A failover would leave such a replica attached to the old master for ``failover-timeout``.
         """
-        living = (one for one in self.group.members if one.process.running)
-        return not any(view.sdown for one in living for view in one.views)
+        running = (sentinel for sentinel in self.group.members if sentinel.process.running)
+        return not any(view.sdown for sentinel in running for view in sentinel.views)
 
     def names_as_master(self, master: Server) -> bool:
-        """Whether a Sentinel answers with its address: a second after its promotion."""
-        answers = (one.answer for one in self.group.members if one.process.running)
+        """Return whether any Sentinel reports this master, which takes a second after promotion."""
+        answers = (sentinel.answer for sentinel in self.group.members if sentinel.process.running)
         return master.address in answers
 
-    def hand_over(self, stand_by: Server) -> bool:
-        """SENTINEL FAILOVER; they choose the replica, and would undo a SLAVEOF NO ONE."""
+    def hand_over(self, replica: Server) -> bool:
+        """Send SENTINEL FAILOVER. Sentinel picks the replica, and would undo a manual promotion."""
         for sentinel in self.group.members:
             if sentinel.process.running and sentinel.failover.force():
                 break
         return True
 
-    def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
-        """Return that, said to the first that runs."""
+    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
+        """Return the SENTINEL FAILOVER command for the first running Sentinel."""
         return (f"{self._cli} SENTINEL FAILOVER {self.store.name}",)
 
     @property
     def master_query_command(self) -> str:
-        """SENTINEL get-master-addr-by-name; in a shell its two lines become host and port."""
+        """The get-master-addr-by-name command. A shell splits its output into host and port."""
         return f"{self._cli} SENTINEL get-master-addr-by-name {self.store.name}"
 
     @property
     def _cli(self) -> str:
-        running = (one for one in self.group.members if one.process.running)
+        running = (sentinel for sentinel in self.group.members if sentinel.process.running)
         host = next(running, self.group.members[0]).process.host.name
         return f"redis-cli -h {host} -p 26379"
 
     def assign_operators(
         self, ground: Infrastructure, on_call: OnCall | None
     ) -> Iterator[Operator]:
-        """Have somebody move them as the design says, and help where they know no way."""
-        people = ground.design.operator
-        if people is not None and people.move_sentinels is not None:
-            mover = SentinelMover(ground, people.move_sentinels, self.store, self.spec, self.group)
+        """Set up the moving of Sentinels, if configured, and the alert for a second master."""
+        operator_spec = ground.design.operator
+        if operator_spec is not None and operator_spec.move_sentinels is not None:
+            mover = SentinelMover(
+                ground, operator_spec.move_sentinels, self.store, self.spec, self.group
+            )
             yield mover.operator
         if on_call is not None:
             rejoin_second_master(on_call, self.store, self.group)
 
 
 def _could_win(sentinel: Sentinel) -> bool:
-    """Whether the Sentinels that it reaches are enough to agree and to elect it."""
+    """Return whether a Sentinel reaches enough peers to declare ODOWN and be elected."""
     return _votes_within_reach(sentinel) >= _votes_needed(sentinel)
 
 
 def _votes_within_reach(sentinel: Sentinel) -> int:
-    here = sentinel.process.host.name
+    host = sentinel.process.host.name
     return 1 + sum(
-        peer.peer.process.alive and sentinel.network.route(here, peer.peer.process.host.name).open
+        peer.peer.process.alive and sentinel.network.route(host, peer.peer.process.host.name).open
         for peer in sentinel.peers
     )
 
 
 def _votes_needed(sentinel: Sentinel) -> int:
-    """The quorum, and at least a majority of all Sentinels that it knows."""
+    """Return the larger of the quorum and a majority of all known Sentinels."""
     return max((len(sentinel.peers) + 1) // 2 + 1, sentinel.spec.quorum)
 
 
 def start_sentinels(
     ground: Infrastructure, stores: Mapping[str, RedisStore], clusters: Clusters
 ) -> Iterator[Sentinels]:
-    """Start the Sentinels of each group that has some."""
+    """Start the Sentinels of each Redis group that has any."""
     for name in sorted(ground.design.sentinel):
         yield Sentinels(ground, stores[name], clusters)
 
 
-def _names_master(
+def _reconfig_scripts(
     ground: Infrastructure, store: RedisStore, clusters: Clusters
 ) -> Iterator[Callable[[str, str], object]]:
-    """The script of the Sentinels, if they have one: a call of Consul on their host.
+    """Yield the ``client-reconfig-script``, if any, which registers the master in Consul.
 
-    Each runs it, the leader with +promoted-slave and the others with +switch-master
-    (``sentinelCallClientReconfScript`` in ``sentinel.c``). It is tried again only if it ends with
-    1, and ``curl`` does not.
+    Every Sentinel runs it: the leader at +promoted-slave, and the others at +switch-master
+    (``sentinelCallClientReconfScript`` in ``sentinel.c``). It would be retried only on exit status
+    1, which ``curl`` does not return.
     """
     name, consul = store.spec.published, clusters.get("consul")
     if name is None or consul is None:
@@ -254,14 +258,14 @@ def _names_master(
     apis = {host: consul.http(host) for host in ground.hosts}
 
     def script(host: str, master: str) -> None:
-        new = store.servers[master].process.host.name
-        apis[host].register_node(name, new, lambda status: None)
+        master_host = store.servers[master].process.host.name
+        apis[host].register_node(name, master_host, lambda status: None)
 
     yield script
 
 
 def _lane_of(sentinel: Sentinel) -> Lane:
-    """Return the lane of a Sentinel: what it thinks of the master."""
+    """Return a Sentinel's timeline lane, which shows its view of the master."""
 
     def opinion() -> str:
         if not sentinel.process.running:

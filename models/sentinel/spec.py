@@ -1,4 +1,4 @@
-"""Options of Redis Sentinel for one monitored master, by sentinel.conf's own names."""
+"""The options of Redis Sentinel for one monitored master, named as in sentinel.conf."""
 
 from __future__ import annotations
 
@@ -27,9 +27,9 @@ if TYPE_CHECKING:
 
 
 class SentinelSpec(StrictModel):
-    """The Sentinels of the Redis group of the same name, under the option names of sentinel.conf.
+    """The Sentinels that monitor the Redis group of the same name.
 
-    Defaults are those of Redis 7.0.15.
+    Option names are those of sentinel.conf, and defaults are those of Redis 7.0.15.
     """
 
     kind: ClassVar[str] = "sentinel"
@@ -42,55 +42,59 @@ class SentinelSpec(StrictModel):
         "failover_timeout": ("10s", "3min"),
     }
     version: RedisVersion = "7.0"
-    """That of its Redis, such as `6.2.14`. `7.0` stands for 7.0.15, and `2015` for 2.8 and 3.0.
-    Until 4.0.9 a Sentinel fails to notice about 1 silent server in 20 for a quarter of an hour."""
+    """The Redis version, such as `6.2.14`. `7.0` means 7.0.15, and `2015` means 2.8 and 3.0. Up to
+    4.0.9, Sentinel takes about 15 minutes to notice 1 in 20 unresponsive servers.
+    """
     quorum: int = Field(ge=1)
-    """How many Sentinels must agree that the master is down. To promote a replica, one of them also
-    needs the votes of more than half of all Sentinels that are known."""
+    """The number of Sentinels that must agree that the master is down. A failover also needs the
+    votes of a majority of all known Sentinels.
+    """
     down_after_milliseconds: PositiveDuration = from_seconds(30)
-    """How long a server may be silent before a Sentinel takes it for down (`+sdown`)."""
+    """How long a server may be unresponsive before a Sentinel marks it as down (`+sdown`)."""
     failover_timeout: PositiveDuration = from_seconds(180)
-    """After a failed attempt at a failover, the next one comes after twice this time."""
+    """A failed failover is retried after twice this time."""
     master_reboot_down_after_period: Duration = 0
-    """How long a master that has restarted may load its data; then it counts as down. With 0 it may
-    for ever. The time to load is `dataset.load-time` of the Redis."""
+    """How long a restarted master may load its data before it counts as down; 0 for no limit. The
+    load time is the Redis group's `dataset.load-time`.
+    """
     parallel_syncs: int = Field(default=1, ge=1)
-    """How many replicas are pointed to the new master at a time."""
+    """The number of replicas that are pointed to the new master at the same time."""
     processes: dict[Name, Name] = Field(examples=[["a", "b", "c"]])
-    """The host of each Sentinel. No two processes of one host have the same name."""
+    """The host of each Sentinel, by process name. Names must be unique on a host."""
     started_apart: Duration | None = None
-    """For a cluster that was started just now, as in a laboratory: the time between the starts of
-    two Sentinels. Default: started long ago, so that their PINGs are independent"""
+    """The interval between the starts of the Sentinels, for a freshly started cluster such as a
+    lab. Default: started long ago, so that their PINGs are independent
+    """
     started_ago: Duration = 0
     """With `started-apart`: how long ago the Sentinels were started."""
     other_names: ClassVar[Mapping[str, str]] = {
         "down-after": "write down-after-milliseconds",
-        "monitor": "the master is that of the redis of the same name; write quorum",
-        "notification-script": "scripts of Sentinel are not simulated; leave it out",
-        "client-reconfig-script": "write published in the redis of the same name",
+        "monitor": "the master comes from the redis block of the same name; write quorum",
+        "notification-script": "notification scripts are not simulated; remove it",
+        "client-reconfig-script": "set published in the redis block of the same name",
     }
     restart: SupervisorDelay = None
 
     @model_validator(mode="after")
-    def _version_has_it(self) -> SentinelSpec:
+    def _check_version(self) -> SentinelSpec:
         if self.master_reboot_down_after_period and not KNOWS_LOADING.holds(self.version):
             raise FieldError(
-                ("master_reboot_down_after_period",), "it came with Redis 7.0; leave it out"
+                ("master_reboot_down_after_period",), "needs Redis 7.0 or later; remove it"
             )
         return self
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its programs, each with its host."""
+        """Yield each Sentinel process with its host."""
         for process, host in self.processes.items():
             text = f"Sentinel {process} of {name}"
             yield PlacedProgram(SENTINEL, ("processes", process), process, host, text, watches=name)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless they watch a Redis, and can agree."""
+        """Raise FieldError unless the Redis group exists and the quorum is reachable."""
         name = place[-1]
         if name not in design.redis:
             known = listed(design.redis)
-            raise FieldError(place, f"sentinel '{name}' monitors no redis; the redis is {known}")
+            raise FieldError(place, f"sentinel '{name}' monitors no redis; the groups are {known}")
         if self.quorum > len(self.processes):
             raise FieldError(
                 (*place, "quorum"),

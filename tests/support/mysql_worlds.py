@@ -1,4 +1,4 @@
-"""Small MySQL worlds for tests: servers on hosts of their own, and clients that a test turns."""
+"""Small MySQL worlds for tests, with one server per host and an adjustable write rate."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ RATE_PER_S = 100.0
 
 
 def a_spec(**options: object) -> MySqlSpec:
-    """Return a spec with fixed lags, so that a test can say what is lost, and ``options``."""
+    """Return a spec with ``options`` and fixed lags, which make losses predictable."""
     lags: dict[str, object] = {
         "master": "db01",
         "gtid_mode": True,
@@ -35,9 +35,9 @@ def a_spec(**options: object) -> MySqlSpec:
 
 
 def semi_sync(**options: object) -> MySqlSpec:
-    """Return a spec with both plugins on."""
-    both = {"rpl_semi_sync_master_enabled": True, "rpl_semi_sync_slave_enabled": True}
-    return a_spec(**{**both, **options})
+    """Return a spec with both semi-sync plugins enabled."""
+    plugins = {"rpl_semi_sync_master_enabled": True, "rpl_semi_sync_slave_enabled": True}
+    return a_spec(**{**plugins, **options})
 
 
 class MySqlWorld(ServerWorld):
@@ -73,8 +73,8 @@ class MySqlWorld(ServerWorld):
             process = Process(
                 self.kernel, f"mysql@{name}", host, supervisor=supervisor, boot=Fixed(boot_s)
             )
-            chosen = (specs or {}).get(name) or spec or a_spec()
-            server = MySqlServer(process, chosen, self.acked_writes, self.network)
+            server_spec = (specs or {}).get(name) or spec or a_spec()
+            server = MySqlServer(process, server_spec, self.acked_writes, self.network)
             self.servers[name] = server
             self.clients[name] = Clients(self.kernel, f"clients/{name}")
         self.group = MySqlGroup(tuple(self.servers.values()))
@@ -90,25 +90,25 @@ class MySqlWorld(ServerWorld):
 
     @property
     def now_s(self) -> float:
-        """The present time, s."""
+        """The current time in seconds."""
         return to_seconds(self.kernel.now)
 
     def do(self, *calls: object) -> None:
-        """Call each, and let everybody react, as at the end of an event."""
+        """Call each of ``calls`` and settle the kernel, as at the end of an event."""
         for call in calls:
             call()  # type: ignore[operator]
         self.kernel.settle()
 
     def is_open(self, name: str) -> bool:
-        """Whether a server's port is open now."""
+        """Return whether a server's port is open."""
         return self[name].listening
 
     def accepts(self, name: str) -> bool:
-        """Whether a server acknowledges writes now."""
+        """Return whether a server acknowledges writes."""
         return self[name].accepts_writes
 
     def promote(self, name: str) -> None:
-        """Do what mysqlfailover does in the end, with every other slave led to the new master."""
+        """Promote a server and point the other replicas to it, as mysqlfailover does."""
         new = self[name]
         for server in self.servers.values():
             if server is not new and server.master is not None and server.listening:
@@ -119,7 +119,7 @@ class MySqlWorld(ServerWorld):
         self.kernel.settle()
 
     def events(self, event: str, name: str | None = None) -> list[Record]:
-        """The trace's records of one kind (and one server), in order."""
+        """Return the trace records of one event, optionally of one server, in order."""
         return [
             record
             for record in self.trace.records
@@ -127,5 +127,5 @@ class MySqlWorld(ServerWorld):
         ]
 
     def told_lost(self) -> int:
-        """The writes that the trace has reported as lost so far."""
-        return sum(int(str(dict(r.fields)["count"])) for r in self.events("writes-lost"))
+        """Return the number of lost writes that the trace has reported so far."""
+        return sum(int(str(dict(record.fields)["count"])) for record in self.events("writes-lost"))

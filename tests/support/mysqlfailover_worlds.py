@@ -1,4 +1,4 @@
-"""Small worlds for mysqlfailover: an admin host, and servers whose state a test turns by hand."""
+"""Small worlds for mysqlfailover: an admin host, and fake servers that a test controls."""
 
 from __future__ import annotations
 
@@ -20,11 +20,13 @@ from sengu.sim.trace import Record, Trace
 
 
 class FakeServer(Entity):
-    """A mysqld of which a test sets what the tool may find; it notes the statements it is sent.
+    """A fake mysqld whose state a test sets. It logs the statements that it receives.
 
-    ``holds``: the source UUIDs of which it has transactions; ``fetch_s``: how long it would take
-    to get and apply what it lacks; ``named``: DNS knows it; ``relay_s``: how far its SQL thread is
-    behind, None if stopped.
+    Attributes:
+        holds: the source UUIDs of its transactions.
+        fetch_s: the time that it needs to fetch and apply missing transactions.
+        named: whether its name resolves.
+        relay_s: the lag of its SQL thread, or None if that is stopped.
     """
 
     process: Final[Process]
@@ -55,22 +57,22 @@ class FakeServer(Entity):
         return self.process.alive and not self.recovering
 
     @property
-    def news(self) -> tuple[object, ...]:
-        """Whatever may make it errant."""
+    def errant_inputs(self) -> tuple[object, ...]:
+        """The state on which its errant transactions depend."""
         return self.holds, self.master
 
     def relay_wait_ns(self) -> int | None:
-        """How far the SQL thread is behind."""
+        """Return the lag of the SQL thread."""
         return None if self.relay_s is None else from_seconds(self.relay_s)
 
     def missing_sources(self, other: FakeServer) -> int:
-        """How many sources the other holds more of."""
+        """Return the number of sources that only the other server has."""
         assert isinstance(other, FakeServer)
         return len({*other.holds} - {*self.holds})
 
     def fetch_from(self, other: FakeServer) -> int:
-        """Take over what the other holds, at once; say that it takes ``fetch_s``."""
-        self._note("fetch", other.address)
+        """Copy the other server's transactions at once, but report ``fetch_s`` as the duration."""
+        self._log("fetch", other.address)
         assert isinstance(other, FakeServer)
         self.master = other
         self.holds = tuple(sorted({*self.holds, *other.holds}))
@@ -78,37 +80,37 @@ class FakeServer(Entity):
 
     def stop_slave(self) -> None:
         """STOP SLAVE."""
-        self._note("stop")
+        self._log("stop")
         self.running_slave = False
 
     def change_master(self, master: FakeServer) -> None:
         """CHANGE MASTER."""
-        self._note("change", master.address)
+        self._log("change", master.address)
         self.master = master
 
     def reset_slave_all(self) -> None:
         """RESET SLAVE ALL."""
-        self._note("reset")
+        self._log("reset")
         self.master = None
 
     def start_slave(self) -> None:
         """START SLAVE."""
-        self._note("start")
+        self._log("start")
         self.running_slave = True
 
     def errant_sources(self, others: tuple[FakeServer, ...]) -> int:
-        """Sources that nobody else holds."""
+        """Return the number of sources that no other server has."""
         elsewhere = {
-            source for one in others if isinstance(one, FakeServer) for source in one.holds
+            source for other in others if isinstance(other, FakeServer) for source in other.holds
         }
         return len({*self.holds} - elsewhere)
 
-    def _note(self, *words: str) -> None:
+    def _log(self, *words: str) -> None:
         self.statements = (*self.statements, " ".join(words))
 
 
 class Script:
-    """A hook that takes so long, ends with that code, and notes with what it was called."""
+    """A fake hook with a fixed duration and exit code, which records its calls."""
 
     def __init__(self, kernel: Kernel, name: str, lasts_s: float = 0.0, code: int = 0) -> None:
         self.kernel = kernel
@@ -120,17 +122,17 @@ class Script:
     def __call__(
         self, old: FakeServer, new: FakeServer | None, done: Callable[[int], object]
     ) -> None:
-        """Begin; be done later."""
+        """Record the call, and schedule the script's exit."""
         now = self.kernel.now
         self.calls.append((to_seconds(now), old.address, "" if new is None else new.address))
         self.kernel.call_at(now + from_seconds(self.lasts_s), self.rank, lambda: done(self.code))
 
 
 class FailoverWorld:
-    """One or more tools on ``admins``, servers db01 (the master) and slaves, each on its host.
+    """One tool on each of ``admins``, the master db01 and its replicas, each on its own host.
 
-    ``site_of``: where hosts are not all in one place. ``hooks`` makes the scripts once the kernel
-    is there. The tools are settled, so far into a cycle, unless ``settled`` is None.
+    ``site_of`` places hosts in other sites. ``hooks`` creates the scripts from the kernel. The
+    tools start ``settled`` seconds into a cycle or, if that is None, run their start-up.
     """
 
     def __init__(
@@ -198,41 +200,41 @@ class FailoverWorld:
         return next(iter(self.tools.values()))
 
     def run(self, seconds: float) -> None:
-        """Go on for that long."""
+        """Advance the simulation by ``seconds``."""
         self.kernel.run_until(self.kernel.now + from_seconds(seconds))
 
     def at(self, at_s: float, act: Callable[[], object], name: str = "") -> None:
-        """Schedule something."""
+        """Schedule ``act`` at an absolute time in seconds."""
         rank = self.kernel.claim_rank(f"test/{at_s}/{name}")
         self.kernel.call_at(from_seconds(at_s), rank, act)
 
-    def cut(self, one: str, other: str, by: int = 1, *, refuse: bool = False) -> None:
-        """Drop (or refuse) all packets between two hosts, both ways; ``by=-1``: heal."""
-        for path in (self.network.path(one, other), self.network.path(other, one)):
+    def cut(self, first: str, second: str, by: int = 1, *, refuse: bool = False) -> None:
+        """Drop or reject all packets between two hosts. ``by=-1`` heals the partition."""
+        for path in (self.network.path(first, second), self.network.path(second, first)):
             if refuse:
                 path.refusing += by
             else:
                 path.dropping += by
 
     def isolate(self, host: str, by: int = 1) -> None:
-        """Cut a host off from all others."""
+        """Partition a host from all others."""
         for path in self.network.around(host):
             path.dropping += by
 
     def events(self, event: str) -> list[Record]:
-        """The trace's records of one kind, in order."""
+        """Return the trace records of one event, in order."""
         return [record for record in self.trace.records if record.event == event]
 
     def time_of(self, event: str) -> float | None:
-        """When that was traced first, s; None if never."""
-        found = self.events(event)
-        return to_seconds(found[0].time_ns) if found else None
+        """Return the time of an event's first occurrence in seconds, or None."""
+        records = self.events(event)
+        return to_seconds(records[0].time_ns) if records else None
 
     def phase(self) -> str:
-        """The first tool's phase now."""
+        """Return the first tool's current phase."""
         return self.tool.phase
 
     def reason(self) -> str:
-        """Why the tool has ended; empty if it has not."""
-        found = self.events("exit")
-        return str(dict(found[0].fields)["reason"]) if found else ""
+        """Return the reason for the tool's exit, or an empty string if it has not exited."""
+        exits = self.events("exit")
+        return str(dict(exits[0].fields)["reason"]) if exits else ""

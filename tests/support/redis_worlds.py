@@ -1,4 +1,4 @@
-"""Small Redis worlds for tests: servers on hosts of their own, and clients that a test turns."""
+"""Small Redis worlds for tests, with one server per host and an adjustable write rate."""
 
 from __future__ import annotations
 
@@ -36,13 +36,13 @@ class Acknowledged:
         return self.clients.rate_per_s if self.server.accepts_writes else 0.0
 
     def change(self, rate_per_s: float) -> None:
-        """Count what has come up to now, and go on at this rate."""
+        """Accumulate the writes so far, and continue at a new rate."""
         now = self.server.kernel.now
         self.count += self.rate_per_s * to_seconds(now - self.since_ns)
         self.rate_per_s, self.since_ns = rate_per_s, now
 
     def up_to_now(self) -> float:
-        """Return how many there are."""
+        """Return the number of writes acknowledged so far."""
         self.change(self.rate_per_s)
         return self.count
 
@@ -104,21 +104,21 @@ class RedisWorld(ServerWorld):
         return self.servers[name]
 
     def do(self, call: Callable[[], object]) -> None:
-        """Call, and let everybody react, as at the end of an event."""
+        """Call ``call`` and settle the kernel, as at the end of an event."""
         call()
         self.kernel.settle()
 
     def acked_writes(self) -> float:
         """Return how many writes were ever acknowledged."""
-        return sum(one.up_to_now() for one in self.acknowledged)
+        return sum(counter.up_to_now() for counter in self.acknowledged)
 
     def held_writes(self) -> float:
-        """Return how many different writes are in memory or on a disk somewhere."""
+        """Return the number of distinct writes that exist in memory or on disk anywhere."""
         seen: list[Head] = []
-        held = 0.0
+        total = 0.0
         for server in self.servers.values():
             head = server.recoverable_head()
-            known = max((self.history.common(head, other) for other in seen), default=0.0)
-            held += max(0.0, head.offset - known)
+            shared = max((self.history.common(head, other) for other in seen), default=0.0)
+            total += max(0.0, head.offset - shared)
             seen.append(head)
-        return held
+        return total

@@ -1,4 +1,4 @@
-"""Trials of ``sentinel-3-hosts`` as measured: hosts a, b, c with a Sentinel and a Redis each."""
+"""Trials of ``sentinel-3-hosts`` as measured: a Sentinel and a Redis on each of a, b and c."""
 
 from __future__ import annotations
 
@@ -23,20 +23,20 @@ def trial(
     engine: Engine = "fast",
     attach: tuple[Attach, ...] = (),
 ) -> Trial:
-    """Run the design with these values changed, under this script."""
+    """Run the design with the overrides ``sets`` and the scripted ``faults``."""
     spec = design_of("sentinel-3-hosts", (*AS_MEASURED, *sets))
-    order = TrialConfig(
+    config = TrialConfig(
         spec, parse_script(spec, faults), until_s * NS_PER_S, 0, replication, engine
     )
-    return run_trial(order, *attach)
+    return run_trial(config, *attach)
 
 
-def log_of(done: Trial) -> EventLog:
-    """Return what was logged from the first fault on, in seconds since then."""
-    return EventLog(done.world.trace.records, done.fault_ns)
+def log_of(result: Trial) -> EventLog:
+    """Return the events from the first fault on, timed in seconds after it."""
+    return EventLog(result.world.trace.records, result.fault_ns)
 
 
 def only(event: Event | None) -> Event:
-    """Return an event that must have happened."""
+    """Return an event, asserting that it occurred."""
     assert event is not None
     return event

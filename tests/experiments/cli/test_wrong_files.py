@@ -106,7 +106,7 @@ def test_a_password_of_a_wrong_file_is_not_repeated(
 @pytest.mark.parametrize(
     ("right", "wrong", "hint"),
     [
-        ("    replicas:", "    maxmemory: 1gb\n    replicas:", "memory is taken to suffice"),
+        ("    replicas:", "    maxmemory: 1gb\n    replicas:", "memory is assumed to suffice"),
     ],
 )
 def test_key_from_another_tool_gets_a_hint(

@@ -42,10 +42,10 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("between-sites is missing", ("network={within-site: 1ms, between-sites: null}",)),
     ("a redis is called 'orders' too", ("redis.orders={master: web01, replicas: []}",)),
     # Redis and its Sentinels.
-    ("'web01' is the master and a replica", ("redis.sessions.replicas=[web01]",)),
+    ("'web01' is both master and replica", ("redis.sessions.replicas=[web01]",)),
     ("no write could ever be accepted", ("redis.sessions.min-replicas-to-write=2",)),
     ("replicas: a host is named twice", ("redis.sessions.replicas=[web02, web02]",)),
-    ("'db01' has no Redis of the group", ("redis.sessions.replica-priorities={db01: 1}",)),
+    ("'db01' runs no server of this Redis group", ("redis.sessions.replica-priorities={db01: 1}",)),
     ("consul has no 'x' among its external-nodes", ("redis.sessions.published=x",)),
     ("sentinel 'x' monitors no redis", ("sentinel.x={quorum: 1, processes: {s9: db01}}",)),
     ("no failover could ever start", ("sentinel.sessions.quorum=4",)),

@@ -102,23 +102,23 @@ def test_a_hung_mysqld_whose_host_loses_power_blocks_for_ever() -> None:
 def test_a_dead_host_takes_seven_connects(far: int, retries: int, connect_s: int) -> None:
     """If this fails, the time-outs are not those of Linux."""
     world = FailoverWorld(settled=SLEEP, site_of=FAR if far else None, tcp_syn_retries=retries)
-    world.tool.master_link.doubted_ns = None
+    world.tool.master_link.arp_stale_ns = None
     world.hosts["db01"].power_off()
     world.run(2000)
     assert world.time_of(FAILED_OVER) == pytest.approx(8.046 + 24 + 7 * connect_s, abs=0.01)
 
 
 @pytest.mark.parametrize(
-    ("doubted_s", "fails_s"),
+    ("arp_stale_s", "fails_s"),
     [(None, 3), (-5, 14), (2, 14), (5, 22), (10, 38), (19, 38), (30, 70)],
 )
 def test_a_host_that_was_just_there_fails_a_connect_later(
-    doubted_s: int | None, fails_s: int
+    arp_stale_s: int | None, fails_s: int
 ) -> None:
     """If this fails, Linux asks for an address that it still has. Measured: 3.1, 14, 23, 39 s."""
     world = FailoverWorld(syns_ns=SYNS_LINEAR_NS)
     link = world.tool.master_link
-    link.doubted_ns = None if doubted_s is None else from_seconds(doubted_s)
+    link.arp_stale_ns = None if arp_stale_s is None else from_seconds(arp_stale_s)
     assert world.tool.connections.attempt(link, 0).fails_ns == from_seconds(fails_s)
 
 

@@ -159,7 +159,7 @@ def test_an_isolated_monitor_ends_without_promoting() -> None:
 def test_an_isolated_monitor_without_candidates_blocks_for_each_slave() -> None:
     """If this fails, slaves behind a black hole are skipped at once: each costs 924 s."""
     world = FailoverWorld(settled=BEGIN)
-    world.tool.master_link.doubted_ns = None
+    world.tool.master_link.arp_stale_ns = None
     world.isolate("admin01")
     world.run(4000)
     assert world.reason() == "no-candidate-found"

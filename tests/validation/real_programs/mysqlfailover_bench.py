@@ -90,7 +90,7 @@ def trial(bench: Bench, phase_share: float, number: int = 0) -> Outcome:
     tool.settle(round(phase_share * period_ns))
     if not bench.real:
         for link in tool.links.values():
-            link.doubted_ns = None
+            link.arp_stale_ns = None
     rank = kernel.claim_rank("trouble")
     kernel.call_at(1, rank, lambda: _strike(bench, network, master, +1))
     if bench.lasts_s is not None:
@@ -136,7 +136,7 @@ class _StubServer(Entity):
         self.is_eligible = True
 
     @property
-    def news(self) -> None:
+    def errant_inputs(self) -> None:
         """Nobody writes to it."""
 
     @property
