@@ -32,7 +32,7 @@ from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import printable
 from sengu.models.base.spec.remarks import user_stacklevel
-from sengu.models.script.code import Code, giving, remarks
+from sengu.models.script.code import Code, code_warnings, use_code
 from sengu.sim.process_lock import Exclusive, exclusive
 
 M = TypeVar("M", bound=StrictModel)
@@ -275,7 +275,7 @@ def design(
     or paths of files that define them. Functions are copied as source text, so they must do their
     own imports and can refer only to each other.
     """
-    with giving(load_scripts(scripts)):
+    with use_code(load_scripts(scripts)):
         loaded = Design.of(source)
     return loaded if name is None else loaded.named(name)
 
@@ -283,7 +283,7 @@ def design(
 def load_scripts(scripts: Script | Sequence[Script]) -> list[Code]:
     """Load the code of script files and functions, and warn about likely mistakes."""
     codes = [*_load_codes(as_list(scripts))]
-    for remark in remarks(codes):
+    for remark in code_warnings(codes):
         warnings.warn(remark, UserWarning, stacklevel=user_stacklevel())
     return codes
 
@@ -293,7 +293,7 @@ def _load_codes(scripts: Sequence[Script]) -> Iterator[Code]:
     yield from (Code.read(Path(script)) for script in scripts if not callable(script))
     if functions:
         text = "\n\n".join(dedent(getsource(function)) for function in functions)
-        yield Code.given(text, f"<{functions[0].__name__}>")
+        yield Code.from_text(text, f"<{functions[0].__name__}>")
 
 
 @exclusive

@@ -211,9 +211,9 @@ class Question(NamedTuple):
 
     def _list_inputs(self, values: Mapping[str, Sequence[Any]]) -> Iterator[Path]:
         """Yield the files named as input: also scripts, and the sources of `Design` objects."""
-        from sengu.models.script.code import given_files
+        from sengu.models.script.code import available_files
 
-        yield from map(Path, given_files())
+        yield from map(Path, available_files())
         for argument in self.arguments:
             if argument.is_positional or argument.type.role in (Role.DESIGN, Role.PROFILE):
                 for value in values[argument.name]:

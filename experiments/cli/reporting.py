@@ -60,10 +60,10 @@ def report_early_end() -> Iterator[None]:
 def _suggest_resume(stop: BaseException) -> str:
     from sengu.experiments.study.chunk_files import runs_in
     from sengu.experiments.study.storage import is_unfinished
-    from sengu.models.script.code import given_files, option_for
+    from sengu.models.script.code import available_files, option_for
 
     directory: Path | None = getattr(stop, "place", None)
     if directory is None or not is_unfinished(directory):
         return ""
-    command = join(["sengu", "resume", str(directory), *option_for(given_files())])
+    command = join(["sengu", "resume", str(directory), *option_for(available_files())])
     return f"; {runs_in(directory)} runs are saved, and `{command}` continues the study"

@@ -26,16 +26,16 @@ def add_script_option(command: Callable[..., None]) -> Callable[..., None]:
     """Add ``--script`` to a command; designs and studies that it loads find the code."""
 
     def with_code(*words: Any, scripts: list[Path] | None, **options: Any) -> None:
-        from sengu.models.script.code import Code, giving, remarks, unused
+        from sengu.models.script.code import Code, code_warnings, unused_code_warnings, use_code
 
         codes = [Code.read(file) for file in scripts or ()]
-        for remark in remarks(codes):
+        for remark in code_warnings(codes):
             print_note(f"note: {remark}")
-        with giving(codes):
+        with use_code(codes):
             try:
                 command(*words, **options)
             finally:
-                for remark in unused(codes):
+                for remark in unused_code_warnings(codes):
                     print_note(f"note: {remark}")
 
     return extend_options(command, with_code, {"scripts": (_Scripts, None)})

@@ -14,7 +14,7 @@ from sengu.experiments.fmea.findings import SHOWN, Finding, harms_of
 from sengu.experiments.fmea.survey import FaultOutcome, worst_first
 from sengu.experiments.fmea.wording import LONG, FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
-from sengu.models.script.code import given_files, option_for
+from sengu.models.script.code import available_files, option_for
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -76,7 +76,7 @@ def _hanging(text: str) -> str:
 def design_words(word: str, settings: Iterable[str] = ()) -> list[str]:
     """Return the command-line arguments that select a design, its overrides and its scripts."""
     sets = (part for setting in settings for part in ("--set", setting))
-    return [word, *sets, *option_for(given_files())]
+    return [word, *sets, *option_for(available_files())]
 
 
 def command(outcome: FaultOutcome, design: Iterable[str]) -> str:

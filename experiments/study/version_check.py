@@ -25,7 +25,7 @@ from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.plan import Chunk, Study
 from sengu.experiments.study.spec_json import is_of_this_source
 from sengu.experiments.study.storage import read_document
-from sengu.models.script.code import missing
+from sengu.models.script.code import missing_code_error
 
 AT_STAKE_FOR_ONE: Final = 10
 MOST_COMPARED: Final = 20
@@ -43,7 +43,8 @@ def require_code(directory: Path, study: Study) -> None:
         for name, script in point.design.scripts.items():
             if not script.has_code:
                 raise StudyRefused(
-                    f"{directory}: script {name}: {missing(name, script.code)}; `sengu resume "
+                    f"{directory}: script {name}: {missing_code_error(name, script.code)}; "
+                    "`sengu resume "
                     f"{quote(str(directory))} --as-is` ends the study with the runs that are there"
                 )
 

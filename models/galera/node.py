@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.stores.agreed_data import ConsensusData
 from sengu.models.base.stores.branches import Branches
+from sengu.models.base.stores.consensus_data import ConsensusData
 from sengu.models.galera.member import Member, View
 from sengu.models.galera.spec import GaleraSpec
 from sengu.sim.distributions import Distribution, Uniform

@@ -8,8 +8,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.process import Process
-from sengu.models.base.stores.agreed_data import ConsensusData
 from sengu.models.base.stores.branches import Branches
+from sengu.models.base.stores.consensus_data import ConsensusData
 from sengu.models.group_replication.spec import GroupReplicationSpec
 from sengu.sim.network import Network
 from sengu.sim.state import computed, hidden, state

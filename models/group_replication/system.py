@@ -9,7 +9,7 @@ from sengu.models.base.changes import propose_more_voters, propose_supervisor, p
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, Fields, ProposedChange, System
 from sengu.models.group_replication.log_lines import GROUP_LOG
-from sengu.models.mysql.versions import BEFORE_A_RELEASE
+from sengu.models.mysql.versions import MAJOR_UPGRADE_WARNING
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -68,7 +68,7 @@ GROUP_REPLICATION: Final = System(
     upgrade="stop",
     upgrade_note=(
         "The primary is stopped last, and the group chooses another one by itself. "
-        f"MySQL Router comes before the servers. {BEFORE_A_RELEASE}"
+        f"MySQL Router comes before the servers. {MAJOR_UPGRADE_WARNING}"
     ),
     lanes={
         "group-replication": {

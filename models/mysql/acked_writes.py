@@ -94,7 +94,7 @@ class AckedWrites:
         self.authoritative = server
         self.count_losses()
 
-    def went_back_to(self, server: Transactions) -> None:
+    def reverted_to(self, server: Transactions) -> None:
         """Make ``server`` authoritative again. The writes that it has no longer count as lost."""
         gtids = server.received_now()
         for stream in self._streams():

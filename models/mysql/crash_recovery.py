@@ -58,8 +58,8 @@ class CrashRecovery(Entity):
         own_count = self.server.own_count
         acked, in_tables = own_count.at(now), own_count.at(data_ns)
         logged = max(0.0, own_count.at(logged_ns) - commits)
-        if self.server.lose_ends(logged=logged, in_tables=in_tables):
-            self.server.log_ends_lost(binlog=acked - logged, tables=acked - in_tables)
+        if self.server.truncate_logs(logged=logged, in_tables=in_tables):
+            self.server.record_truncation(binlog=acked - logged, tables=acked - in_tables)
 
     def _uniform(self, purpose: str) -> float:
         return self.kernel.stream(self.server.path, purpose).uniform()

@@ -32,7 +32,7 @@ from sengu.models.mysql.config import (
 )
 from sengu.models.mysql.images import replicates
 from sengu.models.mysql.listed import lines_of
-from sengu.models.mysql.versions import Version, in_words_of
+from sengu.models.mysql.versions import Version, command_for_version
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -279,7 +279,7 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
                 f'CHANGE MASTER TO MASTER_HEARTBEAT_PERIOD = {timeout_s / 2:g}; START SLAVE"'
             )
             is_old = deployment is not None and deployment.older("mysql", "8.0.26")
-            yield command if is_old else in_words_of(command, "8.0")
+            yield command if is_old else command_for_version(command, "8.0")
 
 
 REPLICATION_FILES: Final = ConfiguredProgram(

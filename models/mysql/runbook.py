@@ -17,7 +17,7 @@ from sengu.models.consul.http_api import HttpApi
 from sengu.models.consul.scripts import deregister_master_db, register_master_db
 from sengu.models.mysql.server import MySqlServer
 from sengu.models.mysql.store import MySqlStore
-from sengu.models.mysql.versions import in_words_of
+from sengu.models.mysql.versions import command_for_version
 from sengu.sim.state import hidden
 
 
@@ -36,7 +36,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
 
     def for_version(self, command: str) -> str:
         """Translate a statement into the syntax of the servers' version."""
-        return in_words_of(command, self.store.spec.version)
+        return command_for_version(command, self.store.spec.version)
 
     def promotable_replicas(self) -> list[MySqlServer]:
         """Return the running replicas, excluding those known to be broken."""

@@ -287,7 +287,7 @@ class MySqlServer(Transactions):
         if self.acked_writes.authoritative is self:
             return
         if rate_per_s > 0.0 and self._has_all_clients:
-            self.acked_writes.went_back_to(self)
+            self.acked_writes.reverted_to(self)
             self.announce_role()
         self.acked_writes.count_losses()
 
@@ -304,7 +304,7 @@ class MySqlServer(Transactions):
             authoritative.master is not None if self.is_master else not authoritative.accepts_writes
         )
 
-    def log_ends_lost(self, *, binlog: float, tables: float) -> None:
+    def record_truncation(self, *, binlog: float, tables: float) -> None:
         """Trace the transactions that a crash has removed from the tails of both logs."""
         self.record("log-ends-lost", binlog=round(binlog), tables=round(tables))
 

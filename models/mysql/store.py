@@ -46,7 +46,7 @@ class MySqlGroup:
 
     def follow_by_hand(self, master: MySqlServer) -> None:
         """Make an old master authoritative again, after operators have sent clients back to it."""
-        self.acked_writes.went_back_to(master)
+        self.acked_writes.reverted_to(master)
         master.announce_role()
 
     def balance(self) -> Balance:
@@ -97,7 +97,9 @@ class MySqlStore(StoreOf[MySqlServer]):
 
     def _update_authoritative(self) -> None:
         current = self.group.acked_writes.authoritative
-        self.authoritative = next((server for server in self.servers.values() if server is current), None)
+        self.authoritative = next(
+            (server for server in self.servers.values() if server is current), None
+        )
 
     @property
     def registered_as(self) -> str | None:

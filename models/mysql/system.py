@@ -16,7 +16,7 @@ from sengu.models.base.changes import (
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, ProposedChange, System
 from sengu.models.mysql.log_lines import MYSQL_LOG
-from sengu.models.mysql.versions import BEFORE_A_RELEASE, in_words_of
+from sengu.models.mysql.versions import MAJOR_UPGRADE_WARNING, command_for_version
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -109,11 +109,11 @@ MYSQL: Final = System(
         "for h in <hosts>; do mysql -h $h -e 'SHOW SLAVE STATUS\\G' | grep -E '_Running:|Behind'; "
         "done   # Yes, Yes and 0 for each slave"
     ),
-    in_words=in_words_of,
+    in_words=command_for_version,
     # "Upgrading or Downgrading a Replication Topology" in its manual.
     upgrade_note=(
         "Replicas before the source, and one major release at a time: 5.7, 8.0, 8.4. "
-        f"{BEFORE_A_RELEASE}"
+        f"{MAJOR_UPGRADE_WARNING}"
     ),
     upgrade="stop",
     lanes={

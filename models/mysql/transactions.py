@@ -172,7 +172,7 @@ class Transactions(Server):
         self.own = self.own._replace(epoch=self.own.epoch + 1)
         self.acked_writes.open(self.own, number_before).set_rate(self.kernel.now, rate_per_s)
 
-    def lose_ends(self, *, logged: float, in_tables: float) -> bool:
+    def truncate_logs(self, *, logged: float, in_tables: float) -> bool:
         """Truncate its own transactions to ``in_tables``, and to ``logged`` in the binary log.
 
         Return whether any were lost.

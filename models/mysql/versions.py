@@ -25,7 +25,7 @@ def default_net_timeout_s(version: str) -> int:
     return 3600 if version == "5.6" else 60
 
 
-def in_words_of(command: str, version: str) -> str:
+def command_for_version(command: str, version: str) -> str:
     """Translate a statement into the syntax of a version."""
     replacements = {"8.0": _SINCE_8, "8.4": {**_SINCE_8_4, **_SINCE_8}}.get(version, {})
     for old, new in replacements.items():
@@ -33,7 +33,7 @@ def in_words_of(command: str, version: str) -> str:
     return command
 
 
-BEFORE_A_RELEASE: Final = (
+MAJOR_UPGRADE_WARNING: Final = (
     "To undo an upgrade to a new major release, you must restore a backup. Before the upgrade, "
     "run util.checkForServerUpgrade() in MySQL Shell: it lists what you must change first."
 )

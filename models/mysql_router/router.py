@@ -13,7 +13,7 @@ from typing import ClassVar, Final, NamedTuple
 from sengu.models.base.hosts.ground import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.fronts import BuildContext
-from sengu.models.base.stores.leading_proxies import RoutingProxies, RoutingProxy
+from sengu.models.base.stores.routing_proxies import RoutingProxies, RoutingProxy
 from sengu.models.group_replication.member import GroupMember
 from sengu.models.group_replication.store import GroupStore
 from sengu.models.mysql_router.spec import MySqlRouterSpec

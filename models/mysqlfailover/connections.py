@@ -65,7 +65,9 @@ class Link(Entity):
 
     def heard(self, at_ns: int) -> None:
         """Record a reply from the host, which confirms its ARP entry for a while."""
-        self.arp_stale_ns = at_ns + self.kernel.stream(self.path, "confirmed").between(*CONFIRMED_NS)
+        self.arp_stale_ns = at_ns + self.kernel.stream(self.path, "confirmed").between(
+            *CONFIRMED_NS
+        )
 
     def close(self) -> None:
         """Disconnect."""

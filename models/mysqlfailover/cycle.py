@@ -90,7 +90,7 @@ class Cycle(NamedTuple):
         return max(self._wakes_ns, self.offsets_ns[-1] + 1)
 
     @property
-    def can_be_slept_through(self) -> bool:
+    def can_be_skipped(self) -> bool:
         """Whether the ticks are exact. With a silent replica they are only if the tool sleeps."""
         return not self.probes_ns or self._wakes_ns > self.offsets_ns[-1]
 

@@ -49,7 +49,7 @@ class Loop:
         resumes at the end of the step, which detects whatever happened during that step.
         """
         self._ping_answered, self._reports = self.tool.spec.ping_answered, True
-        if self.tool.looks_for_a_slave:
+        if self.tool.probes_silent_slave:
             yield from self._resume_probe(tick, at_ns)
         else:
             self._from_grid = True

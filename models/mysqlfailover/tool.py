@@ -141,7 +141,10 @@ class MysqlFailover(Entity):
     def answers_as_before(self, slave: MySqlServer) -> bool:
         """Return whether a query to a replica has the usual result and duration."""
         link = self.link(slave)
-        dead = not link.incarnation and self.connections.connect_outcome(slave) in ("refused", "denied")
+        dead = not link.incarnation and self.connections.connect_outcome(slave) in (
+            "refused",
+            "denied",
+        )
         return dead or self.connections.answers(link)
 
     def stays_silent(self, slave: MySqlServer) -> bool:
@@ -184,7 +187,7 @@ class MysqlFailover(Entity):
             if slave.errant_sources(tuple(other for other in live if other is not slave))
         )
 
-    def all_is_well(self) -> bool:
+    def is_healthy(self) -> bool:
         """Return whether a cycle that starts now would run normally."""
         link = self.master_link
         return (
@@ -199,10 +202,10 @@ class MysqlFailover(Entity):
 
     def may_sleep(self) -> bool:
         """Return whether the ticks of a cycle that starts now can be skipped."""
-        return self.all_is_well() and self.cycle_now().can_be_slept_through
+        return self.is_healthy() and self.cycle_now().can_be_skipped
 
     @property
-    def looks_for_a_slave(self) -> bool:
+    def probes_silent_slave(self) -> bool:
         """Whether each cycle probes a silent replica."""
         return self.cycle is not None and bool(self.cycle.probes_ns)
 
@@ -234,7 +237,7 @@ class MysqlFailover(Entity):
     def _is_tick_needed(self) -> bool:
         if self.busy or not self.process.running:
             return False
-        return not (self.all_is_well() and self.cycle == self.cycle_now())
+        return not (self.is_healthy() and self.cycle == self.cycle_now())
 
     def _tick(self) -> None:
         self._leave_grid(self.kernel.now)
@@ -261,7 +264,8 @@ class MysqlFailover(Entity):
 
     def _slave_states(self) -> tuple[object, ...]:
         return tuple(
-            (slave.errant_inputs, self.connections.answers(self.link(slave))) for slave in self.slaves
+            (slave.errant_inputs, self.connections.answers(self.link(slave)))
+            for slave in self.slaves
         )
 
     def _reset_clean_checks(self, news: object) -> None:

@@ -23,7 +23,7 @@ from sengu.models.mysql.drafting import (
     read_only_lines,
     simulated_version,
 )
-from sengu.models.mysql.versions import default_net_timeout_s, in_words_of
+from sengu.models.mysql.versions import command_for_version, default_net_timeout_s
 from sengu.models.orchestrator.config import FILTERS, ORCHESTRATOR_FILES, recovers, runs_scripts
 
 if TYPE_CHECKING:
@@ -150,7 +150,7 @@ def replicas_notice_late(deployment: Deployment) -> Iterator[Breach]:
         line = net_timeout_line(server)
         if (line is None or is_filled_in(line)) and number(line, default_s) >= 60:
             values = f"replica_net_timeout {line.value if line else f'{default_s} (default)'}"
-            heartbeat = in_words_of("MASTER_HEARTBEAT_PERIOD", version)
+            heartbeat = command_for_version("MASTER_HEARTBEAT_PERIOD", version)
             instead = f"{net_timeout_name(deployment)} = 4, and {heartbeat} = 2 on each replica"
             yield Breach((line or server).mark, values, instead)
 

@@ -14,7 +14,7 @@ from typing import Final, TypeVar
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Wait, Work
-from sengu.models.base.network.endless_attempts import RetrySkipper
+from sengu.models.base.network.retry_skipper import RetrySkipper
 from sengu.models.base.stores.dcs import Items, find
 from sengu.models.base.stores.leased_keys import LeasedKeys
 from sengu.sim.clock import from_seconds

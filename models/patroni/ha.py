@@ -16,7 +16,7 @@ from collections.abc import Hashable, Iterable
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.thread import Thread, Wait, Work
-from sengu.models.base.network.endless_attempts import RetrySkipper
+from sengu.models.base.network.retry_skipper import RetrySkipper
 from sengu.models.patroni.cluster import Cluster, Status, Switchover, read_cluster
 from sengu.models.patroni.dcs import DcsError
 from sengu.models.patroni.versions import (

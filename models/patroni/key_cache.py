@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Final
 
 from sengu.models.base.hosts.thread import Thread, Wait, Work
-from sengu.models.base.network.endless_attempts import RetrySkipper
+from sengu.models.base.network.retry_skipper import RetrySkipper
 from sengu.models.base.stores.dcs import EtcdConnection, Items
 from sengu.models.patroni.dcs import DcsError
 from sengu.models.patroni.etcd_client import EtcdClient, RequestFailed

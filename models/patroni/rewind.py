@@ -10,7 +10,7 @@ from collections.abc import Callable, Hashable
 from typing import Final, Literal
 
 from sengu.models.base.hosts.thread import Wait, Work
-from sengu.models.base.network.endless_attempts import RetrySkipper
+from sengu.models.base.network.retry_skipper import RetrySkipper
 from sengu.models.patroni.server_control import ServerControl
 from sengu.models.patroni.spec import RewindSpec
 from sengu.models.postgresql.server import PostgresqlServer

@@ -16,7 +16,7 @@ from sengu.models.base.hosts.ground import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.fronts import BuildContext
-from sengu.models.base.stores.leading_proxies import RoutingProxies, RoutingProxy
+from sengu.models.base.stores.routing_proxies import RoutingProxies, RoutingProxy
 from sengu.models.base.stores.store import Store
 from sengu.models.galera.node import GaleraNode
 from sengu.models.group_replication.member import GroupMember

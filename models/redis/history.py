@@ -10,7 +10,7 @@ from typing import Final
 
 from sengu.models.base.stores.branches import Branches, Head
 
-NOTHING: Final = math.inf
+NO_BACKLOG: Final = math.inf
 """The start offset of the backlog of a server that has none."""
 
 
@@ -19,7 +19,7 @@ class History(Branches):
 
     def __init__(self) -> None:
         super().__init__()
-        self._backlog_from: list[float] = [NOTHING]
+        self._backlog_from: list[float] = [NO_BACKLOG]
         self._origin: list[float] = [0.0]
 
     def fork(self, head: Head, backlog_from: float = 0.0, *, keeps_offset: bool = True) -> Head:

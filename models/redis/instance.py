@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from sengu.models.base.hosts.process import Process
 from sengu.models.redis.replication import Replication
 from sengu.models.redis.server import RedisServer
-from sengu.models.redis.versions import TELLS_NEVER_LINKED
+from sengu.models.redis.versions import REPORTS_NEVER_LINKED
 from sengu.sim.clock import YEAR_NS
 from sengu.sim.state import Entity, computed
 
@@ -87,7 +87,7 @@ class Instance(Entity):
         if since_ns < 0:
             return 0
         if not self.link.was_linked:
-            return 0 if TELLS_NEVER_LINKED.holds(self.server.spec.version) else _SINCE_1970_NS
+            return 0 if REPORTS_NEVER_LINKED.holds(self.server.spec.version) else _SINCE_1970_NS
         return self.kernel.now - since_ns
 
     def replicaof_no_one(self) -> None:

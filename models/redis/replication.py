@@ -194,7 +194,7 @@ class Replication(Entity):
             self._disconnect("connecting")
             self.incarnation, self.resets_seen = master.process.incarnation, master.resets
             self.server.head = master.head_now()
-            self.server.keep_what_was_sent()
+            self.server.store_resync_dump()
             self.phase = "streaming"
             self.since_ns, self.was_linked = -1, True
 
@@ -232,7 +232,7 @@ class Replication(Entity):
             return False
         own_head = self.server.head_now()
         shares_history = self.server.history.continues(master.head_now(), own_head)
-        return shares_history and master.goes_back_to(own_head, self.server.in_step_ns)
+        return shares_history and master.backlog_covers(own_head, self.server.in_sync_ns)
 
     @property
     def _load_ns(self) -> int:
@@ -271,7 +271,7 @@ class Replication(Entity):
             self._disconnect("connecting")
             return
         self.server.discard(master.head_now())
-        self.server.keep_what_was_sent()
+        self.server.store_resync_dump()
         self._start_streaming("full-resync")
 
     def _start_streaming(self, how: str) -> None:
@@ -310,7 +310,7 @@ class Replication(Entity):
             self.silence.disarm()
             self.server.follow()
             return
-        self.server.receive_the_rest()
+        self.server.receive_in_flight()
         if self.phase == "streaming":
             self.silence.arm(self._timeout_at_ns())
 

@@ -12,7 +12,7 @@ from sengu.models.base.stores.store import Clusters
 from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.redis.server import RedisServer
 from sengu.models.redis.store import RedisStore
-from sengu.models.redis.versions import HANDS_OVER, in_words_of
+from sengu.models.redis.versions import HANDS_OVER, command_for_version
 from sengu.sim.state import state
 from sengu.sim.watch import Watch
 
@@ -72,7 +72,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
 
     def for_version(self, command: str) -> str:
         """Translate a command into the syntax of the servers' version."""
-        return in_words_of(command, self.store.first_master.spec.version)
+        return command_for_version(command, self.store.first_master.spec.version)
 
     def promotable_replicas(self) -> list[RedisServer]:
         """Return the running replicas, excluding those known to be broken."""

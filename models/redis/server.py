@@ -13,7 +13,7 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.branches import EMPTY, Head
 from sengu.models.base.stores.receive_buffer import ReceiveBuffer
 from sengu.models.base.stores.replicated_data import ReplicatedData
-from sengu.models.redis.history import NOTHING, History
+from sengu.models.redis.history import NO_BACKLOG, History
 from sengu.models.redis.resync import Snapshots, bytes_since
 from sengu.models.redis.spec import RedisSpec
 from sengu.models.redis.versions import RESYNCS_AFTER_FAILOVER, WAITS_FOR_REPLICAS
@@ -55,7 +55,7 @@ class RedisServer(ReplicatedData):
     saved_head: Head = hidden(EMPTY)
     saved_id: bool = hidden(False)
     saved_at_ns: int = hidden(-1)
-    in_step_ns: int = hidden(0)
+    in_sync_ns: int = hidden(0)
     backlog_from: float = hidden(0.0)
     hellos_per_s: float = hidden(0.0)
     group: tuple[RedisServer, ...] = hidden(())
@@ -180,19 +180,19 @@ class RedisServer(ReplicatedData):
     def freeze(self) -> None:
         """Stop following the master, keeping the data received so far."""
         if self.follows or self.is_master:
-            self.in_step_ns = self.kernel.now
+            self.in_sync_ns = self.kernel.now
         if self.follows:
             self.head, self.head_since_ns = self.head_now(), self.kernel.now
             self.follows = False
         else:
             self.snapshot_position()
 
-    def receive_the_rest(self) -> None:
+    def receive_in_flight(self) -> None:
         """Stop following a master that has gone silent, after receiving the writes in flight."""
         if self.follows:
             received = self.head_now()
             self.head = Head(received.branch, received.offset + self.in_flight())
-            self.head_since_ns = self.in_step_ns = self.kernel.now
+            self.head_since_ns = self.in_sync_ns = self.kernel.now
             self.follows = False
 
     def follow(self) -> None:
@@ -225,7 +225,7 @@ class RedisServer(ReplicatedData):
                 if orderly and WAITS_FOR_REPLICAS.holds(self.spec.version):
                     other.head = own_head
 
-    def goes_back_to(self, own_head: Head, since_ns: int) -> bool:
+    def backlog_covers(self, own_head: Head, since_ns: int) -> bool:
         """Return whether its backlog still covers everything after a replica's position."""
         writes = self.head_now().offset - own_head.offset
         elapsed_s = to_seconds(self.kernel.now - since_ns)
@@ -233,7 +233,7 @@ class RedisServer(ReplicatedData):
         behind_bytes = bytes_since(writes, size, elapsed_s, self.hellos_per_s)
         return self.backlog_from <= own_head.offset and behind_bytes <= self.spec.repl_backlog_size
 
-    def keep_what_was_sent(self) -> None:
+    def store_resync_dump(self) -> None:
         """Record the dump of a full resync as the data on disk and the start of the backlog.
 
         The dump is kept even with ``save ""`` (``readSyncBulkPayload``; ``rdb-del-sync-files``
@@ -297,10 +297,10 @@ class RedisServer(ReplicatedData):
         self.resumable, self.fenced = self.saved_id, False
         self.has_offset = self.saved_id or self.role == "master"
         self.head, self.head_since_ns = self.saved_head, self.kernel.now
-        self.in_step_ns, self.backlog_from = self.saved_at_ns, self.saved_head.offset
+        self.in_sync_ns, self.backlog_from = self.saved_at_ns, self.saved_head.offset
         if self.role == "master":
             # It gets a new replication ID. After a graceful shutdown, the dump has the old one.
-            known_from = self.head.offset if self.saved_id else NOTHING
+            known_from = self.head.offset if self.saved_id else NO_BACKLOG
             self.head = self.history.fork(self.head, known_from, keeps_offset=self.saved_id)
         load_ns = self.spec.dataset.load_time if self.saved_head.offset > 0 else 0
         load_ns = round(load_ns * self.process.host.slow_factor)

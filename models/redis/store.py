@@ -64,7 +64,7 @@ class RedisStore(BranchingStore[RedisServer]):
         """The name under which the Sentinels publish the master in Consul."""
         return self.spec.published
 
-    def have_count(self, server: RedisServer, links: tuple[Replication, ...]) -> None:
+    def track_good_replicas(self, server: RedisServer, links: tuple[Replication, ...]) -> None:
         """Make a server count its good replicas whenever it is a master."""
         count_good_replicas(server, links)
 
@@ -74,7 +74,7 @@ class RedisStore(BranchingStore[RedisServer]):
             if server is not self.first_master:
                 server.saved_role, server.saved_master = "slave", self.first_master
             server.group = tuple(self.servers.values())
-            self.have_count(server, links)
+            self.track_good_replicas(server, links)
         for link in links:
             link.links = links
 

@@ -48,7 +48,7 @@ HANDS_OVER: Final = REDIS_RELEASES.since("6.2.0")
 """
 
 
-def in_words_of(command: str, version: str) -> str:
+def command_for_version(command: str, version: str) -> str:
     """Translate a command into the syntax of a version."""
     if SAYS_REPLICA.holds(version):
         return command
@@ -66,7 +66,7 @@ SAVES_HOURLY: Final = REDIS_RELEASES.since("6.2.0")
 CONNECTS_AT_ONCE: Final = REDIS_RELEASES.since("6.2.0")
 """A replica connects to a new master at once, not a second later (``replicationSetMaster``)."""
 
-TELLS_NEVER_LINKED: Final = REDIS_RELEASES.since("6.2.2")
+REPORTS_NEVER_LINKED: Final = REDIS_RELEASES.since("6.2.2")
 """INFO reports -1 for a replica that has never connected to its master. Earlier versions report the
 seconds since 1970, which rules out promotion (``master_link_down_since_seconds`` in ``server.c``).
 """
@@ -105,7 +105,7 @@ Earlier versions migrate at once, and only while a failed replica still follows 
 (``clusterHandleSlaveMigration``).
 """
 
-TELLS_ALL_SUSPECTS: Final = REDIS_RELEASES.since("4.0.0")
+GOSSIPS_ALL_SUSPECTS: Final = REDIS_RELEASES.since("4.0.0")
 """Each PING gossips about all suspected nodes instead of a sample (``clusterSendPing``), and
 carries the time at which the others were last heard (``clusterProcessGossipSection``).
 """
@@ -115,7 +115,7 @@ PINGS_ONLY_LINKED: Final = REDIS_RELEASES.since("6.0.0")
 node was detected as soon as that timeout expired (``clusterCron``, ``clusterLinkConnectHandler``).
 """
 
-REPLICAS_TELL: Final = REDIS_RELEASES.since("6.0.6")
+REPLICAS_BROADCAST_FAIL: Final = REDIS_RELEASES.since("6.0.6")
 """A replica that detects a failed master broadcasts it (``markNodeAsFailingIfNeeded``)."""
 
 _PAUSES_WRITES: Final = REDIS_RELEASES.since("6.2.0")

@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 from sengu.models.redis.replication import Replication
 from sengu.models.redis.versions import (
     FORGETS_OLD_ELECTION,
+    GOSSIPS_ALL_SUSPECTS,
     MOVES_TO_PROMOTED,
     RANKS_BY_ID,
-    REPLICAS_TELL,
-    TELLS_ALL_SUSPECTS,
+    REPLICAS_BROADCAST_FAIL,
 )
 from sengu.models.redis_cluster.server import ClusterServer
 from sengu.sim.clock import NS_PER_S, from_seconds
@@ -168,7 +168,7 @@ class Node(Entity):
         self.bus_rank = kernel.claim_rank(f"{self.path}/election")
         self.draws = kernel.stream(self.path, "draws")
         self.phase_ns = kernel.stream(self.path, "phase").between(0, TICK_NS)
-        self.gossips_all_suspects = TELLS_ALL_SUSPECTS.holds(spec.version)
+        self.gossips_all_suspects = GOSSIPS_ALL_SUSPECTS.holds(spec.version)
 
     def meet(self, nodes: tuple[Node, ...], owners: tuple[Owner, ...]) -> None:
         """Start in the steady state, knowing all other nodes."""
@@ -384,7 +384,7 @@ class Node(Entity):
             return
         self.server.record("failing", node=view.node.name)
         self.receive_fail(view.node, now)
-        if not self.server.is_master and not REPLICAS_TELL.holds(self.spec.version):
+        if not self.server.is_master and not REPLICAS_BROADCAST_FAIL.holds(self.spec.version):
             return
         for other in self.others:
             if other.in_touch and other.node is not view.node:
@@ -521,7 +521,7 @@ class Node(Entity):
         if self.link.since_ns >= 0:
             since_ns = self.link.since_ns
         else:
-            since_ns = self.kernel.now if self.link.flows else self.server.in_step_ns
+            since_ns = self.kernel.now if self.link.flows else self.server.in_sync_ns
         age_ns = self.kernel.now - since_ns
         if age_ns > timeout_ns:
             age_ns -= timeout_ns
@@ -645,7 +645,7 @@ class Node(Entity):
             return
         self.server.record("election-won", epoch=owner.epoch)
         self.is_candidate = False
-        self.server.receive_the_rest()
+        self.server.receive_in_flight()
         self.server.replicaof_no_one()
         # If it becomes a replica again, ``repl_down_since`` restarts at 0.
         self.link.was_linked = False

@@ -86,7 +86,7 @@ class Shard(RedisStore):
         since_write_ns = self.kernel.stream(self.path, "held").uniform() * every_ns
         return _PAUSE_NS - waited_ns if since_write_ns < _SWAP_NS else 0
 
-    def have_count(self, server: RedisServer, links: tuple[Replication, ...]) -> None:
+    def track_good_replicas(self, server: RedisServer, links: tuple[Replication, ...]) -> None:
         """Do nothing: the bus counts the replicas, because it knows all shards."""
 
     def take(self, address: str, other: Shard, master: RedisServer) -> None:

@@ -1,1 +1,1 @@
-"""A program of the user's own, beside the simulated ones: written for SimPy, given by its text."""
+"""User scripts: SimPy programs, supplied as source code, that run on simulated hosts."""

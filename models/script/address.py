@@ -1,4 +1,4 @@
-"""An IP address that scripts move between hosts: ``ip address`` and ``arping``."""
+"""A floating IP address that scripts move between hosts with ``ip address`` and ``arping``."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from sengu.sim.state import Entity, state
 
 
 class MovedAddress(Entity):
-    """The address on one host: ``holds`` until somebody takes it away, or the host goes down.
+    """The address on one host. ``holds`` is true until it is removed or the host goes down.
 
-    ``process`` stands for the host's kernel, which answers for it.
+    ``process`` represents the host's kernel, which answers for the address.
     """
 
     process: Final[Process]
@@ -28,24 +28,24 @@ class MovedAddress(Entity):
         super().__init__(process.kernel, f"{process.host.path}/address/{name}")
         self.process, self.announce, self.holds = process, announce, holds
         host = process.host
-        host.power_listeners = (*host.power_listeners, self._power)
+        host.power_listeners = (*host.power_listeners, self._on_power)
 
     @property
     def host(self) -> str:
         """The name of its host."""
         return self.process.host.name
 
-    def _power(self, on: bool) -> None:
+    def _on_power(self, on: bool) -> None:
         if not on:
             self.holds = False
 
     def set(self, holds: bool) -> None:
-        """``ip address add`` or ``del``. Clients go on sending to whom they know."""
+        """Handle ``ip address add`` or ``del``. Clients keep using their ARP entries."""
         self.holds = holds
 
 
 def lane_of(address: MovedAddress, name: str) -> Lane:
-    """Return the lane of an address on one host."""
+    """Return the timeline lane of an address on one host."""
     return Lane(
         f"{name} on {address.host}",
         "address",
@@ -54,13 +54,13 @@ def lane_of(address: MovedAddress, name: str) -> Lane:
     )
 
 
-def start_addresses(ground: Infrastructure, behind: BuildContext) -> Addresses:
-    """Give each address to the first of its hosts."""
+def start_addresses(ground: Infrastructure, context: BuildContext) -> Addresses:
+    """Assign each address to the first of its hosts."""
 
     def start(name: str, hosts: tuple[str, ...]) -> VirtualAddress:
         def holders(announce: Announce) -> tuple[MovedAddress, ...]:
             return tuple(
-                MovedAddress(name, _kernel(ground, name, host), announce, host == hosts[0])
+                MovedAddress(name, _kernel_process(ground, name, host), announce, host == hosts[0])
                 for host in hosts
             )
 
@@ -70,7 +70,7 @@ def start_addresses(ground: Infrastructure, behind: BuildContext) -> Addresses:
     return Addresses((start(name, spec.hosts) for name, spec in blocks), lane_of)
 
 
-def _kernel(ground: Infrastructure, name: str, host: str) -> Process:
-    """A process that no fault strikes, and that is there while its host is."""
+def _kernel_process(ground: Infrastructure, name: str, host: str) -> Process:
+    """Return a process that represents the host's kernel, and that no fault affects."""
     path = f"address/{name}@{host}"
     return Process(ground.kernel, path, ground.hosts[host], supervisor=None, boot=None)

@@ -1,4 +1,4 @@
-"""The block of a design file for scripts of the user's own, and how each gets its code."""
+"""The design blocks for user scripts and their addresses, and the lookup of their code."""
 
 from __future__ import annotations
 
@@ -20,20 +20,20 @@ if TYPE_CHECKING:
 
 
 class ScriptOnHostsSpec(ScriptSpec):
-    """A program of your own, written for SimPy, on each of its hosts.
+    """A user script, written for SimPy, that runs on each of its hosts.
 
-    The file names it, and its function is given with `--script`.
+    The design only names the script. Pass its code with `--script`.
     """
 
     short_form: ClassVar[tuple[str, ...] | None] = ("hosts",)
     other_names: ClassVar[Mapping[str, str]] = {
-        "file": "the code is given on the command line: --script FILE.py",
+        "file": "pass the code on the command line: --script FILE.py",
         "arguments": "options",
     }
     restart: SupervisorDelay = None
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its programs, each with its host."""
+        """Yield each script process with its host."""
         for number, host in enumerate(self.hosts):
             yield PlacedProgram(SCRIPT, ("hosts", number), name, host, f"script {name}")
 
@@ -44,25 +44,27 @@ class AddressSpec(StrictModel):
     kind: ClassVar[str] = "address"
     short_form: ClassVar[tuple[str, ...] | None] = ("hosts",)
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b"]])
-    """The hosts that may have it. The first one has it at the beginning."""
+    """The hosts that can hold the address. The first one holds it initially."""
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError for a host that the design lacks, or names twice."""
+        """Raise FieldError if a host is unknown or repeated."""
         for number, host in enumerate(self.hosts):
-            here = (*place, "hosts", number)
+            location = (*place, "hosts", number)
             if host not in design.hosts:
                 raise FieldError(
-                    here, f"unknown host '{host}'; the hosts are {listed(design.hosts)}"
+                    location, f"unknown host '{host}'; the hosts are {listed(design.hosts)}"
                 )
             if self.hosts.count(host) > 1:
-                raise FieldError(here, f"'{host}' is named twice")
+                raise FieldError(location, f"'{host}' is named twice")
 
 
 def _with_code(scripts: dict[str, ScriptOnHostsSpec]) -> dict[str, ScriptOnHostsSpec]:
-    """The scripts with the code that was given for them; who has the hash of some keeps that."""
+    """Attach the supplied code to each script that does not have a code hash yet."""
     return {
-        name: one if one.code is not None else one.model_copy(update={"code": code_for(name)})
-        for name, one in scripts.items()
+        name: script
+        if script.code is not None
+        else script.model_copy(update={"code": code_for(name)})
+        for name, script in scripts.items()
     }
 
 
@@ -70,7 +72,7 @@ Scripts = Annotated[dict[Name, ScriptOnHostsSpec], AfterValidator(_with_code)]
 
 
 def option_for_scripts(designs: Iterable[DesignSpec]) -> str:
-    """The option by which a command gets the code of these designs, with a space before it."""
-    codes = (one.code for design in designs for one in design.scripts.values())
-    words = option_for(code.file for code in codes if code is not None and code.file)
-    return f" {join(words)}" if words else ""
+    """Return the ``--script`` options for these designs, with a leading space if any."""
+    codes = (script.code for design in designs for script in design.scripts.values())
+    arguments = option_for(code.file for code in codes if code is not None and code.file)
+    return f" {join(arguments)}" if arguments else ""

@@ -1,8 +1,7 @@
-"""The code of scripts: text that goes wherever a design is simulated, and stands in no file of it.
+"""The source code of user scripts, which is supplied separately from the design.
 
-A design names a script, and no more than the hash of its code. So whoever opens a design or a study
-of somebody else runs nothing of theirs. The text is given beside it, and is found here by the name
-of its function, or by its hash.
+A design contains only a script's name and the hash of its code, so opening someone else's design or
+study never executes their code. This module looks the supplied code up by function name or by hash.
 """
 
 from __future__ import annotations
@@ -21,7 +20,7 @@ from types import CodeType, ModuleType
 from typing import Any, Final
 
 from sengu.models.base.errors import SenguError
-from sengu.models.script.reach import may_remember_elsewhere, real_calls
+from sengu.models.script.static_checks import may_remember_elsewhere, real_calls
 
 PREFIX: Final = "sha256:"
 
@@ -36,7 +35,7 @@ class CodeError(SenguError):
 class Code:
     """The source code of a script.
 
-    ``digest`` is all that a design holds. ``text`` is None where the code has not been given.
+    A design stores only the ``digest``. ``text`` is None if the code has not been supplied.
     """
 
     digest: str
@@ -44,67 +43,67 @@ class Code:
     file: str = field(default="", compare=False)
 
     @classmethod
-    def given(cls, text: str, file: str) -> Code:
-        """Return the code that somebody gives, which is known in this process from then on.
+    def from_text(cls, text: str, file: str) -> Code:
+        """Create a Code from its text, and register it in this process.
 
-        Raises CodeError if it is no Python.
+        Raises CodeError if the text is not valid Python.
         """
         code = cls(PREFIX + sha256(text.encode()).hexdigest(), text, file)
-        _compiled(text, file)
+        _compile(text, file)
         _KNOWN[code.digest] = code
         return code
 
     @classmethod
     def read(cls, file: Path) -> Code:
-        """Return the code in a file; raises CodeError if it cannot be read, or is no Python."""
+        """Read the code in a file. Raises CodeError if it is unreadable or not valid Python."""
         try:
-            return cls.given(file.read_text(encoding="utf-8"), str(file))
+            return cls.from_text(file.read_text(encoding="utf-8"), str(file))
         except OSError as error:
             raise CodeError(f"{file}: {str(error.strerror).lower()}") from None
         except UnicodeDecodeError:
-            raise CodeError(f"{file}: is no text in UTF-8") from None
+            raise CodeError(f"{file}: is not UTF-8 text") from None
 
     @cached_property
     def tree(self) -> ast.Module:
-        """Its text as Python reads it."""
+        """Its abstract syntax tree."""
         return ast.parse(self.text or "")
 
     @cached_property
     def functions(self) -> tuple[str, ...]:
-        """The names of its functions that are no other's helpers (``_name``)."""
-        named = (one.name for one in self.tree.body if isinstance(one, ast.FunctionDef))
-        return tuple(name for name in named if not name.startswith("_"))
+        """The names of its public top-level functions."""
+        names = (node.name for node in self.tree.body if isinstance(node, ast.FunctionDef))
+        return tuple(name for name in names if not name.startswith("_"))
 
     @cached_property
     def may_remember_elsewhere(self) -> bool:
-        """Whether it may keep something that is not seen here."""
+        """Whether it may store state that a fingerprint does not capture."""
         return may_remember_elsewhere(self.tree)
 
     def load(self, function: str, builtins: ModuleType = builtins) -> Callable[..., Any]:
-        """Execute it, as a process that starts does, and return one of its functions.
+        """Execute the code in a fresh namespace, and return one of its functions.
 
-        ``builtins``: what it finds without importing it; by default what every Python has.
+        ``builtins`` replaces the standard ``builtins`` module.
         """
         assert self.text is not None
-        own = {"__name__": function, "__file__": self.file, "__builtins__": builtins}
-        namespace: dict[str, Any] = dict(own)
-        exec(_compiled(self.text, self.file), namespace)
-        found: Callable[..., Any] = namespace[function]
-        return found
+        module_globals = {"__name__": function, "__file__": self.file, "__builtins__": builtins}
+        namespace: dict[str, Any] = dict(module_globals)
+        exec(_compile(self.text, self.file), namespace)
+        entry_point: Callable[..., Any] = namespace[function]
+        return entry_point
 
 
 _KNOWN: Final[dict[str, Code]] = {}
 
 _USED: Final[set[str]] = set()
-"""The digests of the code that some design has named in this process."""
+"""The digests of the code that any design has used in this process."""
 
-_GIVEN: Final[ContextVar[tuple[Code, ...]]] = ContextVar("given", default=())
-"""The code that designs may name which are read now."""
+_AVAILABLE: Final[ContextVar[tuple[Code, ...]]] = ContextVar("given", default=())
+"""The code that is available to the designs loaded in the current context."""
 
 
 @lru_cache(maxsize=64)
-def _compiled(text: str, file: str) -> CodeType:
-    # Tracebacks show lines, also where the file is not: on another machine, or out of a notebook.
+def _compile(text: str, file: str) -> CodeType:
+    # Let tracebacks show the source even without the file, as on another machine or in a notebook.
     linecache.cache[file] = len(text), None, text.splitlines(keepends=True), file
     try:
         return compile(text, file, "exec", dont_inherit=True)
@@ -113,77 +112,79 @@ def _compiled(text: str, file: str) -> CodeType:
 
 
 @contextmanager
-def giving(codes: Iterable[Code]) -> Iterator[None]:
-    """Let designs that are read in the block name this code too."""
-    token = _GIVEN.set((*codes, *_GIVEN.get()))
+def use_code(codes: Iterable[Code]) -> Iterator[None]:
+    """Make this code available to the designs that are loaded within the block."""
+    token = _AVAILABLE.set((*codes, *_AVAILABLE.get()))
     try:
         yield
     finally:
-        _GIVEN.reset(token)
+        _AVAILABLE.reset(token)
 
 
-def given_files() -> tuple[str, ...]:
-    """Return the files of the code that designs may name now."""
-    return tuple(one.file for one in _GIVEN.get())
+def available_files() -> tuple[str, ...]:
+    """Return the files of the currently available code."""
+    return tuple(code.file for code in _AVAILABLE.get())
 
 
 def option_for(files: Iterable[str]) -> list[str]:
-    """Return the words by which a command gets these files; functions of Python have none."""
-    named = (file for file in dict.fromkeys(files) if not file.startswith("<"))
-    return [word for file in named for word in ("--script", file)]
+    """Return the ``--script`` arguments for these files, skipping code that has no file."""
+    paths = (file for file in dict.fromkeys(files) if not file.startswith("<"))
+    return [argument for file in paths for argument in ("--script", file)]
 
 
 def function_of(script: str) -> str:
-    """Return the function that a script of that name is: ``move-address`` is ``move_address``."""
+    """Return the function name for a script: ``move_address`` for ``move-address``."""
     return script.replace("-", "_").replace(".", "_")
 
 
 def code_for(script: str) -> Code | None:
-    """Return the code that was given for a script, by the name of its function."""
+    """Return the available code that defines a script's function, or None."""
     function = function_of(script)
-    found = next((one for one in _GIVEN.get() if function in one.functions), None)
-    if found is not None:
-        _USED.add(found.digest)
-    return found
+    match = next((code for code in _AVAILABLE.get() if function in code.functions), None)
+    if match is not None:
+        _USED.add(match.digest)
+    return match
 
 
 def code_of(digest: str) -> Code:
-    """Return the code with that hash, without its text if this process does not know it."""
+    """Return the code with this hash. Its text is None if it was not supplied."""
     _USED.add(digest)
     return _KNOWN.get(digest, Code(digest))
 
 
-def remarks(codes: Sequence[Code]) -> Iterator[str]:
-    """Yield warnings about this code, before it runs."""
+def code_warnings(codes: Sequence[Code]) -> Iterator[str]:
+    """Yield warnings about duplicate functions and calls to the real clock or random source."""
     first: dict[str, str] = {}
     for code in codes:
         for name in code.functions:
             if first.setdefault(name, code.file) != code.file:
-                yield f"{first[name]} and {code.file} have a function {name}; the first one counts"
-        for line, called in real_calls(code.tree):
+                yield f"{first[name]} and {code.file} both define {name}; the first one is used"
+        for line, callee in real_calls(code.tree):
             yield (
-                f"{code.file}:{line}: {called}() is of the real world, and another each time; "
-                "host.now, host.random and yield host.timeout(seconds) are of the simulated one"
+                f"{code.file}:{line}: {callee}() is not simulated and differs between runs; "
+                "use host.now, host.random or yield host.timeout(seconds)"
             )
 
 
-def unused(codes: Sequence[Code]) -> Iterator[str]:
+def unused_code_warnings(codes: Sequence[Code]) -> Iterator[str]:
     """Yield a warning for code that no design uses."""
     used = {name for code in codes if code.digest in _USED for name in code.functions}
     for code in codes:
         if code.digest not in _USED and used.isdisjoint(code.functions):
-            found = " or ".join(code.functions) or "anything in it"
-            yield f"{code.file}: no design has a script called {found}"
+            names = " or ".join(code.functions) or "anything in it"
+            yield f"{code.file}: no design has a script called {names}"
 
 
-def missing(script: str, code: Code | None) -> str:
-    """Say what to do for a script whose code is not there."""
-    function, given = function_of(script), _GIVEN.get()
+def missing_code_error(script: str, code: Code | None) -> str:
+    """Return an error message, with a remedy, for a script whose code is unavailable."""
+    function, available = function_of(script), _AVAILABLE.get()
     other = code_for(script)
     if code is not None and other is not None:
-        return f"ran with other code than that in {other.file}: {code.digest[:19]}..."
-    told = f"give its function {function}(host) with --script FILE.py, or scripts= in Python"
-    if given:
-        found = ", ".join(name for one in given for name in one.functions) or "none"
-        return f"{given[0].file} has no function {function}(host); it has {found}"
-    return f"its code is not here, as a design never runs any by itself; {told}"
+        return f"ran with different code from that in {other.file}: {code.digest[:19]}..."
+    if available:
+        names = ", ".join(name for source in available for name in source.functions) or "none"
+        return f"{available[0].file} has no function {function}(host); it has {names}"
+    return (
+        "its code is missing, as a design never contains any; "
+        f"pass its function {function}(host) with --script FILE.py, or scripts= in Python"
+    )

@@ -1,8 +1,8 @@
-"""The time that a script reads: a number of seconds that knows what is done with it.
+"""The time value that scripts see: a number of seconds that tracks how it is used.
 
-Most scripts remember when they last heard of somebody, and compare that with the present. Such a
-loop does the same at any time, so its rounds can be skipped (``rounds.py``). A script that asks
-whether it is Monday does not. Differences are exact to the nanosecond.
+Most scripts only compare the present with an earlier time. Such a loop behaves the same at any
+time, so its rounds can be skipped (``rounds.py``). A script that uses the absolute time, for
+example to test for Monday, cannot be skipped. Differences are exact to the nanosecond.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 class Moment:
     """A point in time, as a script sees it.
 
-    ``ns``: since the start of the run, without the rounds that were skipped.
+    ``ns`` is the time since the start of the run, excluding skipped rounds.
     """
 
     __slots__ = ("clock", "ns")
@@ -30,7 +30,7 @@ class Moment:
         self.ns = ns
 
     def __float__(self) -> float:
-        """Return it as s since the start of the run: from here on anything may depend on it."""
+        """Return the absolute time in seconds. This prevents the round from being skipped."""
         self.clock.changes_something()
         return to_seconds(self.ns + self.clock.skipped_ns)
 
@@ -74,5 +74,5 @@ class Moment:
     def __repr__(self) -> str:
         return repr(float(self))
 
-    def __format__(self, style: str) -> str:
-        return format(float(self), style)
+    def __format__(self, format_spec: str) -> str:
+        return format(float(self), format_spec)

@@ -1,7 +1,7 @@
-"""The Python of a script: the usual one, but for what would reach out of the simulation.
+"""The builtins of a script, with replacements for those that would escape the simulation.
 
-``random`` draws from the script's own stream, so that the same seed gives the same numbers.
-``print`` writes to standard error: standard output is for the result.
+``random`` draws from the script's own stream, so a seed reproduces the run. ``print`` writes to
+standard error, because standard output carries the result.
 """
 
 from __future__ import annotations
@@ -15,16 +15,16 @@ from sengu.sim.streams import StreamRandom, random_module
 
 
 def builtins_with(stream: StreamRandom) -> ModuleType:
-    """Return what every script finds without importing it."""
-    of_python = builtins.__import__
-    module, own = random_module(stream), ModuleType("builtins")
+    """Return a ``builtins`` module in which ``import random`` uses ``stream``."""
+    real_import = builtins.__import__
+    module, script_builtins = random_module(stream), ModuleType("builtins")
 
-    def import_(name: str, *how: Any, **named: Any) -> ModuleType:
-        return module if name == "random" else of_python(name, *how, **named)
+    def import_(name: str, *args: Any, **kwargs: Any) -> ModuleType:
+        return module if name == "random" else real_import(name, *args, **kwargs)
 
-    vars(own).update(vars(builtins), __import__=import_, print=_print)
-    return own
+    vars(script_builtins).update(vars(builtins), __import__=import_, print=_print)
+    return script_builtins
 
 
-def _print(*what: object, file: Any = None, **how: Any) -> None:
-    print(*what, file=sys.stderr if file is None else file, **how)
+def _print(*values: object, file: Any = None, **kwargs: Any) -> None:
+    print(*values, file=sys.stderr if file is None else file, **kwargs)

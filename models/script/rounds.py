@@ -1,10 +1,9 @@
-"""Skips the rounds of a script in which it would do what it did before.
+"""Skip the rounds of a script's loop in which it only repeats itself.
 
-A watchdog asks the same every second, and gets the same answer, for months. Once a script stands
-where it stood before (``portrait.py``), and has done nothing since but look, it will come round
-again and again. So it rests until an answer would be another one. Then it goes through the round in
-which that happens, up to there, with the answers that it had: nobody can tell it from a script that
-never rested.
+A watchdog sends the same request every second and gets the same reply for months. Once a script
+returns to an earlier state (``fingerprint.py``) without side effects, it will keep cycling. It then
+sleeps until a reply would change, and replays the current round up to that instant with the
+recorded replies. The result is identical to simulating every round.
 """
 
 from __future__ import annotations
@@ -12,40 +11,41 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final, TypeAlias
 
-from sengu.models.script.question import Finding, Question
+from sengu.models.script.request import Outcome, Request
 from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.watch import Watch
 
-MOST_TURNS: Final = 4096
-"""A script that has not come round by then is taken for one that never does, until it acts."""
+MAX_STEPS: Final = 4096
+"""The longest cycle to search for, in steps. The search restarts after each side effect."""
 
-MOST_COMPARED: Final = 8_000_000
-"""So many bytes of memory, compared in vain, take half a second. A list that grows gets there soon,
-and then the script is simulated round by round."""
+MAX_COMPARED_BYTES: Final = 8_000_000
+"""The bytes of state to compare before giving up, about half a second's work.
 
-Seen: TypeAlias = dict[tuple[str, str], tuple[Question, Finding]]
+A growing list reaches this quickly, and the script is then simulated in full.
+"""
+
+Seen: TypeAlias = dict[tuple[str, str], tuple[Request, Outcome]]
 
 
 class Rounds(Entity):
-    """Detector of idle rounds of a script, which the kernel can skip.
+    """Cycle detector for a script's loop.
 
-    ``seen``: what each question has found since the script stood at ``anchor``.
-
-    ``rest``: the same while it rests, else None. That began at ``since_ns``, at the end of a round
-    that takes ``round_ns``.
+    ``seen`` holds the outcome of each request since the state ``anchor``. While the script sleeps,
+    ``rest`` holds those outcomes, ``since_ns`` the start of the sleep and ``round_ns`` the length
+    of a round. Otherwise ``rest`` is None.
     """
 
-    repeats: Final[bool]
+    can_skip: Final[bool]
     runs: Final[Callable[[], bool]]
-    standing: Final[Callable[[Question], Finding]]
-    rest: tuple[tuple[Question, Finding], ...] | None = state(None)
+    outcome_of: Final[Callable[[Request], Outcome]]
+    rest: tuple[tuple[Request, Outcome], ...] | None = state(None)
     seen: Seen = hidden({})
     acted: bool = hidden(False)
-    place: tuple[int, ...] = hidden(())
+    position: tuple[int, ...] = hidden(())
     anchor: bytes | None = hidden(None)
     anchor_ns: int = hidden(0)
-    turns: int = hidden(0)
+    steps: int = hidden(0)
     power: int = hidden(1)
     compared: int = hidden(0)
     since_ns: int = hidden(0)
@@ -55,68 +55,78 @@ class Rounds(Entity):
         self,
         kernel: Kernel,
         path: str,
-        repeats: bool,
+        can_skip: bool,
         runs: Callable[[], bool],
-        standing: Callable[[Question], Finding],
+        outcome_of: Callable[[Request], Outcome],
         wake: Callable[[], None],
     ) -> None:
-        """``wake`` is called when a round would be another one, or the program stands still.
+        """Create the detector. It calls ``wake`` when an outcome changes or the process pauses.
 
-        ``repeats``: whether the script may rest at all: its memory tells all that it keeps.
+        ``can_skip`` must be false unless a fingerprint captures all of the script's state.
         """
         super().__init__(kernel, path)
-        self.repeats = repeats and kernel.skips_ticks
+        self.can_skip = can_skip and kernel.skips_ticks
         self.runs = runs
-        self.standing = standing
-        if self.repeats:
+        self.outcome_of = outcome_of
+        if self.can_skip:
 
-            def woken(differs: bool) -> None:
+            def on_change(differs: bool) -> None:
                 if differs:
                     wake()
 
-            Watch(kernel, f"{path}/differs", self._differs, woken, initial=False)
+            Watch(kernel, f"{path}/differs", self._differs, on_change, initial=False)
 
     def begin(self) -> None:
-        """Forget all rounds: the script does something, or begins anew."""
-        self.rest, self.seen, self.place = None, {}, ()
-        self.turns, self.power = 0, 1
+        """Restart the detection, after a side effect or a restart of the script."""
+        self.rest, self.seen, self.position = None, {}, ()
+        self.steps, self.power = 0, 1
         self.acted = True
 
-    def look(self, question: Question) -> Finding:
-        """Return what a question finds now, and remember it."""
-        finding = self.standing(question)
-        if self.seen.setdefault(question.key, (question, finding))[1] != finding:
+    def look(self, request: Request) -> Outcome:
+        """Return the current outcome of a request, and record it."""
+        outcome = self.outcome_of(request)
+        if self.seen.setdefault(request.key, (request, outcome))[1] != outcome:
             self.begin()
-        return finding
+        return outcome
 
-    def comes_round(self, place: tuple[int, ...], memory: Callable[[], bytes | None]) -> bool:
-        """Whether the script stands where it did; asked whenever it waits (Brent's algorithm).
+    def has_repeated(self, position: tuple[int, ...], memory: Callable[[], bytes | None]) -> bool:
+        """Return whether the script is back in an earlier state (Brent's algorithm).
 
-        ``place`` tells most places apart, and takes less time than its whole ``memory``.
+        Call this whenever it waits. ``position`` distinguishes most states, and is much cheaper
+        than the fingerprint that ``memory`` returns.
         """
         acted, self.acted = self.acted, False
-        if acted or not self.repeats or self.power > MOST_TURNS or self.compared > MOST_COMPARED:
+        if (
+            acted
+            or not self.can_skip
+            or self.power > MAX_STEPS
+            or self.compared > MAX_COMPARED_BYTES
+        ):
             return False
         now = self.kernel.now
-        if place == self.place and now > self.anchor_ns and self._snapshot(memory) == self.anchor:
+        if (
+            position == self.position
+            and now > self.anchor_ns
+            and self._snapshot(memory) == self.anchor
+        ):
             self.since_ns, self.round_ns, self.compared = now, now - self.anchor_ns, 0
             self.rest = tuple(self.seen.values())
             return True
-        if self.turns == 0:
-            self.place, self.anchor, self.anchor_ns, self.seen = place, memory(), now, {}
-            self.turns = self.power
-            self.power = 2 * self.power if self.anchor is not None else 2 * MOST_TURNS
-        self.turns -= 1
+        if self.steps == 0:
+            self.position, self.anchor, self.anchor_ns, self.seen = position, memory(), now, {}
+            self.steps = self.power
+            self.power = 2 * self.power if self.anchor is not None else 2 * MAX_STEPS
+        self.steps -= 1
         return False
 
     def _snapshot(self, memory: Callable[[], bytes | None]) -> bytes:
-        """The script's serialised state; unequal to any other if it cannot be captured."""
-        found = memory() or b"?"
-        self.compared += len(found)
-        return found
+        """Return the script's fingerprint, or a value that matches none if that fails."""
+        snapshot = memory() or b"?"
+        self.compared += len(snapshot)
+        return snapshot
 
     def _differs(self) -> bool:
         rest = self.rest
         return rest is not None and not (
-            self.runs() and all(self.standing(question) == found for question, found in rest)
+            self.runs() and all(self.outcome_of(request) == outcome for request, outcome in rest)
         )

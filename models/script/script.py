@@ -1,4 +1,4 @@
-"""A script of the user's own, as a program of a host: it starts, dies and stands still with it.
+"""A user script as a program on a host, which starts, pauses and dies with its process.
 
 Model card: ``docs/models/script.md``.
 """
@@ -15,45 +15,50 @@ import simpy
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.script.code import CodeError
-from sengu.models.script.endless import limited
+from sengu.models.script.cpu_limit import run_with_cpu_limit
 from sengu.models.script.environment import ScriptEnvironment
 from sengu.models.script.python import builtins_with
-from sengu.models.script.question import Question, standing
+from sengu.models.script.request import Request, outcome_of
 from sengu.models.script.rounds import Rounds
 from sengu.models.script.spec import ScriptSpec
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, hidden, state
 
 STARTS_WITHIN_S: Final = 1.0
-"""Chosen, so that the scripts of several hosts do not always act at the same moment."""
+"""The maximum random start delay, so that scripts on different hosts do not run in lockstep."""
 
 
-Asks = Callable[[str, str, str, str], Question]
-"""Called with a host, whom a script there asks, what, and the host that asks instead, if any.
+RequestFactory = Callable[[str, str, str, str], Request]
+"""Builds a request from the script's host, the target, the command and the ``via`` host.
 
-Raises ValueError, saying what there is, if that is nobody or nothing."""
+Raises ValueError, listing the valid choices, for an unknown target or command.
+"""
 
 
 class Script(Entity):
-    """The process of a user's script.
+    """The program of a user script's process.
 
-    ``life``: what runs of it now. Each start executes the code anew, with empty memory.
-
-    ``over``: its function has returned.
+    ``life`` is its current run; each start executes the code afresh. ``over`` is whether its
+    function has returned.
     """
 
     process: Final[Process]
     function: Final[str]
     spec: Final[ScriptSpec]
     network: Final[Network]
-    asks: Final[Asks]
+    asks: Final[RequestFactory]
     rank: Final[int]
     rounds: Final[Rounds]
     over: bool = state(False)
     life: ScriptEnvironment | None = hidden(None)
 
     def __init__(
-        self, process: Process, function: str, spec: ScriptSpec, network: Network, asks: Asks
+        self,
+        process: Process,
+        function: str,
+        spec: ScriptSpec,
+        network: Network,
+        asks: RequestFactory,
     ) -> None:
         kernel, path = process.kernel, f"{process.path}/script"
         super().__init__(kernel, path)
@@ -63,15 +68,15 @@ class Script(Entity):
         self.network = network
         self.asks = asks
         self.rank = kernel.claim_rank(path)
-        here = partial(standing, network, process.host.name)
-        repeats = spec.code is not None and not spec.code.may_remember_elsewhere
+        probe = partial(outcome_of, network, process.host.name)
+        can_skip = spec.code is not None and not spec.code.may_remember_elsewhere
         self.rounds = Rounds(
-            kernel, f"{path}/rounds", repeats, lambda: process.running, here, self._wake
+            kernel, f"{path}/rounds", can_skip, lambda: process.running, probe, self._wake
         )
         process.program = self
 
     def started(self) -> None:
-        """Execute the code from the top, once the interpreter is there."""
+        """Execute the code from the top, after the interpreter's start-up delay."""
         self.over = False
         self.life = life = ScriptEnvironment(self)
         start_s = STARTS_WITHIN_S * self.kernel.stream(self.path, "start").uniform()
@@ -81,20 +86,20 @@ class Script(Entity):
         assert self.spec.code is not None
         function = self.spec.code.load(self.function, builtins_with(life.random))
         options = {name.replace("-", "_"): value for name, value in self.spec.options.items()}
-        _require_fit(function, options)
+        _check_options(function, options)
         main: Any = function(life, **options)
         if not hasattr(main, "send"):
             raise TypeError("it never waits: write yield host.timeout(1), for example")
-        life.live(main, function.__globals__).callbacks.append(self._ended)
+        life.live(main, function.__globals__).callbacks.append(self._on_return)
 
     def stopped(self) -> None:
-        """Its memory is gone."""
+        """Discard the script's state."""
         if self.life is not None:
             self.life.end()
             self.life = None
 
     def resumed(self, paused_ns: int) -> None:
-        """Do now what would have been done meanwhile."""
+        """Process the events that became due during the pause."""
         if self.life is not None:
             self.life.catch_up()
 
@@ -102,20 +107,20 @@ class Script(Entity):
         if self.life is not None and self.rounds.rest is not None:
             self.life.wake()
 
-    def _ended(self, main: Any) -> None:
-        """The function has returned."""
+    def _on_return(self, main: Any) -> None:
+        """Exit the process, because the script's function has returned."""
         if main.ok:
             self.over = True
             self.process.exit()
 
-    def guard(self, go_on: Callable[[], None]) -> None:
-        """Run the user's code. What nobody catches ends the program, or else the simulation.
+    def guard(self, step: Callable[[], None]) -> None:
+        """Run user code, and handle any uncaught exception.
 
-        An OSError is what the script would meet in life: its supervisor starts it again. Anything
-        else is a mistake in it, and raises CodeError.
+        An OSError could occur in production too, so it only crashes the process, and its supervisor
+        restarts it. Anything else is a bug in the script, and raises CodeError.
         """
         try:
-            limited(go_on)
+            run_with_cpu_limit(step)
         except OSError as error:
             self.process.record("raised", error=f"{type(error).__name__}: {error}")
             self.process.kill()
@@ -125,23 +130,23 @@ class Script(Entity):
             raise CodeError(self._describe_error(error)) from error
 
     def _describe_error(self, error: BaseException) -> str:
-        """Say in one line what has gone wrong in which line of the user's file."""
+        """Describe an error in one line, with its location in the user's file."""
         assert self.spec.code is not None
-        # SimPy raises a copy, whose cause has been there.
-        first = error.__cause__ if error.__cause__ is not None else error
-        frames = traceback.extract_tb(first.__traceback__)
-        lines = [one.lineno for one in frames if one.filename == self.spec.code.file]
-        place = f"{self.spec.code.file}:{lines[-1]}" if lines else self.spec.code.file
-        is_told = isinstance(error, (ValueError, RuntimeError))
-        words = ["" if is_told else type(error).__name__, " ".join(str(error).split())]
-        return f"{place}: {': '.join(filter(None, words))} (in {self.process.path})"
+        # SimPy raises a copy; the original, with the traceback, is its cause.
+        original = error.__cause__ if error.__cause__ is not None else error
+        frames = traceback.extract_tb(original.__traceback__)
+        lines = [frame.lineno for frame in frames if frame.filename == self.spec.code.file]
+        location = f"{self.spec.code.file}:{lines[-1]}" if lines else self.spec.code.file
+        is_self_explanatory = isinstance(error, (ValueError, RuntimeError))
+        parts = ["" if is_self_explanatory else type(error).__name__, " ".join(str(error).split())]
+        return f"{location}: {': '.join(filter(None, parts))} (in {self.process.path})"
 
 
-def _require_fit(function: Callable[..., Any], options: dict[str, Any]) -> None:
-    """Raise TypeError if a function does not take the options of the design."""
+def _check_options(function: Callable[..., Any], options: dict[str, Any]) -> None:
+    """Raise TypeError unless the function accepts the design's options."""
     try:
         inspect.signature(function).bind("host", **options)
     except TypeError as error:
         raise TypeError(
-            f"{function.__name__}(): {error}; the options stand in the design"
+            f"{function.__name__}(): {error}; the options come from the design"
         ) from None

@@ -1,4 +1,4 @@
-"""Options of a user's script in a design."""
+"""The options of a user script in a design."""
 
 from __future__ import annotations
 
@@ -17,9 +17,8 @@ def _read_code(value: object) -> Code | None:
     if isinstance(value, str) and value.startswith(PREFIX):
         return code_of(value)
     raise ValueError(
-        f"a design holds no code, only its hash, such as sha256:9f86...; "
-        f"got {format_value(value)}. Give "
-        "the file on the command line: --script FILE.py"
+        "a design contains no code, only its hash, such as sha256:9f86...; "
+        f"got {format_value(value)}. Pass the file on the command line: --script FILE.py"
     )
 
 
@@ -32,18 +31,19 @@ CodeHash = Annotated[
 
 
 class ScriptSpec(StrictModel):
-    """A program of your own, written for SimPy: see `docs/scripts.md`."""
+    """A user script, written for SimPy. See `docs/scripts.md`."""
 
     kind: ClassVar[str] = "script"
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b"]])
     """The hosts that run it."""
     options: dict[Name, str | int | float | bool] = Field(default={})
-    """Arguments of its function, such as `{patience: 5}`."""
+    """Keyword arguments for its function, such as `{patience: 5}`."""
     code: CodeHash = None
-    """The hash of its code, which sengu writes into what it stores. The code itself is given with
-    `--script`."""
+    """The hash of its code, which sengu adds to stored designs. Pass the code itself with
+    `--script`.
+    """
 
     @property
     def has_code(self) -> bool:
-        """Whether its code has been given, so that it can run."""
+        """Whether its code has been supplied, so that it can run."""
         return self.code is not None and self.code.text is not None

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from sengu.models.prefix.hosts.process import Process
+from sengu.models.base.hosts.process import Process
 from sengu.models.redis.instance import Instance
 from sengu.models.redis.versions import RECONNECTS_EACH_SECOND
 from sengu.models.sentinel.hello import HelloChannel

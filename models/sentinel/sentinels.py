@@ -18,7 +18,7 @@ from sengu.models.redis.instance import instances_of
 from sengu.models.redis.store import RedisStore
 from sengu.models.sentinel.commands import SENTINEL_COMMANDS
 from sengu.models.sentinel.group import SentinelGroup
-from sengu.models.sentinel.people import SentinelMover, rejoin_second_master
+from sengu.models.sentinel.operators import SentinelMover, rejoin_second_master
 from sengu.models.sentinel.sentinel import Sentinel
 from sengu.models.sentinel.spec import SentinelSpec
 from sengu.models.sentinel.timers import HELLO_NS

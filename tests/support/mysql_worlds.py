@@ -126,6 +126,6 @@ class MySqlWorld(ServerWorld):
             if record.event == event and name in (None, record.entity.partition("@")[2])
         ]
 
-    def told_lost(self) -> int:
+    def reported_lost(self) -> int:
         """Return the number of lost writes that the trace has reported so far."""
         return sum(int(str(dict(record.fields)["count"])) for record in self.events("writes-lost"))

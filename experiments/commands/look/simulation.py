@@ -20,7 +20,7 @@ from sengu.experiments.results.formatting import (
     format_percent,
 )
 from sengu.experiments.study.worker_map import worker_map
-from sengu.models.script.code import given_files, option_for
+from sengu.models.script.code import available_files, option_for
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -48,7 +48,7 @@ class FirstLook:
     ) -> None:
         self._design, self._typed, self._workers = design, typed, read_workers(workers)
         self._profile = choose_profile(design, profile)
-        self._called = [word, *option_for(given_files())]
+        self._called = [word, *option_for(available_files())]
 
     def run(self, everything: bool) -> None:
         """Print each part as soon as it is simulated; ``everything``: the tables, too."""

@@ -131,11 +131,11 @@ def resume(
     from sengu.experiments.api.studies import build_execution
     from sengu.experiments.commands.run.answer import resumed
     from sengu.experiments.commands.run.promises import asked_of
-    from sengu.models.script.code import giving
+    from sengu.models.script.code import use_code
 
     asked, how = asked_of(promise, at_most), build_execution(workers, dask, max_time)
     long_split_brain_s = read_long_split_brain(long_split_brain)
-    with giving(load_scripts(scripts)):
+    with use_code(load_scripts(scripts)):
         return resumed(Path(directory), how, asked, long_split_brain_s, as_is=as_is)
 
 

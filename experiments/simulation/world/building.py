@@ -37,7 +37,7 @@ from sengu.models.base.stores.store import Clusters, Store
 from sengu.models.consul.cluster import ConsulCluster
 from sengu.models.names.manual_entries import build_local_resolvers, write_manual_entries
 from sengu.models.names.names import Names, build_names
-from sengu.models.script.code import function_of, missing
+from sengu.models.script.code import function_of, missing_code_error
 from sengu.models.script.script import Script
 from sengu.sim.distributions import Distribution
 from sengu.sim.engine import Kernel
@@ -286,7 +286,7 @@ def _create_script_processes(ground: Infrastructure) -> None:
     """
     for name, spec in sorted(ground.design.scripts.items()):
         if not spec.has_code:
-            raise SpecError(f"scripts.{name}", 0, 0, missing(name, spec.code))
+            raise SpecError(f"scripts.{name}", 0, 0, missing_code_error(name, spec.code))
         for host in sorted(spec.hosts):
             ground.table.make(name, host, spec.restart)
 

@@ -17,7 +17,7 @@ from sengu.models.base.spec.commands import Command, ServerTarget, parse_command
 from sengu.models.base.stores.fronts import Addresses, Front
 from sengu.models.base.stores.runbook import Runbook
 from sengu.models.script.address import MovedAddress
-from sengu.models.script.question import Question, standing
+from sengu.models.script.request import Request, outcome_of
 
 if TYPE_CHECKING:
     from sengu.experiments.simulation.world.world import World
@@ -71,7 +71,7 @@ class Callees:
         groups = (_hosts(world), _programs(world), _servers(world, runbooks))
         self._by_name = {name: callee for group in groups for name, callee in group}
 
-    def question(self, host: str, target: str, command_line: str, via: str = "") -> Question:
+    def question(self, host: str, target: str, command_line: str, via: str = "") -> Request:
         """Return the request that a script on ``host`` sends to ``target``.
 
         With ``via``, the request is sent from that host instead. Raises ValueError for an unknown
@@ -79,7 +79,7 @@ class Callees:
         """
         if via and via != host:
             relayed = self._relay(via, target, command_line)
-            return Question(
+            return Request(
                 f"{via} about {target}", command_line, self._find(via).host, None, *relayed
             )
         callee = self._find(host if target == LOCALHOST else target)
@@ -87,7 +87,7 @@ class Callees:
         process = None if command is CONNECT else callee.process
         answer = partial(callee.answer, command, arguments)
         work_ns = command.takes_ns(callee.subject)
-        return Question(target, command_line, callee.host, process, answer, command.acts, work_ns)
+        return Request(target, command_line, callee.host, process, answer, command.acts, work_ns)
 
     def _find(self, target: str) -> Callee:
         callee = self._by_name.get(target)
@@ -103,12 +103,12 @@ class Callees:
         question = self.question(host, target, command_line)
 
         def send() -> object:
-            outcome = standing(self._network, host, question)
-            if outcome.how in ("silent", "hung"):
+            outcome = outcome_of(self._network, host, question)
+            if outcome.kind in ("silent", "hung"):
                 raise TimeoutError
-            if outcome.how == "refused":
+            if outcome.kind == "refused":
                 raise ConnectionRefusedError
-            if outcome.how == "failed":
+            if outcome.kind == "failed":
                 raise OSError(outcome.value)
             return outcome.value
 

@@ -20,7 +20,7 @@ from sengu.models.base.network.connection import Address, End
 from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Relay, Server
 from sengu.models.base.stores.fronts import Addresses, BuildContext, StaticAddress, VirtualAddress
-from sengu.models.base.stores.leading_proxies import RoutingProxies, RoutingProxy
+from sengu.models.base.stores.routing_proxies import RoutingProxies, RoutingProxy
 from sengu.models.base.stores.store import Store
 from sengu.models.endpoint.endpoints import Endpoints
 from sengu.models.haproxy.proxies import Proxies, connects_through, passed_on

@@ -13,7 +13,7 @@ from sengu.models.assembly.design.checks import check_design
 from sengu.models.assembly.design.provenance import ProvenanceSpec
 from sengu.models.base.people.operator import OperatorSpec
 from sengu.models.base.spec.base import Name, StrictModel
-from sengu.models.base.spec.remembered import cache_per_design
+from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.system import PlacedProgram, System
 from sengu.models.cloudnative_pg.spec import CloudNativePgSpec
 from sengu.models.consul.spec import ConsulSpec

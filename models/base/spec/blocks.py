@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from sengu.models.base.spec.base import FieldError, StrictModel
+from sengu.models.base.spec.cache import cache_per_design
 from sengu.models.base.spec.quantities import file_key
-from sengu.models.base.spec.remembered import cache_per_design
 
 Place = tuple[str | int, ...]
 """The path of keys to a value in a design file."""

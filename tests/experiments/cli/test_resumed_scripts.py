@@ -54,8 +54,8 @@ def test_it_is_refused_without_its_code_and_goes_on_as_told(
     Path("other.py").write_text(f"{CODE}    # another\n")
     for given in ([], ["--script", "other.py"]):
         assert main(["resume", "kept", *given]) == 2
-    assert "its code is not here" in (said := capsys.readouterr().err)
-    assert "ran with other code than that in other.py" in said
+    assert "its code is missing" in (said := capsys.readouterr().err)
+    assert "ran with different code from that in other.py" in said
     assert len([*Path("kept/chunks").iterdir()]) == 3
     _, *words = shlex.split(told.split("`")[1])
     assert main(words) == 0
@@ -64,7 +64,7 @@ def test_it_is_refused_without_its_code_and_goes_on_as_told(
 
 def test_it_goes_on_from_python(told: str) -> None:
     """A notebook could only end such a study, or fail."""
-    with pytest.raises(StudyRefused, match="its code is not here"):
+    with pytest.raises(StudyRefused, match="its code is missing"):
         sengu.resume("kept")
     found = sengu.resume("kept", scripts="my own.py", workers=1)
     assert found.tables.runs["status"].tolist() == ["ok"] * YEARS

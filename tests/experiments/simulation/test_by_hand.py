@@ -99,7 +99,10 @@ def test_people_keep_the_master_that_serves() -> None:
         faults=("latent mysql@db02 at 10s for 19990s", "down mysql@db01 at 100s for 200s"),
     )
     world.run_until(600.0)
-    assert world.world.stores["foo-db"].authoritative is world.world.stores["foo-db"].servers["mysql@db02"]
+    assert (
+        world.world.stores["foo-db"].authoritative
+        is world.world.stores["foo-db"].servers["mysql@db02"]
+    )
     world.run_until(5000.0)
     assert masters(world, "foo-db") == ["mysql@db01"]
     assert world.world.service.second in ("good", "unprotected")

@@ -83,10 +83,10 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ),
     # MySQL and its monitor.
     ("slaves: a host is named twice", ("mysql.shop-db.slaves=[db02, db02]",)),
-    ("names are published in Consul", ("consul=null", "names=null")),
+    ("published needs Consul", ("consul=null", "names=null")),
     ("unknown mysql 'x'", ("mysqlfailover.monitor.of=x",)),
     ("'db09' is not a server of the group", ("mysqlfailover.monitor.master=db09",)),
-    ("the scripts need the names", ("mysql.shop-db.published=null",)),
+    ("the scripts need published", ("mysql.shop-db.published=null",)),
     (
         "does not work with MySQL 5.7",
         (

@@ -61,10 +61,10 @@ def test_super_read_only_switches_read_only_on() -> None:
 
 def test_super_read_only_where_it_cannot_be() -> None:
     """If this fails, a design is simulated that the real programs refuse."""
-    with pytest.raises(ValueError, match=r"it came with 5\.7\.8"):
+    with pytest.raises(ValueError, match=r"which needs 5\.7\.8"):
         MySqlSpec(master="a", super_read_only=True)
     watched = ("mysql.foo-db.version=5.7", "mysqlfailover.monitor.version=1.6.5")
-    with pytest.raises(SpecError, match="drops a table on each slave when it starts"):
+    with pytest.raises(SpecError, match="drops a table on each replica at start"):
         design_of("deck-mysql", (*watched, "mysql.foo-db.super-read-only=yes"))
 
 

@@ -78,7 +78,7 @@ def test_every_acknowledged_write_has_one_fate(
     )
     world = MySqlWorld(3, spec, boot_s=7.0)
     lost_before, books = 0.0, world.acked_writes
-    went_back = books.went_back_to = Mock(wraps=books.went_back_to)
+    went_back = books.reverted_to = Mock(wraps=books.reverted_to)
     for name, target, seconds in steps:
         times_back = went_back.call_count
         act(world, name, target)
@@ -91,7 +91,7 @@ def test_every_acknowledged_write_has_one_fate(
         assert abs(world.acked_writes.lost - balance.lost_writes) < 1e-6
         lost_before = balance.lost_writes
     world.group.close()
-    untold = world.acked_writes.lost - world.told_lost()
+    untold = world.acked_writes.lost - world.reported_lost()
     # What was told as lost stays in the log when it comes back.
     wrong = untold if went_back.called else abs(untold)
     assert wrong < 2.0 + 0.5 * len(world.events("writes-lost"))

@@ -67,9 +67,9 @@ def test_the_old_master_returns_writable_and_unattached() -> None:
     # It has its own beyond the failover's loss; each write there is lost as it is acknowledged.
     assert old.errant_sources((world["db02"],)) == 1
     assert world.acked_writes.lost == pytest.approx(RATE_PER_S * IO_LAG_S + 300.0)
-    assert world.told_lost() == 10
+    assert world.reported_lost() == 10
     world.group.close()
-    assert world.told_lost() == 310
+    assert world.reported_lost() == 310
 
 
 def test_read_only_survives_only_in_the_configuration() -> None:

@@ -155,7 +155,7 @@ def test_somebody_may_start_it_for_other_servers() -> None:
         ({}, "discover-slaves-login"),
         ({"slaves": ("b",), "failover_mode": "elect"}, "elect needs candidates"),
         ({"slaves": ("a",)}, "also among its slaves"),
-        ({"slaves": ("b",), "master_fail_retry": NS_PER_S}, "came with 1.6.4"),
+        ({"slaves": ("b",), "master_fail_retry": NS_PER_S}, "1.6.4 or later"),
         (
             {"slaves": ("b",), "master_fail_retry": NS_PER_S, "version": "1.6.5", "daemon": True},
             "no effect in a daemon",

@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.simulation.world.building import build_world
-from sengu.models.script.code import Code, giving
+from sengu.models.script.code import Code, use_code
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.engine import Kernel
 
@@ -38,7 +38,7 @@ def answers(stores: dict[str, object], asks: list[tuple[str, str]]) -> list[obje
     """What a script on host b is told, first to last."""
     own = {"own": {"hosts": ["b"], "options": {"asks": json.dumps(asks)}}}
     rest = {"hosts": {"a": "east", "b": "west", "c": "middle"}, "applications": {"web": WEB}}
-    with giving([Code.given(CODE, "own.py")]):
+    with use_code([Code.from_text(CODE, "own.py")]):
         spec = sengu.design({**rest, **stores, "scripts": own}).spec
     # The audit finds what a question reads that cannot be watched.
     kernel = Kernel(engine="audit")

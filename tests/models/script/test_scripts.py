@@ -10,9 +10,9 @@ import pytest
 
 import sengu
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
-from sengu.models.script import endless
-from sengu.models.script.code import Code, CodeError, giving, remarks, unused
-from sengu.models.script.rounds import MOST_COMPARED
+from sengu.models.script import cpu_limit
+from sengu.models.script.code import Code, CodeError, code_warnings, unused_code_warnings, use_code
+from sengu.models.script.rounds import MAX_COMPARED_BYTES
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.trace import Record
 
@@ -28,7 +28,7 @@ ENGINES = ("naive", "fast", "audit")
 
 def run(code: str, *faults: str, engine: str = "fast", until_s: int = 100) -> list[Record]:
     """What is traced of a script and others; times count from the start of the run."""
-    with giving([Code.given(code, "own.py")]):
+    with use_code([Code.from_text(code, "own.py")]):
         design = sengu.parse_design(SHOP).spec
     order = TrialConfig(design, parse_script(design, faults), until_s * NS_PER_S, engine=engine)
     return run_trial(order).world.trace.records
@@ -130,7 +130,7 @@ def own(host):
         ),
         (
             "def own(host):\n    host.end = 5\n    yield host.timeout(1)",
-            "own.py: host.end is a word of sengu's",
+            "own.py: host.end is reserved by sengu",
         ),
         (
             "def own(host):\n    while True:\n        yield host.timeout(0)",
@@ -147,7 +147,7 @@ def test_a_mistake_in_a_script_names_its_line(code: str, told: str) -> None:
 
 def test_a_loop_that_never_waits_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     """The command would hang, and nobody would know where."""
-    monkeypatch.setattr(endless, "LONGEST_S", 0.1)
+    monkeypatch.setattr(cpu_limit, "CPU_LIMIT_S", 0.1)
     code = "def own(host):\n    yield host.timeout(1)\n    while True:\n        pass"
     with pytest.raises(CodeError, match=r"own\.py:[34]: an endless loop"):
         run(code, "down a at 9s")
@@ -157,10 +157,10 @@ def test_a_design_runs_no_code_by_itself() -> None:
     """Whoever simulates the design of a stranger would run the stranger's code."""
     design = sengu.parse_design(SHOP)
     with pytest.raises(
-        sengu.SpecError, match=r"give its function own\(host\) with scripts='FILE\.py'"
+        sengu.SpecError, match=r"pass its function own\(host\) with scripts='FILE\.py'"
     ):
         sengu.inject(design, "down a at 10s")
-    with pytest.raises(sengu.SpecError, match="a design holds no code"):
+    with pytest.raises(sengu.SpecError, match="a design contains no code"):
         sengu.parse_design(SHOP.replace("restart: 1s", "code: own.py"))
 
 
@@ -258,21 +258,21 @@ def own(host):
         yield host.timeout(0.01)
         seen.append(host.now)
 """
-    with giving([Code.given(code, "own.py")]):
+    with use_code([Code.from_text(code, "own.py")]):
         design = sengu.parse_design(SHOP).spec
     world = run_trial(TrialConfig(design, (), 60 * NS_PER_S)).world
     compared = world.scripts["own@b"].rounds.compared
-    assert MOST_COMPARED < compared < 1.1 * MOST_COMPARED
+    assert MAX_COMPARED_BYTES < compared < 1.1 * MAX_COMPARED_BYTES
 
 
 def test_what_may_surprise_is_told_with_its_line() -> None:
     """A script that sleeps for real, or is another than its writer thinks, would say nothing."""
-    own = Code.given("import time\ndef own(host):\n    time.sleep(1)\n    yield", "own.py")
-    other = Code.given("def own(host):\n    yield\ndef more(host):\n    yield", "other.py")
-    clock, name = remarks([own, other])
-    assert clock.startswith("own.py:3: time.sleep() is of the real world")
-    assert name == "own.py and other.py have a function own; the first one counts"
-    with giving([own, other]):
-        assert [*unused([own])] == ["own.py: no design has a script called own"]
+    own = Code.from_text("import time\ndef own(host):\n    time.sleep(1)\n    yield", "own.py")
+    other = Code.from_text("def own(host):\n    yield\ndef more(host):\n    yield", "other.py")
+    clock, name = code_warnings([own, other])
+    assert clock.startswith("own.py:3: time.sleep() is not simulated")
+    assert name == "own.py and other.py both define own; the first one is used"
+    with use_code([own, other]):
+        assert [*unused_code_warnings([own])] == ["own.py: no design has a script called own"]
         sengu.parse_design(SHOP)
-        assert [*unused([own, other])] == []
+        assert [*unused_code_warnings([own, other])] == []

@@ -10,7 +10,7 @@ from sengu.experiments.simulation.trials.runner import TrialRunner
 from sengu.experiments.simulation.trials.trial import TrialConfig, run_trial
 from sengu.experiments.simulation.world.building import build_world
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.script.code import Code, giving
+from sengu.models.script.code import Code, use_code
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.engine import Engine, Kernel
 from sengu.sim.trace import Record
@@ -108,7 +108,7 @@ faults:
 
 @pytest.fixture(scope="module")
 def design() -> DesignSpec:
-    with giving([Code.given(CODE, "own.py")]):
+    with use_code([Code.from_text(CODE, "own.py")]):
         return sengu.parse_design(DESIGN).spec
 
 
@@ -131,7 +131,7 @@ def test_the_engines_agree(design: DesignSpec) -> None:
 
 def test_a_calm_day_costs_nothing() -> None:
     """A year with a watchdog that looks every second would take minutes."""
-    with giving([Code.given(CODE, "own.py")]):
+    with use_code([Code.from_text(CODE, "own.py")]):
         spec = sengu.parse_design(DESIGN.partition(", beats")[0] + "}").spec
     kernel = Kernel()
     build_world(spec, sengu.profile("no-faults").spec, kernel, traced=False)
