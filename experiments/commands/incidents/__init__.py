@@ -1,9 +1,9 @@
-"""The incidents of a study: listed, replayed, reduced to the faults that they need.
+"""The incidents of a study: listed, replayed, and reduced to the faults that cause them.
 
-listing       the worst incidents of a study, and the one of an id
-stored_run    the run of an incident, to be simulated anew
-replaying     an incident second by second: Replay
-shrinking     the fewest faults that still cause it: Shrunk
-post_mortem   what happened, as Markdown
-figure        the same as a picture
+listing       the worst incidents of a study, and lookup by id
+stored_run    simulates the run of a stored incident again
+replaying     an incident event by event: Replay
+shrinking     a minimal set of faults that still causes it: Shrunk
+post_mortem   the incident as a Markdown report
+figure        the incident as a timeline
 """

@@ -15,50 +15,50 @@ if TYPE_CHECKING:
 
 
 class Incidents(Rows):
-    """Incidents, each with an id; all columns of the table ``incidents``."""
+    """A list of incidents, with all columns of the table ``incidents``."""
 
-    def __init__(self, found: pd.DataFrame) -> None:
-        self._found = found
+    def __init__(self, frame: pd.DataFrame) -> None:
+        self._frame = frame
 
     @property
     def rows(self) -> list[dict[str, Any]]:
-        found: list[dict[str, Any]] = json.loads(self._found.to_json(orient="records"))
-        return found
+        rows: list[dict[str, Any]] = json.loads(self._frame.to_json(orient="records"))
+        return rows
 
     @property
     def frame(self) -> pd.DataFrame:
-        return self._found
+        return self._frame
 
     def parts(self) -> Iterable[Table | str]:
         from rich.table import Table
         from rich.text import Text
 
-        if self._found.empty:
-            return ["no incident of that kind"]
+        if self._frame.empty:
+            return ["no matching incidents"]
         table = Table(box=None, pad_edge=False, header_style="bold")
-        # An id is copied, so it has a line of its own; what began it stands below.
-        table.add_column("id, and what began it", overflow="fold")
+        # The id gets its own line so that it can be copied; the cause goes below it.
+        table.add_column("id and cause", overflow="fold")
         for head in ("down", "split brain", "writes lost", "failovers, false"):
             table.add_column(head, justify="right", no_wrap=True)
-        for row in self._found.to_dict("records"):
+        for row in self._frame.to_dict("records"):
             table.add_row(
                 Text(f"{row['id']}\n  {row['cause']} {row['target']}".rstrip()),
-                _downtime(row),
+                _format_downtime(row),
                 format_elapsed(row["split_brain_s"]) if row["split_brain_s"] else "-",
                 f"{row['writes_lost']:,.0f}" if row["writes_lost"] else "-",
                 f"{row['failovers_true'] + row['failovers_false']}, {row['failovers_false']}",
             )
-        return [table, _NOT_STORED] if self._found["unserved_s"].isna().any() else [table]
+        return [table, _NOT_STORED] if self._frame["unserved_s"].isna().any() else [table]
 
 
 _NOT_STORED: Final = (
-    "At least: an earlier version did not store how long users were not served during the split "
-    "brain. sengu replay ID reports it."
+    "At least: an earlier version did not store the downtime during a split brain. "
+    "sengu replay ID reports it."
 )
 
 
-def _downtime(row: Mapping[Any, Any]) -> str:
-    """The time in which users were not served; a lower bound if the study does not have it."""
+def _format_downtime(row: Mapping[Any, Any]) -> str:
+    """Format the downtime, as a lower bound if the study did not store all of it."""
     if row["unserved_s"] is None:
         return f"at least {format_elapsed(row['downtime_s'])}"
     return format_elapsed(row["unserved_s"]) if row["unserved_s"] else "-"

@@ -1,11 +1,11 @@
-"""One incident of a study on disk, run again up to its end and drawn second by second."""
+"""The timeline of a stored incident, drawn from a replay of its run."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.commands.incidents.listing import IncidentError
-from sengu.experiments.commands.incidents.stored_run import NotReproduced, order_of, simulated_anew
+from sengu.experiments.commands.incidents.stored_run import NotReproduced, order_of, resimulate
 from sengu.experiments.figures.picture import NotDrawable, Place
 from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.figures.timeline import MAX_ROWS, draw_timeline, harm_title
@@ -19,12 +19,12 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 AROUND_SHARE: Final = 0.08
-"""What is shown before and after the incident, as a share of its length."""
+"""The margin shown before and after the incident, as a fraction of its length."""
 
 DOWN: Final = "down"
 
 NAME_KINDS: Final = ("name", "names", "application", "class", "split-brain")
-"""The lanes that stay in the picture of the names: they, who uses them, and the verdict."""
+"""The lanes in the figure of names: the names, their clients, and the service state."""
 
 COLUMNS: Final = (
     *("replication", "incident", "id", "start_s", "end_s", "cause", "target"),
@@ -33,25 +33,25 @@ COLUMNS: Final = (
 
 
 def incident_timeline(study: StoredStudy, place: Place) -> Axes:
-    """All lanes of the chosen incident, or of the one with the most downtime."""
-    return _drawn(study, place, None)
+    """Plot all lanes of the chosen incident, or of the one with the most downtime."""
+    return _plot_stored(study, place, None)
 
 
 def names_timeline(study: StoredStudy, place: Place) -> Axes:
     """Plot the published names during the chosen incident, and the effect on users."""
-    return _drawn(study, place, NAME_KINDS)
+    return _plot_stored(study, place, NAME_KINDS)
 
 
-def _drawn(study: StoredStudy, place: Place, kinds: tuple[str, ...] | None) -> Axes:
+def _plot_stored(study: StoredStudy, place: Place, kinds: tuple[str, ...] | None) -> Axes:
     stored = chosen_incident(study)
     try:
-        again = simulated_anew(order_of(study.directory, stored), stored, AROUND_SHARE)
+        replay = resimulate(order_of(study.directory, stored), stored, AROUND_SHARE)
     except (IncidentError, NotReproduced) as error:
         raise NotDrawable(str(error)) from None
-    origin_ns = again.run.recorder.incidents[again.number].start_ns
-    timeline = tables_of(again.collector, again.start_ns, again.end_ns, origin_ns)
-    differs, rows = bool(again.difference), study.choice.rows
-    return draw_incident(again.incident, timeline, place, kinds=kinds, differs=differs, rows=rows)
+    origin_ns = replay.run.recorder.incidents[replay.number].start_ns
+    timeline = tables_of(replay.collector, replay.start_ns, replay.end_ns, origin_ns)
+    differs, rows = bool(replay.difference), study.choice.rows
+    return draw_incident(replay.incident, timeline, place, kinds=kinds, differs=differs, rows=rows)
 
 
 def draw_incident(
@@ -63,46 +63,46 @@ def draw_incident(
     differs: bool = False,
     rows: int | None = None,
 ) -> Axes:
-    """Draw at most ``rows`` lanes of an incident; only those of the ``kinds``, if any are named.
+    """Draw at most ``rows`` lanes of an incident, optionally only those of some ``kinds``.
 
-    ``differs``: the replay differs from the stored incident, which the subtitle says.
-    Raises NotDrawable if nothing happened to a name, and only names are to be shown.
+    With ``differs``, the subtitle says that the replay differs from the stored incident. Raises
+    NotDrawable if only names are to be shown, and none changed.
     """
-    intervals = without_the_dead(timeline.intervals)
+    intervals = drop_dead_lanes(timeline.intervals)
     if kinds is not None:
         intervals = intervals[intervals["kind"].isin(kinds)]
         if not intervals["kind"].isin(NAME_KINDS[:1]).any():
-            raise NotDrawable(f"nothing happened to a name in {incident['id']}")
+            raise NotDrawable(f"no name changed in {incident['id']}")
     marks = timeline.marks[timeline.marks["lane"].isin(set(intervals["lane"]))]
     lanes = Timeline(intervals, marks, timeline.origin_s)
-    subtitle = f"Incident {incident['id']}{', simulated anew: not as it is stored' * differs}"
+    subtitle = f"Incident {incident['id']}{', replayed with a different result' * differs}"
     title = incident_title(incident)
     return draw_timeline(lanes, place, title=title, subtitle=subtitle, rows=rows or MAX_ROWS)
 
 
-def without_the_dead(intervals: pd.DataFrame) -> pd.DataFrame:
-    """The lanes without those that are down from the first to the last second.
+def drop_dead_lanes(intervals: pd.DataFrame) -> pd.DataFrame:
+    """Drop the lanes that are down throughout, such as Sentinels that were moved long ago.
 
-    Such are Sentinels that were moved away long before: what is shown begins before the first
-    fault, so whatever the incident has struck is up at first.
+    The figure starts before the first fault, so everything that the incident affects is up at
+    first.
     """
     dead = intervals.groupby("lane", sort=False)["state"].agg(lambda states: set(states) == {DOWN})
     return intervals[~intervals["lane"].map(dead)]
 
 
 def chosen_incident(study: StoredStudy) -> dict[str, Any]:
-    """The row of the chosen incident; by default the one that was down longest, then split longest.
+    """Return the chosen incident; by default that with the most downtime, then split brain.
 
     Raises NotDrawable if there is none.
     """
     table = study.table("incidents", COLUMNS)
-    wanted = study.choice.incident
-    if wanted is not None:
-        table = table[table["id"] == wanted]
+    identity = study.choice.incident
+    if identity is not None:
+        table = table[table["id"] == identity]
         if table.empty:
-            raise NotDrawable(f"{study.directory}: no incident '{wanted[:100]}'")
+            raise NotDrawable(f"{study.directory}: no incident '{identity[:100]}'")
     if table.empty:
-        raise NotDrawable(f"{study.directory}: there was no incident")
+        raise NotDrawable(f"{study.directory}: the study has no incidents")
     return _worst(table)
 
 
@@ -114,7 +114,7 @@ def _worst(table: pd.DataFrame) -> dict[str, Any]:
 
 
 def incident_title(incident: dict[str, Any]) -> str:
-    """The cause and the harm: ``Host crash (a01): users down for 12 min 5 s``."""
+    """Return a title with the cause and the impact: ``Host crash (a01): users down for 12 min``."""
     harm = harm_title(*(float(incident[metric.column]) for metric in HARM))
     target = f" ({incident['target']})" if incident["target"] else ""
     return f"{capital(cause_words(incident['cause']))}{target}: {harm}"

@@ -25,25 +25,25 @@ SORTS: Final[Mapping[str, str]] = {
     "duration": "duration_s",
     "start": "start_s",
 }
-"""The column by the word that people use. By ``start`` the earliest is first."""
+"""The column for each sort key. ``start`` sorts in ascending order, the others descending."""
 
 COLUMNS: Final = tuple(column.name for column in INCIDENTS)
 
-_NEAR: Final = 5
+_MAX_SUGGESTIONS: Final = 5
 
 
 class IncidentError(SenguError):
-    """Something that the caller can put right: an unknown name, a missing table; one line."""
+    """An invalid request for an incident, such as an unknown name or a missing table."""
 
 
 @dataclass(frozen=True)
 class Filters:
-    """Filters of an incident list; an empty field and None mean all.
+    """Filters of an incident list; an empty field or None matches everything.
 
     Attributes:
-        designs, profiles, causes: names, one of which the row must have.
+        designs, profiles, causes: the allowed names.
         replication: the number of the run.
-        min_downtime_s: the least downtime.
+        min_downtime_s: the minimum downtime.
     """
 
     designs: tuple[str, ...] = ()
@@ -54,19 +54,19 @@ class Filters:
 
     @property
     def names(self) -> dict[str, tuple[str, ...]]:
-        """The names asked for, by column."""
+        """The allowed names, by column."""
         return {"design": self.designs, "profile": self.profiles, "cause": self.causes}
 
     def mask(self, rows: Any) -> Any:
-        """Which rows of an Arrow table pass."""
+        """Return a mask of the rows of an Arrow table that pass."""
         import pyarrow as pa
         import pyarrow.compute as pc
 
-        passed = pc.greater_equal(_known(rows, "unserved_s"), self.min_downtime_s)
+        passed = pc.greater_equal(_read_column(rows, "unserved_s"), self.min_downtime_s)
         for column, names in self.names.items():
             if names:
-                among = pc.is_in(rows[column], value_set=pa.array(names, rows[column].type))
-                passed = pc.and_(passed, among)
+                is_allowed = pc.is_in(rows[column], value_set=pa.array(names, rows[column].type))
+                passed = pc.and_(passed, is_allowed)
         if self.replication is not None:
             passed = pc.and_(passed, pc.equal(rows["replication"], self.replication))
         return passed
@@ -83,18 +83,18 @@ def worst_incidents(
     replication: int | None = None,
     min_downtime_s: float = 0.0,
 ) -> pd.DataFrame:
-    """The ``limit`` incidents with the most of ``by``, all columns of the table ``incidents``.
+    """Return the ``limit`` incidents with the highest ``by``, with all their columns.
 
     Args:
-        directory: of a finished study.
-        by: a key of `SORTS` or one of its columns.
-        limit: how many at most.
-        design, profile, cause: a name or several, one of which an incident must have.
+        directory: the results directory of a finished study.
+        by: a key of `SORTS`, or one of its columns.
+        limit: the maximum number of incidents.
+        design, profile, cause: one or more names to filter by.
         replication: the number of the run.
-        min_downtime_s: the least downtime, s.
+        min_downtime_s: the minimum downtime.
 
     Raises:
-        IncidentError: if there is no finished study, or a name that nothing there has.
+        IncidentError: if there is no finished study, or a name does not occur in it.
     """
     filters = Filters(_names(design), _names(profile), _names(cause), replication, min_downtime_s)
     column = sort_column(by)
@@ -102,7 +102,7 @@ def worst_incidents(
 
 
 def sort_column(by: str) -> str:
-    """The column that a word or a column's own name stands for; raises IncidentError."""
+    """Return the column for a sort key or a column name; raise IncidentError if unknown."""
     if by in (*SORTS.values(), "downtime_s"):
         return by
     if by not in SORTS:
@@ -111,75 +111,80 @@ def sort_column(by: str) -> str:
 
 
 def find_incident(directory: Path | str, identity: str) -> dict[str, Any]:
-    """The row of an incident, by its id or a beginning that no other id has.
+    """Return the row of an incident, by its id or a unique prefix of it.
 
-    Raises IncidentError if there is none, with similar ids, or more than one.
+    Raises IncidentError, with suggestions, if there is no match or more than one.
     """
-    begins: list[str] = []
-    near: list[tuple[float, str]] = []
+    prefix_matches: list[str] = []
+    scored: list[tuple[float, str]] = []
     for batch in _batches(Path(directory), COLUMNS):
         ids = batch["id"].to_pylist()
         if identity in ids:
             return _row(batch, ids.index(identity))
-        begins += [one for one in ids if identity and one.startswith(identity)]
-        # The nearest of a batch are kept by the words themselves, not all of a million ids.
-        alike = difflib.get_close_matches(identity[:200], ids, n=_NEAR, cutoff=0.8)
-        near += [(difflib.SequenceMatcher(None, identity, one).ratio(), one) for one in alike]
-    if len(begins) == 1:
-        return find_incident(directory, begins[0])
-    if begins:
-        some = first_of(begins, _NEAR)
-        raise IncidentError(f"{directory}: '{identity[:200]}' begins several ids: {some}")
-    nearest = [one for _, one in sorted(near, key=lambda pair: -pair[0])[:3]]
+        prefix_matches += [
+            candidate for candidate in ids if identity and candidate.startswith(identity)
+        ]
+        # Keep only the closest ids of each batch, since there may be a million.
+        similar = difflib.get_close_matches(identity[:200], ids, n=_MAX_SUGGESTIONS, cutoff=0.8)
+        scored += [
+            (difflib.SequenceMatcher(None, identity, candidate).ratio(), candidate)
+            for candidate in similar
+        ]
+    if len(prefix_matches) == 1:
+        return find_incident(directory, prefix_matches[0])
+    if prefix_matches:
+        examples = first_of(prefix_matches, _MAX_SUGGESTIONS)
+        raise IncidentError(f"{directory}: '{identity[:200]}' matches several ids: {examples}")
+    nearest = [candidate for _, candidate in sorted(scored, key=lambda pair: -pair[0])[:3]]
     hint = f"; did you mean {' or '.join(nearest)}?" if nearest else "; see `sengu incidents`"
     raise IncidentError(f"{directory}: no incident '{identity[:200]}'{hint}")
 
 
-def _known(rows: Any, column: str) -> Any:
-    """A column; its lower bound ``downtime_s`` stands for an ``unserved_s`` that is not stored."""
+def _read_column(rows: Any, column: str) -> Any:
+    """Return a column; a missing ``unserved_s`` is replaced by its lower bound ``downtime_s``."""
     import pyarrow.compute as pc
 
     return pc.coalesce(rows[column], rows["downtime_s"]) if column == "unserved_s" else rows[column]
 
 
-def _names(given: str | Sequence[str]) -> tuple[str, ...]:
-    return (given,) if isinstance(given, str) else tuple(given)
+def _names(names: str | Sequence[str]) -> tuple[str, ...]:
+    return (names,) if isinstance(names, str) else tuple(names)
 
 
 def _worst(directory: Path, column: str, limit: int, filters: Filters) -> list[dict[str, Any]]:
     import pyarrow.compute as pc
 
     sign = 1.0 if column == "start_s" else -1.0
-    kept: list[tuple[float, int, dict[str, Any]]] = []
+    worst: list[tuple[float, int, dict[str, Any]]] = []
     seen: dict[str, set[str]] = {name: set() for name in filters.names}
     first = 0
     for batch in _batches(directory, COLUMNS):
-        for name, found in seen.items():
-            found.update(pc.unique(batch[name]).to_pylist())
+        for name, values_seen in seen.items():
+            values_seen.update(pc.unique(batch[name]).to_pylist())
         passed = batch.filter(filters.mask(batch))
-        places = pc.indices_nonzero(filters.mask(batch)).to_pylist()
-        values = _known(passed, column).to_pylist()
+        indices = pc.indices_nonzero(filters.mask(batch)).to_pylist()
+        values = _read_column(passed, column).to_pylist()
         order = heapq.nsmallest(limit, range(len(values)), key=lambda n: (sign * values[n], n))
-        kept += [(sign * values[n], first + places[n], _row(passed, n)) for n in order]
-        kept = heapq.nsmallest(limit, kept, key=lambda one: one[:2])
+        worst += [(sign * values[n], first + indices[n], _row(passed, n)) for n in order]
+        worst = heapq.nsmallest(limit, worst, key=lambda entry: entry[:2])
         first += batch.num_rows
-    for name, wanted in filters.names.items():
-        _require_known(directory, name, wanted, sorted(seen[name]))
-    return [row for _, _, row in kept]
+    for name, names in filters.names.items():
+        _require_known(directory, name, names, sorted(seen[name]))
+    return [row for _, _, row in worst]
 
 
 def _require_known(
-    directory: Path, column: str, wanted: Sequence[str], known: Sequence[str]
+    directory: Path, column: str, names: Sequence[str], known: Sequence[str]
 ) -> None:
-    for name in wanted:
+    for name in names:
         if name not in known:
-            hint = _hint(name, known) if known else ": there was no incident"
+            hint = _hint(name, known) if known else ": the study has no incidents"
             raise IncidentError(f"{directory}: no incident of {column} '{name[:60]}'{hint}")
 
 
 def _hint(word: str, known: Sequence[str]) -> str:
-    near = difflib.get_close_matches(word[:60], known, n=1)
-    return f"; did you mean {near[0]}?" if near else f"; there are {', '.join(known)}"
+    closest = difflib.get_close_matches(word[:60], known, n=1)
+    return f"; did you mean {closest[0]}?" if closest else f"; there are {', '.join(known)}"
 
 
 def _batches(directory: Path, columns: Sequence[str]) -> Iterator[Any]:
@@ -188,16 +193,16 @@ def _batches(directory: Path, columns: Sequence[str]) -> Iterator[Any]:
 
     if not (directory / "incidents.parquet").is_file():
         unfinished = (directory / "spec.json").is_file()
-        why = "its study is not finished" if unfinished else "it holds no study"
-        raise IncidentError(f"{directory}: no incidents.parquet: {why}")
+        reason = "its study is not finished" if unfinished else "it is not a results directory"
+        raise IncidentError(f"{directory}: no incidents.parquet: {reason}")
     try:
         yield from batches(directory, "incidents", columns)
     except ResultsError as error:
         raise IncidentError(str(error)) from None
 
 
-def _row(batch: Any, place: int) -> dict[str, Any]:
-    (row,) = batch.slice(place, 1).to_pylist()
+def _row(batch: Any, index: int) -> dict[str, Any]:
+    (row,) = batch.slice(index, 1).to_pylist()
     return dict(row)
 
 

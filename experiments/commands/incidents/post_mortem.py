@@ -1,4 +1,4 @@
-"""The post-mortem of an incident, in Markdown: impact, causes, what happened, who believed what."""
+"""The post-mortem of an incident in Markdown: impact, causes, events, and observers' views."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.timeline.timeline import Timeline
     from sengu.sim.recorded_faults import RecordedFault
 
-BELIEVERS: Final = {"name": "published name"} | {
-    kind: called for one in SYSTEMS for kind, called in one.beliefs.items()
+OBSERVERS: Final = {"name": "published name"} | {
+    kind: label for system in SYSTEMS for kind, label in system.beliefs.items()
 }
-"""Kinds of lanes that say what an observer believes, as opposed to what is true."""
+"""The kinds of lanes that show an observer's belief rather than the true state."""
 
-MOST_STATES: Final = 12
-"""Of an observer that changes its mind more often, only the first beliefs are listed."""
+MAX_STATES: Final = 12
+"""The maximum number of states listed for one observer."""
 
 
 def post_mortem(
@@ -42,39 +42,39 @@ def post_mortem(
 
     Args:
         incident: its row of the table ``incidents``.
-        start_ns: when it began, on the kernel's clock (ns).
-        faults: those that stood at some moment of it.
-        stages: the seconds down by stage of the outage.
+        start_ns: its start, on the kernel's clock.
+        faults: the faults that were active at any time during it.
+        stages: its downtime in seconds, by stage.
         timeline: its lanes and marks.
-        difference: in what it came out otherwise than it is stored; empty: in nothing.
-        code: the option by which a command gets the scripts of the design.
+        difference: how the replay differs from the stored incident; empty if it does not.
+        code: the option that passes the design's scripts to a command.
     """
     parts = [
-        _head(incident),
-        f"**Simulated anew:** {escape_markdown(difference)}." if difference else "",
-        _impact(incident),
-        _causes(faults, start_ns, stages, incident["unserved_s"] - incident["downtime_s"]),
-        _happened(timeline),
-        _believed(timeline),
-        _again(str(incident["id"]), code),
+        _format_heading(incident),
+        f"**Replay differs:** {escape_markdown(difference)}." if difference else "",
+        _format_impact(incident),
+        _format_causes(faults, start_ns, stages, incident["unserved_s"] - incident["downtime_s"]),
+        _format_events(timeline),
+        _format_beliefs(timeline),
+        _format_commands(str(incident["id"]), code),
     ]
     return "\n\n".join(part for part in parts if part) + "\n"
 
 
-def _head(row: Mapping[str, Any]) -> str:
+def _format_heading(row: Mapping[str, Any]) -> str:
     began = escape_markdown(began_with(row))
-    told, others = how_it_began(row, began)
+    opening, others = describe_start(row, began)
     return (
         f"# Post-mortem: {began}\n\n"
         f"Incident {as_code(row['id'])}: design {escape_markdown(row['design'])} under "
-        f"{escape_markdown(row['profile'])}. {told} and was over after "
+        f"{escape_markdown(row['profile'])}. {opening} and was over after "
         f"{format_elapsed(row['duration_s'])}.{others} "
         "Times below are hours:minutes:seconds since then."
     )
 
 
-def how_it_began(row: Mapping[str, Any], began_with: str) -> tuple[str, str]:
-    """When and with what, and a sentence on what else went wrong meanwhile, if anything did."""
+def describe_start(row: Mapping[str, Any], began_with: str) -> tuple[str, str]:
+    """Return a sentence on the start of the incident, and one on any further faults."""
     day, more = int(row["start_s"] // 86_400) + 1, int(row["faults"]) - 1
     others = "" if more < 1 else f" {pluralise(more, 'more fault')} began meanwhile."
     year = int(row["replication"])
@@ -82,13 +82,13 @@ def how_it_began(row: Mapping[str, Any], began_with: str) -> tuple[str, str]:
 
 
 def began_with(row: Mapping[str, Any]) -> str:
-    """The first fault of an incident; an aftermath begins without an active fault."""
+    """Describe the first fault of an incident; an aftermath starts without an active fault."""
     if row["cause"] == "aftermath":
-        return "the aftermath of something that was over"
+        return "the aftermath of an earlier fault"
     return f"{row['cause']} on {row['target']}"
 
 
-def _impact(row: Mapping[str, Any]) -> str:
+def _format_impact(row: Mapping[str, Any]) -> str:
     rows = [
         ("down", format_elapsed(row["unserved_s"])),
         ("split brain: two masters accepted writes", format_elapsed(row["split_brain_s"])),
@@ -97,58 +97,60 @@ def _impact(row: Mapping[str, Any]) -> str:
         ("acknowledged writes lost", short_number(row["writes_lost"])),
         ("failovers", f"{row['failovers_true']} true, {row['failovers_false']} false"),
     ]
-    return f"## Impact\n\n{table(('what', 'how much'), rows)}"
+    return f"## Impact\n\n{table(('measure', 'value'), rows)}"
 
 
-def _causes(
+def _format_causes(
     faults: Sequence[RecordedFault], start_ns: int, stages: Mapping[str, float], split_s: float
 ) -> str:
     rows = [
         (
-            format_clock(to_seconds(one.start_ns - start_ns)),
-            escape_markdown(f"{one.kind} on {one.target}"),
-            escape_markdown(one.cause),
-            _until(one.lasts_ns),
+            format_clock(to_seconds(fault.start_ns - start_ns)),
+            escape_markdown(f"{fault.kind} on {fault.target}"),
+            escape_markdown(fault.cause),
+            _format_length(fault.lasts_ns),
         )
-        for one in faults
+        for fault in faults
     ]
-    struck = table(("began", "fault", "cause", "lasted"), rows)
-    spent = [
+    fault_table = table(("began", "fault", "cause", "lasted"), rows)
+    stage_rows = [
         (stage, format_elapsed(seconds), STAGES[stage])  # type: ignore[index]
         for stage, seconds in stages.items()
     ]
     if split_s:
-        spent.append(
-            ("split-brain", format_elapsed(split_s), "two masters accept writes, and users fail")
+        stage_rows.append(
+            ("split-brain", format_elapsed(split_s), "requests fail while there are two masters")
         )
-    if not spent:
-        return f"## Causes\n\n{struck}"
-    waited = table(("stage", "down for", "a second in which"), spent)
-    return f"## Causes\n\n{struck}\n\nWhat the time down was spent on:\n\n{waited}"
+    if not stage_rows:
+        return f"## Causes\n\n{fault_table}"
+    stage_table = table(("stage", "down for", "meaning"), stage_rows)
+    return f"## Causes\n\n{fault_table}\n\nDowntime by stage:\n\n{stage_table}"
 
 
-def _until(lasts_ns: int | None) -> str:
+def _format_length(lasts_ns: int | None) -> str:
     if lasts_ns is None:
         return "beyond the end of the incident"
-    return format_elapsed(to_seconds(lasts_ns)) if lasts_ns else "at once over"
+    return format_elapsed(to_seconds(lasts_ns)) if lasts_ns else "instantaneous"
 
 
-def _happened(timeline: Timeline) -> str:
-    """The marks of the timeline, and what users got, in order of time."""
+def _format_events(timeline: Timeline) -> str:
+    """Format the marks of the timeline and the changes of service state, in order of time."""
     origin_s, marks = timeline.origin_s, timeline.marks
-    told = [
-        # On the lane of the verdict are the marks of people.
+    events = [
+        # The operators' marks are on the lane of the service state.
         (float(time_s) - origin_s, "people" if lane == CLASS_LANE else lane, label)
         for lane, time_s, label in marks[["lane", "time_s", "label"]].itertuples(index=False)
     ]
-    told = [
-        (at_s, escape_markdown(str(who)), escape_markdown(str(what))) for at_s, who, what in told
+    events = [
+        (at_s, escape_markdown(str(source)), escape_markdown(str(event)))
+        for at_s, source, event in events
     ]
-    told += [(at_s, "users", f"**{state}**") for at_s, state in _changes(timeline, "class")]
+    events += [(at_s, "users", f"**{state}**") for at_s, state in _changes(timeline, "class")]
     split = dropwhile(lambda change: change[1] == "none", _changes(timeline, "split-brain"))
-    told += [(at_s, "split brain", "ends" if s == "none" else "**begins**") for at_s, s in split]
+    events += [(at_s, "split brain", "ends" if s == "none" else "**begins**") for at_s, s in split]
     rows = [
-        (format_clock(at_s), who, what) for at_s, who, what in sorted(told, key=lambda one: one[0])
+        (format_clock(at_s), source, event)
+        for at_s, source, event in sorted(events, key=lambda entry: entry[0])
     ]
     return f"## What happened\n\n{table(('when', 'who', 'what'), rows)}"
 
@@ -160,33 +162,33 @@ def _changes(timeline: Timeline, kind: str) -> Iterator[tuple[float, str]]:
         yield float(start_s) - timeline.origin_s, str(state)
 
 
-def _believed(timeline: Timeline) -> str:
-    """Of every observer that changed its mind: what it believed, and since when."""
+def _format_beliefs(timeline: Timeline) -> str:
+    """Format the states, with their start times, of each observer whose belief changed."""
     bars = timeline.intervals
     rows = []
     for lane, of_lane in bars.groupby("lane", sort=False):
         kind = str(of_lane["kind"].iloc[0])
-        if kind not in BELIEVERS or of_lane["state"].nunique() < 2:
+        if kind not in OBSERVERS or of_lane["state"].nunique() < 2:
             continue
         states = [
             f"{escape_markdown(state)} ({format_clock(float(start_s) - timeline.origin_s)})"
             for state, start_s in of_lane[["state", "start_s"]].itertuples(index=False)
         ]
-        left = len(states) - MOST_STATES
-        more = f", and {left} more" if left > 0 else ""
+        omitted = len(states) - MAX_STATES
+        more = f", and {omitted} more" if omitted > 0 else ""
         rows.append(
-            (BELIEVERS[kind], escape_markdown(str(lane)), ", ".join(states[:MOST_STATES]) + more)
+            (OBSERVERS[kind], escape_markdown(str(lane)), ", ".join(states[:MAX_STATES]) + more)
         )
     if not rows:
         return ""
-    heads = ("kind", "observer", "what it held for true (from when on)")
+    heads = ("kind", "observer", "belief (since)")
     return f"## Who believed what\n\n{table(heads, rows)}"
 
 
-def _again(name: str, code: str) -> str:
+def _format_commands(name: str, code: str) -> str:
     name = quote(name)
     return (
-        "## To see it again\n\n```sh\n"
-        f"sengu replay DIR {name}{code} --timeline incident.png   # the picture\n"
+        "## Reproduce it\n\n```sh\n"
+        f"sengu replay DIR {name}{code} --timeline incident.png   # draw the timeline\n"
         f"sengu shrink DIR {name}{code}   # the fewest faults that still cause it\n```"
     )

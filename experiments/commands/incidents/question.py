@@ -1,4 +1,4 @@
-"""``sengu incidents``, ``replay`` and ``shrink``: the worst of a study, and how it came about."""
+"""``sengu incidents``, ``replay`` and ``shrink``: list and investigate a study's incidents."""
 
 from __future__ import annotations
 
@@ -44,28 +44,28 @@ def incidents(
 ) -> Incidents:
     """List the worst outages of a study.
 
-    Each has an id. ``sengu replay`` shows what happened in it, ``sengu shrink`` which faults it
-    needed.
+    Each has an id. ``sengu replay`` shows its events, and ``sengu shrink`` finds the faults that
+    caused it.
 
     Args:
-        directory: a study: the --out of sengu run, compare or sweep.
-        sort: the most first: downtime, split-brain, writes-lost or duration; or the earliest:
-            start.
-        limit: how many at most.
-        designs: only of this design.
-        profiles: only under this profile.
-        causes: only those that this fault began.
-        replication: only of this run.
-        min_downtime: only with at least this downtime: 5min.
+        directory: a results directory, written by the --out of sengu run, compare or sweep.
+        sort: downtime, split-brain, writes-lost or duration (highest first), or start (earliest
+            first).
+        limit: the maximum number of incidents.
+        designs: only incidents of this design.
+        profiles: only incidents under this profile.
+        causes: only incidents that this fault started.
+        replication: only incidents of this run.
+        min_downtime: only incidents with at least this downtime, such as 5min.
 
-    Raises IncidentError if there is no finished study, or a name that nothing there has.
+    Raises IncidentError if there is no finished study, or a name does not occur in it.
     """
     from sengu.experiments.api.arguments import read_duration, read_integer
     from sengu.experiments.commands.incidents.answer import Incidents
     from sengu.experiments.commands.incidents.listing import worst_incidents
     from sengu.sim.clock import to_seconds
 
-    found = worst_incidents(
+    frame = worst_incidents(
         directory,
         sort,
         read_integer("limit", limit, 1, 1_000_000),
@@ -75,7 +75,7 @@ def incidents(
         replication=replication,
         min_downtime_s=to_seconds(read_duration("min_downtime", min_downtime, least_ns=0)),
     )
-    return Incidents(found)
+    return Incidents(frame)
 
 
 @question(
@@ -97,19 +97,20 @@ def incidents(
 def replay(directory: Path | str, identity: str) -> Replay:
     """Show an incident event by event.
 
-    It is simulated again, and compared with what the study has. Times count from its first fault.
+    The incident is simulated again, and compared with the stored one. Times count from its first
+    fault.
 
     Args:
-        directory: a study: the --out of sengu run, compare or sweep.
-        identity: from sengu incidents; its beginning, if that is unique.
+        directory: a results directory, written by the --out of sengu run, compare or sweep.
+        identity: an id from sengu incidents, or a unique prefix of one.
 
-    Raises IncidentError if there is no such study or incident; NotReproduced if nothing happens at
-    its time any more. An incident that comes out otherwise than it is stored is told as it comes
-    out, and `Replay.difference` says in what.
+    Raises IncidentError if there is no such study or incident, and NotReproduced if no incident
+    occurs at that time any more. If the replay differs from the stored incident, the replay is
+    reported, and `Replay.difference` describes the difference.
     """
-    from sengu.experiments.commands.incidents.replaying import replayed
+    from sengu.experiments.commands.incidents.replaying import replay_incident
 
-    return replayed(directory, identity)
+    return replay_incident(directory, identity)
 
 
 @question(
@@ -129,19 +130,20 @@ def shrink(
 ) -> Shrunk:
     """Find the fewest faults that still cause an incident.
 
-    The run is repeated with fewer and fewer of its faults. Without any one of those that are left,
-    less than ``--least`` of the harm remains.
+    The run is repeated with fewer and fewer of its faults. Removing any one of the remaining faults
+    reduces the impact below ``--least``.
 
     Args:
-        directory: a study: the --out of sengu run, compare or sweep.
-        identity: from sengu incidents; its beginning, if that is unique.
-        keep: which harm the faults must still cause: downtime, split-brain or writes-lost. By
-            default the first of these that the incident has.
-        least_share: how much of the harm they must still cause.
+        directory: a results directory, written by the --out of sengu run, compare or sweep.
+        identity: an id from sengu incidents, or a unique prefix of one.
+        keep: the impact that the faults must still cause: downtime, split-brain or writes-lost. By
+            default, the first of these that the incident has.
+        least_share: the fraction of that impact that they must still cause.
 
-    Raises IncidentError as :func:`replay`, for a harm that the incident has not, or a share of
-    none; NotReproduced as :func:`replay`, or if all recorded faults together do not cause it.
+    Raises IncidentError as :func:`replay` does, and also if the incident lacks that impact or the
+    fraction is invalid. Raises NotReproduced as :func:`replay` does, and also if all recorded
+    faults together do not cause the incident.
     """
-    from sengu.experiments.commands.incidents.shrinking import shrunk
+    from sengu.experiments.commands.incidents.shrinking import shrink_incident
 
-    return shrunk(directory, identity, keep=keep, least_share=least_share)
+    return shrink_incident(directory, identity, keep=keep, least_share=least_share)

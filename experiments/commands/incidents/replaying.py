@@ -1,4 +1,4 @@
-"""An incident second by second, from its run simulated anew."""
+"""Replay an incident event by event, by simulating its run again."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.incidents.listing import find_incident
-from sengu.experiments.commands.incidents.stored_run import faults_in, order_of, simulated_anew
+from sengu.experiments.commands.incidents.stored_run import faults_in, order_of, resimulate
 from sengu.experiments.simulation.recording.driven_world import RunOrder
 from sengu.experiments.simulation.recording.rows import Point, stage_rows
 from sengu.experiments.simulation.timeline.timeline import Timeline, tables_of
@@ -26,14 +26,14 @@ if TYPE_CHECKING:
     from sengu.experiments.figures.picture import Picture
 
 AROUND_SHARE: Final = 0.05
-"""What is told before and after the incident, as a share of its length."""
+"""The margin reported before and after the incident, as a fraction of its length."""
 
-HEAD: Final = f"{'time_s':>14}  {'entity':<24} event and its words"
-"""The columns of a line of the trace."""
+HEAD: Final = f"{'time_s':>14}  {'entity':<24} event and details"
+"""The header line of the trace."""
 
 
-MOST_LINES: Final = 200
-"""What is printed unless all is asked for: about what one reads; a long incident has thousands."""
+MAX_LINES: Final = 200
+"""The number of events printed without ``--all``; a long incident has thousands."""
 
 
 @dataclass(frozen=True, repr=False)
@@ -41,15 +41,15 @@ class Replay(Answer):
     """An incident, simulated again event by event.
 
     Attributes:
-        incident: its row of the table ``incidents``, as it comes out today.
-        order: the run that it is of.
-        stages: the seconds down by stage of the outage.
-        faults: those that stood at some moment of it, in the order of their beginning.
-        records: the trace from a little before until a little after it.
-        timeline: the lanes and marks of that time.
-        start_ns, end_ns: the incident, on the kernel's clock (ns).
-        difference: in what it is another than the stored one, in a line; empty if it is the same.
-        losses_end_ns: until when lost writes are charged to it: the next incident begins.
+        incident: its row of the table ``incidents``, as simulated by this version.
+        order: the run that it belongs to.
+        stages: its downtime in seconds, by stage.
+        faults: the faults that were active at any time during it, in order of their start.
+        records: the trace from shortly before until shortly after it.
+        timeline: the lanes and marks of that period.
+        start_ns, end_ns: its start and end, on the kernel's clock.
+        difference: one line on how it differs from the stored incident; empty if it does not.
+        losses_end_ns: until when lost writes are attributed to it: the next incident's start.
     """
 
     incident: dict[str, Any]
@@ -64,16 +64,18 @@ class Replay(Answer):
     losses_end_ns: int = 0
 
     def trace(self) -> str:
-        """One line an event, with the heads of its columns; s since the start of the incident."""
-        lines = (str(one._replace(time_ns=one.time_ns - self.start_ns)) for one in self.records)
+        """Return a header and one line per event, with times since the incident's start."""
+        lines = (
+            str(record._replace(time_ns=record.time_ns - self.start_ns)) for record in self.records
+        )
         return "\n".join([HEAD, *lines])
 
     def figure(
         self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
     ) -> Picture:
-        """The lanes of the incident, to be shown or saved.
+        """Return the timeline of the incident, to be shown or saved.
 
-        ``ax`` and ``size`` are those of :meth:`sengu.Results.figure`.
+        ``ax`` and ``size`` are as for :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.commands.incidents.figure import draw_incident, incident_title
         from sengu.experiments.figures.picture import picture_on, place_of
@@ -83,40 +85,40 @@ class Replay(Answer):
         return picture_on(drawn, f"{incident_title(self.incident)} ({self.incident['id']})")
 
     def parts(self) -> Iterable[str]:
-        """The beginning of the trace."""
-        first, left = self.trace().splitlines(), len(self.records) - MOST_LINES
-        more = f"... {left} more lines; --all prints them, --trace FILE keeps them"
-        return [Verbatim("\n".join([*first[: MOST_LINES + 1], *[more][: max(0, left)]]))]
+        """Return the first `MAX_LINES` events of the trace."""
+        lines, omitted = self.trace().splitlines(), len(self.records) - MAX_LINES
+        more = f"... {omitted} more lines; --all prints them, --trace FILE saves them"
+        return [Verbatim("\n".join([*lines[: MAX_LINES + 1], *[more][: max(0, omitted)]]))]
 
     def whole(self) -> Iterable[str]:
-        """All of the trace."""
+        """Return the whole trace."""
         return [Verbatim(self.trace())]
 
     def lines(self) -> str:
-        """The same as the text of a file."""
+        """Return the whole trace as the text of a file."""
         return f"{self.trace()}\n"
 
     def json(self) -> object:
-        """The incident, where the time went, and each event."""
+        """Return the incident, its stages and its events."""
         events = as_events(self.records, self.start_ns)
         return {"incident": self.incident, "stages": self.stages, "events": events}
 
     def remarks(self) -> Iterable[str]:
-        """In what it came out otherwise than it is stored."""
+        """Return a note if the replay differs from the stored incident."""
         return [self.difference] if self.difference else []
 
     def _repr_html_(self) -> None:
-        """Jupyter shows the post-mortem."""
+        """Return None, so that Jupyter shows the Markdown post-mortem."""
 
     def _repr_markdown_(self) -> str:
         return self.post_mortem()
 
     def __repr__(self) -> str:
-        told = f"; {self.difference}" if self.difference else ""
-        return f"<replay of {self.incident['id']}: {len(self.records)} events{told}>"
+        suffix = f"; {self.difference}" if self.difference else ""
+        return f"<replay of {self.incident['id']}: {len(self.records)} events{suffix}>"
 
     def post_mortem(self) -> str:
-        """A post-mortem in Markdown: events, impact, cause, and each observer's view."""
+        """Return a Markdown post-mortem: events, impact, cause, and each observer's view."""
         from sengu.experiments.commands.incidents.post_mortem import post_mortem
 
         return post_mortem(
@@ -126,37 +128,37 @@ class Replay(Answer):
         )
 
 
-def replayed(directory: Path | str, identity: str) -> Replay:
-    """Repeat the run of an incident, and report it until shortly after its end.
+def replay_incident(directory: Path | str, identity: str) -> Replay:
+    """Simulate the run of an incident again, until shortly after the incident's end.
 
-    What is wrong is told as by :func:`~sengu.experiments.commands.incidents.question.replay`.
+    Raises the errors of :func:`~sengu.experiments.commands.incidents.question.replay`.
     """
-    place = Path(directory)
-    stored = find_incident(place, identity)
-    order = order_of(place, stored)
-    again = simulated_anew(order, stored, AROUND_SHARE)
-    recorder, records = again.run.recorder, again.run.world.trace.records
-    incident = recorder.incidents[again.number]
+    path = Path(directory)
+    stored = find_incident(path, identity)
+    order = order_of(path, stored)
+    rerun = resimulate(order, stored, AROUND_SHARE)
+    recorder, records = rerun.run.recorder, rerun.run.world.trace.records
+    incident = recorder.incidents[rerun.number]
     point = Point(order.design_name, order.profile_name, order.replication)
-    start_ns, end_ns = again.start_ns, again.end_ns
+    start_ns, end_ns = rerun.start_ns, rerun.end_ns
     return Replay(
-        incident=again.incident,
+        incident=rerun.incident,
         order=order,
         stages=StageSeconds(
             (row["stage"], row["downtime_s"])
             for row in stage_rows(point, recorder)
-            if row["incident"] == again.number
+            if row["incident"] == rerun.number
         ),
         faults=tuple(
-            one
-            for one in faults_in(records)
-            if one.start_ns <= incident.end_ns
-            and (one.end_ns is None or one.end_ns >= incident.start_ns)
+            fault
+            for fault in faults_in(records)
+            if fault.start_ns <= incident.end_ns
+            and (fault.end_ns is None or fault.end_ns >= incident.start_ns)
         ),
-        records=tuple(one for one in records if start_ns <= one.time_ns <= end_ns),
-        timeline=tables_of(again.collector, start_ns, end_ns, incident.start_ns),
+        records=tuple(record for record in records if start_ns <= record.time_ns <= end_ns),
+        timeline=tables_of(rerun.collector, start_ns, end_ns, incident.start_ns),
         start_ns=incident.start_ns,
         end_ns=incident.end_ns,
-        losses_end_ns=again.losses_end_ns,
-        difference=again.difference,
+        losses_end_ns=rerun.losses_end_ns,
+        difference=rerun.difference,
     )

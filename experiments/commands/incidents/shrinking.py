@@ -1,12 +1,12 @@
-"""The fewest faults of a run that still cause an incident of it.
+"""Find a minimal set of a run's faults that still causes one of its incidents.
 
-The run is simulated with fewer and fewer of its faults, each at its own time, on its own target,
-for as long as it lasted (:mod:`sengu.sim.recorded_faults`). They *still cause* the incident if the
-harm within its time, or for lost writes until the next incident, is at least a stated share of what
-it was. The result is 1-minimal: without any one of these faults, the harm is below that share.
+The run is simulated with subsets of its faults, each with its original time, target and duration
+(:mod:`sengu.sim.recorded_faults`). A subset *still causes* the incident if the impact is at least a
+given fraction of the original. Impact is measured during the incident or, for lost writes, until
+the next one. The result is 1-minimal: removing any one fault brings the impact below that fraction.
 
-Earlier faults may matter too: a failover of last week put the master where today's crash strikes.
-If the faults during the incident do not cause it alone, all earlier ones are tried as well.
+Earlier faults may matter too, because an earlier failover may have moved the master to the host
+that crashes now. If the faults during the incident are not enough, all earlier ones are included.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from typing import Any, Final, TypeVar
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.incidents.listing import IncidentError
-from sengu.experiments.commands.incidents.replaying import Replay, replayed
+from sengu.experiments.commands.incidents.replaying import Replay, replay_incident
 from sengu.experiments.commands.incidents.stored_run import NotReproduced, faults_in
 from sengu.experiments.results.formatting import format_clock, format_elapsed, short_number
 from sengu.experiments.results.metrics import HARM_COLUMNS
@@ -33,7 +33,7 @@ T = TypeVar("T")
 
 _CLASSES: Final = {"downtime": "down", "split-brain": "split-brain"}
 
-_OF: Final = {"downtime": "down", "split-brain": "of split brain", "writes-lost": "lost"}
+_LABELS: Final = {"downtime": "down", "split-brain": "of split brain", "writes-lost": "lost"}
 
 
 @dataclass(frozen=True)
@@ -42,14 +42,15 @@ class Shrunk(Answer):
 
     Attributes:
         incident: its row of the table ``incidents``.
-        keep: the harm that was to stay, a key of `HARM_COLUMNS`; ``least_share``: how much of it.
-        faults: the fewest found that still cause it, in the order of their beginning.
-        kept_share: what they cause within the time of the incident, as a share of what all did. It
-            may be above 1: a fault that is gone may have cut the harm short.
-        considered: how many faults the run had up to the end of the incident.
-        runs: how many runs it took to find this out.
-        start_ns: when the incident began, on the kernel's clock (ns).
-        difference: in what the incident came out otherwise than it is stored; empty: in nothing.
+        keep: the impact that was preserved, a key of `HARM_COLUMNS`.
+        least_share: the fraction of it that had to be preserved.
+        faults: the minimal set that was found, in order of their start.
+        kept_share: their impact during the incident, as a fraction of the original. It may
+            exceed 1, because a removed fault may have cut the impact short.
+        considered: the number of faults in the run up to the end of the incident.
+        runs: the number of runs that the search took.
+        start_ns: the start of the incident, on the kernel's clock.
+        difference: how the replay differs from the stored incident; empty if it does not.
     """
 
     incident: dict[str, Any]
@@ -63,70 +64,76 @@ class Shrunk(Answer):
     difference: str = ""
 
     def parts(self) -> Iterable[str]:
-        """The number of remaining faults, and each of them."""
-        whole = self.incident[HARM_COLUMNS[self.keep]]
-        much = (
-            f"{short_number(whole)} writes" if self.keep == "writes-lost" else format_elapsed(whole)
+        """Return the number of remaining faults, and a line for each."""
+        impact = self.incident[HARM_COLUMNS[self.keep]]
+        amount = (
+            f"{short_number(impact)} writes"
+            if self.keep == "writes-lost"
+            else format_elapsed(impact)
         )
         count = len(self.faults)
         cause = "1 fault still causes" if count == 1 else f"{count} faults still cause"
-        told = [
+        lines = [
             f"{self.incident['id']}: of {self.considered} faults, {cause} "
-            f"{100 * self.kept_share:.0f} % of its {much} {_OF[self.keep]} ({self.runs} runs)"
+            f"{100 * self.kept_share:.0f} % of its {amount} {_LABELS[self.keep]} ({self.runs} runs)"
         ]
-        for one in self.faults:
-            began = format_clock(to_seconds(one.start_ns - self.start_ns))
-            lasts = "" if not one.lasts_ns else f" for {format_elapsed(to_seconds(one.lasts_ns))}"
-            told.append(f"  {began:>14}  {one.kind} {one.target}{lasts}  ({one.cause})")
-        return [Verbatim("\n".join(told))]
+        for fault in self.faults:
+            began = format_clock(to_seconds(fault.start_ns - self.start_ns))
+            lasts = (
+                "" if not fault.lasts_ns else f" for {format_elapsed(to_seconds(fault.lasts_ns))}"
+            )
+            lines.append(f"  {began:>14}  {fault.kind} {fault.target}{lasts}  ({fault.cause})")
+        return [Verbatim("\n".join(lines))]
 
     def json(self) -> object:
-        """The same as plain values."""
+        """Return the result as plain values."""
         names = ("keep", "least_share", "kept_share", "considered", "runs")
         run_start_ns = self.start_ns - from_seconds(self.incident["start_s"])
         faults = [
             {
-                "cause": one.cause,
-                "kind": one.kind,
-                "target": one.target,
-                "start_s": to_seconds(one.start_ns - run_start_ns),
-                "lasts_s": None if one.lasts_ns is None else to_seconds(one.lasts_ns),
+                "cause": fault.cause,
+                "kind": fault.kind,
+                "target": fault.target,
+                "start_s": to_seconds(fault.start_ns - run_start_ns),
+                "lasts_s": None if fault.lasts_ns is None else to_seconds(fault.lasts_ns),
             }
-            for one in self.faults
+            for fault in self.faults
         ]
         values = {name: getattr(self, name) for name in names}
         return {"id": self.incident["id"], **values, "faults": faults}
 
     def remarks(self) -> Iterable[str]:
-        """In what the incident came out otherwise than it is stored."""
+        """Return a note if the replay differs from the stored incident."""
         return [self.difference] if self.difference else []
 
 
-def shrunk(directory: Path | str, identity: str, *, keep: str | None, least_share: float) -> Shrunk:
-    """Find the fewest faults that still cause an incident of a study.
+def shrink_incident(
+    directory: Path | str, identity: str, *, keep: str | None, least_share: float
+) -> Shrunk:
+    """Find a minimal set of faults that still causes an incident of a study.
 
-    What is wrong is told as by :func:`~sengu.experiments.commands.incidents.question.shrink`.
+    Raises the errors of :func:`~sengu.experiments.commands.incidents.question.shrink`.
     """
     if not 0 < least_share <= 1:
         raise IncidentError(f"the share of the harm must be above 0 and at most 1: {least_share}")
-    original = replayed(directory, identity)
+    original = replay_incident(directory, identity)
     keep = _harm_to_keep(original, keep)
     faults = _faults_until(original)
     trial = _Trials(original, keep, least_share)
     if not trial.still_causes(faults):
         raise NotReproduced(
-            f"{original.incident['id']}: its faults, given back to it, cause {trial.harm:g} of "
-            f"{trial.whole:g} ({keep})"
+            f"{original.incident['id']}: replaying its faults causes only {trial.harm:g} of "
+            f"{trial.total:g} ({keep})"
         )
-    within = [one for one in faults if one in original.faults]
-    begin = within if trial.still_causes(within) else faults
-    found = tuple(fewest(begin, trial.still_causes))
+    concurrent = [fault for fault in faults if fault in original.faults]
+    candidates = concurrent if trial.still_causes(concurrent) else faults
+    minimal = tuple(ddmin(candidates, trial.still_causes))
     return Shrunk(
         incident=original.incident,
         keep=keep,
         least_share=least_share,
-        faults=found,
-        kept_share=trial.harm_of(found) / trial.whole,
+        faults=minimal,
+        kept_share=trial.harm_of(minimal) / trial.total,
         considered=len(faults),
         runs=trial.runs,
         start_ns=original.start_ns,
@@ -136,106 +143,106 @@ def shrunk(directory: Path | str, identity: str, *, keep: str | None, least_shar
 
 def _harm_to_keep(original: Replay, keep: str | None) -> str:
     incident = original.incident
-    had = [word for word, column in HARM_COLUMNS.items() if incident[column] > 0]
-    if not had:
-        today = f"; {original.difference}" if original.difference else ""
+    present = [word for word, column in HARM_COLUMNS.items() if incident[column] > 0]
+    if not present:
+        suffix = f"; {original.difference}" if original.difference else ""
         raise IncidentError(
-            f"{incident['id']} did no harm: no second down or split, nothing lost{today}"
+            f"{incident['id']} did no harm: no downtime, split brain or lost writes{suffix}"
         )
     if keep is None:
-        return had[0]
+        return present[0]
     if keep not in HARM_COLUMNS:
         raise IncidentError(f"expected one of {', '.join(HARM_COLUMNS)}; got '{keep[:60]}'")
-    if keep not in had:
-        raise IncidentError(f"{incident['id']} has no {keep}; it has {' and '.join(had)}")
+    if keep not in present:
+        raise IncidentError(f"{incident['id']} has no {keep}; it has {' and '.join(present)}")
     return keep
 
 
 def _faults_until(original: Replay) -> list[RecordedFault]:
-    """All faults of the run that began before the incident ended, and what was worked on."""
-    again = build_run(original.order, traced=True)
-    again.kernel.run_until(original.end_ns)
-    found = faults_in(again.world.trace.records)
-    # One that ended later stands to the end of this record, which is all that is run again.
-    begun = (one for one in found if one.start_ns <= original.end_ns)
-    return [one for one in begun if is_chosen(one, original.order.profile)]
+    """Return the faults and planned work that started before the incident ended."""
+    rerun = build_run(original.order, traced=True)
+    rerun.kernel.run_until(original.end_ns)
+    faults = faults_in(rerun.world.trace.records)
+    # A fault that ended later stays active to the end of the replayed period.
+    started = (fault for fault in faults if fault.start_ns <= original.end_ns)
+    return [fault for fault in started if is_chosen(fault, original.order.profile)]
 
 
 class _Trials:
-    """Simulates the run with some of its faults, each selection once, and counts the runs."""
+    """Simulates the run with subsets of its faults, caching the results and counting the runs."""
 
     def __init__(self, original: Replay, keep: str, least_share: float) -> None:
         self.original, self.keep = original, keep
-        self.whole = float(original.incident[HARM_COLUMNS[keep]])
-        self.least = least_share * self.whole
+        self.total = float(original.incident[HARM_COLUMNS[keep]])
+        self.least = least_share * self.total
         self.harm = 0.0
         self.runs = 0
-        self._known: dict[tuple[RecordedFault, ...], float] = {}
+        self._cache: dict[tuple[RecordedFault, ...], float] = {}
 
     def still_causes(self, faults: Sequence[RecordedFault]) -> bool:
         self.harm = self.harm_of(tuple(faults))
         return self.harm >= self.least
 
     def harm_of(self, faults: tuple[RecordedFault, ...]) -> float:
-        """The harm of these faults alone within the time of the incident, s or writes."""
-        if faults not in self._known:
+        """Return the impact of only these faults during the incident, in seconds or writes."""
+        if faults not in self._cache:
             self.runs += 1
-            self._known[faults] = self._measured(faults)
-        return self._known[faults]
+            self._cache[faults] = self._measure(faults)
+        return self._cache[faults]
 
-    def _measured(self, faults: tuple[RecordedFault, ...]) -> float:
+    def _measure(self, faults: tuple[RecordedFault, ...]) -> float:
         start_ns, end_ns = self.original.start_ns, self.original.end_ns
         if self.keep == "writes-lost":
             end_ns = max(end_ns, self.original.losses_end_ns)
-        again = build_run(self.original.order, traced=False, faults=faults)
-        again.kernel.run_until(start_ns)
-        lost_before = again.recorder.writes_lost
-        held_ns = [0]
+        rerun = build_run(self.original.order, traced=False, faults=faults)
+        rerun.kernel.run_until(start_ns)
+        lost_before = rerun.recorder.writes_lost
+        total_ns = [0]
 
         def add(second: str, since_ns: int, until_ns: int) -> None:
             if second == _CLASSES.get(self.keep):
-                held_ns[0] += max(0, until_ns - max(since_ns, start_ns))
+                total_ns[0] += max(0, until_ns - max(since_ns, start_ns))
 
-        again.recorder.classes.listen(add)
-        # Unserved time of a split brain is downtime, too.
-        again.recorder.unserved.listen(lambda unserved, *ns: add("down" * unserved, *ns))
-        again.kernel.run_until(end_ns)
-        lost = again.recorder.writes_lost - lost_before
-        again.recorder.close()
-        return lost if self.keep == "writes-lost" else to_seconds(held_ns[0])
+        rerun.recorder.classes.listen(add)
+        # Unserved time during a split brain is downtime too.
+        rerun.recorder.unserved.listen(lambda unserved, *ns: add("down" * unserved, *ns))
+        rerun.kernel.run_until(end_ns)
+        lost = rerun.recorder.writes_lost - lost_before
+        rerun.recorder.close()
+        return lost if self.keep == "writes-lost" else to_seconds(total_ns[0])
 
 
-def fewest(things: Sequence[T], still: Callable[[Sequence[T]], bool]) -> list[T]:
-    """Return a 1-minimal part of ``things`` for which ``still`` holds, in their order.
+def ddmin(items: Sequence[T], predicate: Callable[[Sequence[T]], bool]) -> list[T]:
+    """Return a 1-minimal subsequence of ``items`` that satisfies ``predicate``.
 
-    ``still`` must hold for all of them. It is asked once for each part that is tried. Fewer things
-    may exist elsewhere: to find the least set of all takes a trial of every subset.
+    ``predicate`` must hold for all of ``items``, and is called once for each subset that is tried.
+    A smaller subset may exist: finding the global minimum would need a trial of every subset.
 
     Source: Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", IEEE
     Transactions on Software Engineering 28 (2002), algorithm ddmin (delta debugging).
     """
-    kept, pieces = list(things), 2
-    while len(kept) > 1:
-        smaller = _smaller(kept, min(pieces, len(kept)), still)
+    remaining, pieces = list(items), 2
+    while len(remaining) > 1:
+        smaller = _reduce(remaining, min(pieces, len(remaining)), predicate)
         if smaller is not None:
-            kept, pieces = smaller
-        elif pieces >= len(kept):
-            return kept
+            remaining, pieces = smaller
+        elif pieces >= len(remaining):
+            return remaining
         else:
-            pieces = min(2 * pieces, len(kept))
-    return kept if not still([]) else []
+            pieces = min(2 * pieces, len(remaining))
+    return remaining if not predicate([]) else []
 
 
-def _smaller(
-    kept: list[T], pieces: int, still: Callable[[Sequence[T]], bool]
+def _reduce(
+    items: list[T], pieces: int, predicate: Callable[[Sequence[T]], bool]
 ) -> tuple[list[T], int] | None:
-    """A piece, or all but a piece, for which it still holds, and how many pieces to try next."""
-    bounds = [round(len(kept) * number / pieces) for number in range(pieces + 1)]
+    """Return a piece or a complement that satisfies ``predicate``, and the next granularity."""
+    bounds = [round(len(items) * number / pieces) for number in range(pieces + 1)]
     for first, last in pairwise(bounds):
-        if pieces > 2 and still(kept[first:last]):
-            return kept[first:last], 2
+        if pieces > 2 and predicate(items[first:last]):
+            return items[first:last], 2
     for first, last in pairwise(bounds):
-        rest = kept[:first] + kept[last:]
-        if still(rest):
+        rest = items[:first] + items[last:]
+        if predicate(rest):
             return rest, max(pieces - 1, 2)
     return None

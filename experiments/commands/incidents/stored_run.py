@@ -1,7 +1,7 @@
-"""The run of a stored incident, simulated anew with the models of today.
+"""Simulate the run of a stored incident again, with the current models.
 
-A run draws from streams that are keyed by seed and replication. So the same faults strike again at
-the same moments, and all comes out as it is stored, unless a later version models it otherwise.
+Random streams are keyed by seed and replication, so the same faults occur at the same times. The
+result is identical to the stored one, unless a later version has changed a model.
 """
 
 from __future__ import annotations
@@ -23,26 +23,26 @@ from sengu.sim.clock import NS_PER_S, from_seconds
 from sengu.sim.recorded_faults import RecordedFault
 from sengu.sim.trace import Record
 
-LEAST_AROUND_NS: Final = 15 * NS_PER_S
+MIN_MARGIN_NS: Final = 15 * NS_PER_S
 
-_NAMES: Final = ("incident", "id")
-"""The columns that number an incident: an earlier one may have come or gone."""
-_COLUMNS_TOLD: Final = 3
+_ID_COLUMNS: Final = ("incident", "id")
+"""The columns that number an incident; they change if an earlier incident appears or vanishes."""
+_MAX_REPORTED_COLUMNS: Final = 3
 
 _STEP_NS: Final = 86_400 * NS_PER_S
 
 
 class NotReproduced(SenguError):
-    """An incident that does not happen any more: there is nothing to be shown."""
+    """A stored incident does not occur when its run is simulated again."""
 
     exit_code = 1
 
 
 def order_of(directory: Path, incident: Mapping[str, Any]) -> RunOrder:
-    """The run that the incident is of.
+    """Return the run that the incident belongs to.
 
-    Raises IncidentError if the directory holds no study, or one that cannot be read: it is of a
-    later version, or somebody has edited ``spec.json``.
+    Raises IncidentError if the directory contains no study, or an unreadable one: from a later
+    version, or with an edited ``spec.json``.
     """
     try:
         study = study_from(read_document(directory), directory)
@@ -57,15 +57,15 @@ def order_of(directory: Path, incident: Mapping[str, Any]) -> RunOrder:
 
 @dataclass(frozen=True)
 class IncidentRun:
-    """A run that has gone on until the incident after one of its incidents.
+    """A run that was simulated until the start of the incident after a given one.
 
     Attributes:
-        incident: the row of the incident as it comes out, under the id that it is stored with.
-        number: which incident of the run it is, from 0.
-        difference: in what it is another than the stored one, in a line; empty if it is the same.
-        run: the world and its recorder, which is closed.
-        collector: the lanes, closed.
-        start_ns, end_ns: from when until when to tell, on the kernel's clock (ns).
+        incident: the replayed row of the incident, with its stored id.
+        number: the index of the incident in the run.
+        difference: one line on how it differs from the stored incident; empty if it does not.
+        run: the world and its closed recorder.
+        collector: the closed lanes.
+        start_ns, end_ns: the period to report, on the kernel's clock.
     """
 
     incident: dict[str, Any]
@@ -78,27 +78,27 @@ class IncidentRun:
 
     @property
     def losses_end_ns(self) -> int:
-        """Until when lost writes are charged to the incident, on the kernel's clock (ns)."""
+        """Until when lost writes are attributed to the incident, on the kernel's clock."""
         later = self.run.recorder.incidents[self.number + 1 :]
         return later[0].start_ns if later else self.run.kernel.now
 
 
-def simulated_anew(order: RunOrder, stored: Mapping[str, Any], around_share: float) -> IncidentRun:
-    """Run a run again, traced, until an incident is over.
+def resimulate(order: RunOrder, stored: Mapping[str, Any], around_share: float) -> IncidentRun:
+    """Simulate a run again, with a trace, until an incident is over.
 
     Args:
         order: the run.
         stored: the row of the incident, or some of its columns.
-        around_share: what to tell before and after it, as a share of its length, 15 s at least.
+        around_share: the margin to report, as a fraction of its length; at least 15 s.
 
-    Raises NotReproduced if no incident comes out at its time.
+    Raises NotReproduced if no incident occurs at its time.
     """
     run = build_run(order, traced=True)
     collector = Collector(run.world)
-    _, end_ns = _around(stored, around_share, order)
+    _, end_ns = _report_window(stored, around_share, order)
     run.kernel.run_until(end_ns)
     stored_end_ns = order.start_ns + from_seconds(stored["end_s"])
-    # An incident that lasts longer than it did is told to its end, too.
+    # If the incident lasts longer than the stored one, follow it to its end.
     while run.recorder.open is not None and run.recorder.open.start_ns < stored_end_ns:
         if end_ns == order.end_ns:
             break
@@ -110,77 +110,81 @@ def simulated_anew(order: RunOrder, stored: Mapping[str, Any], around_share: flo
     rows = incident_rows(
         Point(order.design_name, order.profile_name, order.replication), run.recorder
     )
-    found = _same_time(stored, rows)
-    if found is None:
+    match = _find_matching(stored, rows)
+    if match is None:
         raise NotReproduced(
-            f"{stored['id']}: this sengu has no incident at that time, and the study has one: "
+            f"{stored['id']}: this version of sengu has no incident at that time, "
+            "but the study has: "
             f"{stored['cause']} {stored['target']}".rstrip()
         )
-    incident = {**found, **{name: stored[name] for name in _NAMES}}
-    start_ns, last_ns = _around(found, around_share, order)
-    difference = _difference(stored, incident)
+    incident = {**match, **{name: stored[name] for name in _ID_COLUMNS}}
+    start_ns, last_ns = _report_window(match, around_share, order)
+    difference = _describe_difference(stored, incident)
     return IncidentRun(
-        incident, int(found["incident"]), difference, run, collector, start_ns, min(last_ns, end_ns)
+        incident, int(match["incident"]), difference, run, collector, start_ns, min(last_ns, end_ns)
     )
 
 
 def _run_until_the_next(run: DrivenWorld, end_ns: int) -> None:
-    """Go on until another incident has begun: an incident is charged with losses until then."""
-    over = len(run.recorder.incidents)
-    while run.recorder.open is None and len(run.recorder.incidents) == over:
+    """Continue until the next incident starts, since losses count until then."""
+    finished = len(run.recorder.incidents)
+    while run.recorder.open is None and len(run.recorder.incidents) == finished:
         if run.kernel.now >= end_ns:
             break
         run.kernel.run_until(min(run.kernel.now + _STEP_NS, end_ns))
 
 
-def _around(incident: Mapping[str, Any], share: float, order: RunOrder) -> tuple[int, int]:
-    """The time window in which an incident is reported, ns."""
+def _report_window(incident: Mapping[str, Any], share: float, order: RunOrder) -> tuple[int, int]:
+    """Return the period in which an incident is reported."""
     start_ns, end_ns = (
         order.start_ns + from_seconds(incident[key]) for key in ("start_s", "end_s")
     )
-    around_ns = max(LEAST_AROUND_NS, round(share * (end_ns - start_ns)))
+    around_ns = max(MIN_MARGIN_NS, round(share * (end_ns - start_ns)))
     return max(order.start_ns, start_ns - around_ns), min(end_ns + around_ns, order.end_ns)
 
 
-def _same_time(stored: Mapping[str, Any], rows: Sequence[dict[str, Any]]) -> dict[str, Any] | None:
-    """The incident that begins as the stored one does, or has the most of its time in common."""
+def _find_matching(
+    stored: Mapping[str, Any], rows: Sequence[dict[str, Any]]
+) -> dict[str, Any] | None:
+    """Return the incident with the same start as the stored one, or the largest overlap."""
     number, start_s, end_s = int(stored["incident"]), stored["start_s"], stored["end_s"]
     if number < len(rows) and rows[number]["start_s"] == start_s:
         return rows[number]
-    near = [row for row in rows if row["start_s"] <= end_s and row["end_s"] >= start_s]
+    overlapping = [row for row in rows if row["start_s"] <= end_s and row["end_s"] >= start_s]
 
-    def in_common(row: Mapping[str, Any]) -> tuple[bool, float]:
+    def overlap(row: Mapping[str, Any]) -> tuple[bool, float]:
         shared_s = min(row["end_s"], end_s) - max(row["start_s"], start_s)
         return row["start_s"] == start_s, shared_s
 
-    return max(near, key=in_common, default=None)
+    return max(overlapping, key=overlap, default=None)
 
 
-def _difference(stored: Mapping[str, Any], incident: Mapping[str, Any]) -> str:
-    found = [
+def _describe_difference(stored: Mapping[str, Any], incident: Mapping[str, Any]) -> str:
+    differences = [
         f"{column} is {incident[column]} here and {value} in the study"
         for column, value in stored.items()
         # None: the study was stored without this column.
         if value is not None and incident[column] != value
     ]
-    if not found:
+    if not differences:
         return ""
-    more = len(found) - _COLUMNS_TOLD
+    more = len(differences) - _MAX_REPORTED_COLUMNS
     others = f"; {more} more columns differ" if more > 0 else ""
-    return f"{stored['id']} came out otherwise: {'; '.join(found[:_COLUMNS_TOLD])}{others}"
+    listed = "; ".join(differences[:_MAX_REPORTED_COLUMNS])
+    return f"{stored['id']} differs from the stored incident: {listed}{others}"
 
 
 def faults_in(records: Sequence[Record]) -> tuple[RecordedFault, ...]:
-    """The faults of a trace in the order of their beginning; ends that it lacks are None."""
-    begun: dict[int, RecordedFault] = {}
+    """Return the faults of a trace in order of their start; a missing end is None."""
+    faults: dict[int, RecordedFault] = {}
     for record in records:
         if record.event not in ("fault-begin", "fault-end"):
             continue
-        words: dict[str, Any] = dict(record.fields)
-        number = int(words["fault"])
+        fields: dict[str, Any] = dict(record.fields)
+        number = int(fields["fault"])
         if record.event == "fault-begin":
-            what = (str(words["cause"]), str(words["kind"]), str(words["target"]))
-            begun[number] = RecordedFault(number, *what, record.time_ns, None)
+            identity = (str(fields["cause"]), str(fields["kind"]), str(fields["target"]))
+            faults[number] = RecordedFault(number, *identity, record.time_ns, None)
         else:
-            begun[number] = begun[number]._replace(end_ns=record.time_ns)
-    return tuple(begun.values())
+            faults[number] = faults[number]._replace(end_ns=record.time_ns)
+    return tuple(faults.values())

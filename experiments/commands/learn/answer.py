@@ -40,8 +40,8 @@ from sengu.models.base.spec.quantities import format_value
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import Pairs
 
-_OTHERS: Final = "evidence-2026"
-"""The profile whose faults can be learned beside those of the one that is asked for."""
+_FALLBACK_PROFILE: Final = "evidence-2026"
+"""The profile that supplies the faults that the base profile lacks."""
 
 
 class LearnedProfile(Profile, Answer):
@@ -59,8 +59,8 @@ class LearnedProfile(Profile, Answer):
 
 def learn_profile(
     files: Sequence[str | Path],
-    how: ParseOptions,
-    asked: Span,
+    options: ParseOptions,
+    period: Span,
     cause: Pairs,
     count: Pairs,
     design: DesignLike | None,
@@ -71,41 +71,42 @@ def learn_profile(
     """Read the records, and simulate the design's faults to find which of them users notice."""
     if not files:
         raise ArgumentError("files", "name at least one file with records")
-    records = [read_records(Path(file), how) for file in files]
+    records = [read_records(Path(file), options) for file in files]
     base = Profile.of(profile)
-    chosen = Design.of(design).require_service() if design is not None else None
-    others = load_profile(_OTHERS)[1].faults
+    loaded_design = Design.of(design).require_service() if design is not None else None
+    others = load_profile(_FALLBACK_PROFILE)[1].faults
     known_causes = list(dict.fromkeys((NO_FAULT, *base.spec.faults, *others)))
-    known = LearningContext(
+    context = LearningContext(
         base.name,
         base.spec,
         others,
-        asked,
+        period,
         datetime.now(UTC).replace(tzinfo=None, microsecond=0),
-        said={
+        user_causes={
             text: read_choice("cause", name, known_causes)
             for text, name in parse_pairs("cause", cause, "switch=zone-network", at_last=True)
         },
         counts={
-            of: _parse_count(of, number) for of, number in parse_pairs("count", count, "hosts=12")
+            group: _parse_count(group, number)
+            for group, number in parse_pairs("count", count, "hosts=12")
         },
     )
     with show_progress(0) as progress:
-        if chosen is not None:
-            trying = TrialSettings(
-                chosen.spec,
+        if loaded_design is not None:
+            settings = TrialSettings(
+                loaded_design.spec,
                 read_integer("seed", seed),
                 read_workers(workers),
                 lambda more: progress.make_counter(progress.done + more),
             )
-            known = replace(
-                known,
-                design=chosen.name,
-                effects=partial(measure_effects, trying),
-                in_years=partial(count_in_years, trying),
+            context = replace(
+                context,
+                design=loaded_design.name,
+                effects=partial(measure_effects, settings),
+                in_years=partial(count_in_years, settings),
             )
-        found = resolved_yaml(estimate_profile(records, known), brief=True)
-    return LearnedProfile(Document("learned", "learned", found, None, kind="profile"))
+        text = resolved_yaml(estimate_profile(records, context), brief=True)
+    return LearnedProfile(Document("learned", "learned", text, None, kind="profile"))
 
 
 def read_parse_options(dates: str | None, unit: str | None, column: Pairs) -> ParseOptions:
@@ -121,14 +122,14 @@ def read_parse_options(dates: str | None, unit: str | None, column: Pairs) -> Pa
 
 
 def read_period(since: str | None, until: str | None) -> Span:
-    """Parse the observation period, as far as the user gave it."""
+    """Parse the ends of the observation period that the user gave."""
     return Span(_parse_date("since", since), _parse_date("until", until))
 
 
-def _parse_count(of: str, text: str) -> int:
+def _parse_count(group: str, text: str) -> int:
     if not text.isdecimal():
         raise ArgumentError(
-            "count", f"how many {of}? Expected a whole number, got {format_value(text)}"
+            "count", f"expected a whole number of {group}, got {format_value(text)}"
         )
     return int(text)
 
@@ -137,9 +138,9 @@ def _parse_date(name: str, text: str | None) -> datetime | None:
     if text is None:
         return None
     try:
-        # Only a date that nobody can take for another.
+        # Reject a date whose day and month are ambiguous.
         detect_date_order([Cell(text, name, 0)], None)
         return read_date(text)
     except (SpecError, ValueError):
-        told = f"expected a date such as 2024-01-31, got {format_value(text)}"
-        raise ArgumentError(name, told) from None
+        message = f"expected a date such as 2024-01-31, got {format_value(text)}"
+        raise ArgumentError(name, message) from None

@@ -12,7 +12,7 @@ from sengu.experiments.spec.profile import FaultSpec
 from sengu.models.base.spec.quantities import format_value
 
 NO_FAULT: Final = "none"
-"""For what no redundancy helps against, such as a bad release, and for planned work."""
+"""The cause of outages that redundancy cannot prevent, such as a bad release or planned work."""
 
 _ZONE: Final = r"\b(zones?|sites?|rooms?|azs?|data ?cent(?:er|re)s?|dcs?|regions?)\b"
 _HOST: Final = r"\b(hosts?|servers?|machines?|nodes?|vms?|instances?)\b"
@@ -20,12 +20,12 @@ _NETWORK: Final = (
     r"\b(network|connectivity|unreachable|isolated|cut off|switch|router|packet loss)\b"
 )
 _DISK: Final = r"\b(disks?|volumes?|storage|ebs|i/?o|nvme|ssd|san|fsync)\b"
-_ENDS: Final = (
+_CRASH: Final = (
     r"\b(crash\w*|killed|died|dead|down|restart\w*|oom|out of memory|segfault\w*|panic)\b"
 )
 _PROGRAMS: Final = ("sentinel", "patroni", "etcd", "consul", "haproxy", "keepalived", "vip-manager")
 
-_MEANINGS: Final[tuple[tuple[str, str], ...]] = (
+_KEYWORDS: Final[tuple[tuple[str, str], ...]] = (
     ("volume-outage", rf"{_DISK}.*\b(hung|stall\w*|stuck|slow|fr[eo]\w*ze\w*)\b"),
     ("pause", r"\b(paus\w*|fr[oe]ez\w*|froze\w*|hung|hangs?|stunned|live migration)\b"),
     (
@@ -41,66 +41,66 @@ _MEANINGS: Final[tuple[tuple[str, str], ...]] = (
     ),
     ("zone-network", rf"{_ZONE}.*{_NETWORK}|{_NETWORK}.*{_ZONE}"),
     ("zone-outage", _ZONE),
-    *((f"{name}-crash", rf"\b{name}\b.*{_ENDS}") for name in _PROGRAMS),
+    *((f"{name}-crash", rf"\b{name}\b.*{_CRASH}") for name in _PROGRAMS),
     ("cut-off", rf"{_HOST}.*{_NETWORK}|{_NETWORK}.*{_HOST}"),
-    ("host-crash", rf"{_HOST}.*({_ENDS}|\b(lost|fail\w*|reboot\w*|hardware|power)\b)"),
+    ("host-crash", rf"{_HOST}.*({_CRASH}|\b(lost|fail\w*|reboot\w*|hardware|power)\b)"),
     ("volume-outage", _DISK),
     (
         "data-store-crash",
-        rf"\b(postgres\w*|redis|mysql|mariadb|databases?|db\d*|primary|master)\b.*{_ENDS}",
+        rf"\b(postgres\w*|redis|mysql|mariadb|databases?|db\d*|primary|master)\b.*{_CRASH}",
     ),
     ("host-crash", r"\b(kernel panic|hardware|reboot\w*)\b"),
     ("zone-outage", r"\b(power|cooling|fire|flood)\b"),
 )
-"""The causes of `evidence-2026`, and what people call them; the first that fits."""
+"""The causes of `evidence-2026`, each with a keyword pattern. The first match wins."""
 
 
 class CauseClassifier:
     """Maps the text of a record to a cause of the profile, by keywords.
 
-    ``said``: the user's own mapping from words to causes. ``others``: the faults of the profile
-    that has every cause of `_MEANINGS`, for those that this one lacks.
+    ``user_causes`` is the user's own mapping from keywords to causes. ``others`` supplies the
+    faults in `_KEYWORDS` that this profile lacks.
     """
 
     def __init__(
         self,
         faults: Mapping[str, FaultSpec],
-        said: Mapping[str, str],
+        user_causes: Mapping[str, str],
         others: Mapping[str, FaultSpec],
     ) -> None:
         self.faults = dict(faults)
         self._others = others
-        self._said = {words.lower(): cause for words, cause in said.items()}
+        self._user_causes = {words.lower(): cause for words, cause in user_causes.items()}
 
-    def of(self, what: str) -> str | None:
+    def classify(self, description: str) -> str | None:
         """Return the cause, `NO_FAULT`, or None if no keyword matches.
 
-        Raises ValueError if it may have been planned.
+        Raises ValueError for a reboot that may have been planned.
         """
-        text = " ".join(re.findall(r"[\w/-]+", what.lower()))
-        for words, cause in self._said.items():
-            if words in what.lower():
+        text = " ".join(re.findall(r"[\w/-]+", description.lower()))
+        for words, cause in self._user_causes.items():
+            if words in description.lower():
                 return cause if cause == NO_FAULT else self._find_or_add(cause)
-        if what == REBOOT:
+        if description == REBOOT:
             raise ValueError(
-                "nothing shows whether this reboot was planned; last -x would. Or say --cause "
-                f"{REBOOT}=host-crash, or --cause {REBOOT}={NO_FAULT}"
+                "cannot tell whether this reboot was planned; use the output of last -x, or add "
+                f"--cause {REBOOT}=host-crash or --cause {REBOOT}={NO_FAULT}"
             )
-        for cause, pattern in _MEANINGS:
+        for cause, pattern in _KEYWORDS:
             if re.search(pattern, text):
                 return cause if cause == NO_FAULT else self._find_or_add(cause)
         return None
 
     def _find_or_add(self, cause: str) -> str:
-        """Return the profile's name for a cause; a fault that it lacks is added."""
+        """Return the profile's name for a cause, adding the fault if the profile lacks it."""
         if cause not in self.faults:
             fault = self._others[cause]
-            same = (
+            equivalents = (
                 name
                 for name, known in self.faults.items()
                 if (known.fault, known.on) == (fault.fault, fault.on) and known.every is not None
             )
-            name = next(same, "")
+            name = next(equivalents, "")
             if name:
                 return name
             self.faults[cause] = fault

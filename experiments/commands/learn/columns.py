@@ -1,9 +1,9 @@
-"""Column detection, by the names that pagers, status pages and people use.
+"""Column detection, by the names that pagers, status pages and spreadsheets use.
 
-PagerDuty's export has ``created_on``, ``resolved_on`` and ``description``, Opsgenie's ``CreatedAt``
-and ``Message``, Rootly's ``Started At``, ``Mitigated At`` and ``Title``; the API of Statuspage has
-``created_at``, ``resolved_at`` and ``name``, that of Datadog ``customer_impact_start``, that of
-Pingdom ``timefrom`` and ``timeto``. Spreadsheets are also German.
+PagerDuty exports ``created_on``, ``resolved_on`` and ``description``; Opsgenie ``CreatedAt`` and
+``Message``; Rootly ``Started At``, ``Mitigated At`` and ``Title``. Statuspage's API has
+``created_at``, ``resolved_at`` and ``name``; Datadog's ``customer_impact_start``; Pingdom's
+``timefrom`` and ``timeto``. German headers are recognised too.
 """
 
 from __future__ import annotations
@@ -46,18 +46,18 @@ _NAMES: Final[dict[Role, tuple[str, ...]]] = {
         *("standort", "rechner", "dienst"),
     ),
 }
-"""What a column is called, the surest name first."""
+"""The known names for each role, the most specific first."""
 
 ROLES: Final = tuple(_NAMES)
 
-_AROUND: Final = {"at", "on", "time", "date", "utc", "local", "the", "of"}
-"""Words that say no more: ``Started at (UTC)`` is ``started``."""
+_FILLER_WORDS: Final = {"at", "on", "time", "date", "utc", "local", "the", "of"}
+"""Words that add no meaning: ``Started at (UTC)`` is ``started``."""
 
-_OTHERS: Final = {"by", "id", "count", "number", "url", "snoozed"}
-"""``resolved_by`` is an operator, and no time; ``snoozedUntil`` is when the pager rings again."""
+_EXCLUDED_WORDS: Final = {"by", "id", "count", "number", "url", "snoozed"}
+"""Words that rule a column out: ``resolved_by`` is a person, ``snoozedUntil`` a reminder."""
 
-_SHORT: Final = {"to", "from", "time", "back", "when"}
-"""Names that mean something else beside other words."""
+_EXACT_ONLY: Final = {"to", "from", "time", "back", "when"}
+"""Names that must match exactly, because they mean something else next to other words."""
 
 _UNIT: Final = re.compile(
     r"\b(?:(s|sec|secs|seconds)|(min|mins|minutes)|(h|hrs|hours|std)|(d|days)|(ms))\b"
@@ -65,55 +65,56 @@ _UNIT: Final = re.compile(
 
 
 class AmbiguousColumnError(ValueError):
-    """A column that is missing, or a role that two columns could have."""
+    """A column is missing, or two columns match the same role."""
 
 
 def normalise_name(name: str) -> str:
     """Split a column's name into lower-case words: ``CreatedAt`` is ``created at``."""
-    apart = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", name)
-    return " ".join(re.findall(r"\w+", apart.replace("_", " ").lower()))
+    spaced = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", name)
+    return " ".join(re.findall(r"\w+", spaced.replace("_", " ").lower()))
 
 
 def detect_unit(name: str) -> str:
-    """Return the unit in a column's name: ``ms``, ``s``, ``min``, ``h``, ``d``, or nothing."""
-    found = _UNIT.search(normalise_name(name))
+    """Return the unit in a column's name: ``ms``, ``s``, ``min``, ``h``, ``d``, or empty."""
+    match = _UNIT.search(normalise_name(name))
     return (
-        dict(enumerate(("", "s", "min", "h", "d", "ms"))).get(found.lastindex or 0, "")
-        if found
+        dict(enumerate(("", "s", "min", "h", "d", "ms"))).get(match.lastindex or 0, "")
+        if match
         else ""
     )
 
 
-def detect_roles(heads: Sequence[str], given: Mapping[str, str]) -> dict[Role, int]:
-    """Return the column index of each role that a header has.
+def detect_roles(headers: Sequence[str], user_columns: Mapping[str, str]) -> dict[Role, int]:
+    """Return the column index of each role in a header.
 
-    ``given``: the names that the user has said, by role. Raises AmbiguousColumnError if such a name
-    is not there, or two columns are equally likely to tell when outages began, or how long they
-    were. Of two that tell anything else, neither is needed.
+    ``user_columns`` has the column names that the user gave, by role. Raises AmbiguousColumnError
+    if one of these does not exist, or if the start or the duration is ambiguous. Any other
+    ambiguous role is ignored.
     """
-    names = [normalise_name(head) for head in heads]
-    found: dict[Role, int] = {}
-    for role, said in given.items():
-        if normalise_name(said) not in names:
-            there = [format_value(head.strip(), 30) for head in heads if head.strip()]
+    names = [normalise_name(head) for head in headers]
+    roles: dict[Role, int] = {}
+    for role, column in user_columns.items():
+        if normalise_name(column) not in names:
+            available = [format_value(head.strip(), 30) for head in headers if head.strip()]
             raise AmbiguousColumnError(
-                f"there is no column {format_value(said)}, but {', '.join(there[:12])}"
+                f"there is no column {format_value(column)}; "
+                f"the columns are {', '.join(available[:12])}"
             )
-        found[role] = names.index(normalise_name(said))  # type: ignore[index]
-    doubt: AmbiguousColumnError | None = None
+        roles[role] = names.index(normalise_name(column))  # type: ignore[index]
+    ambiguity: AmbiguousColumnError | None = None
     for role, known in _NAMES.items():
         try:
-            at = None if role in found else _match_column(role, known, names, found, heads)
+            index = None if role in roles else _match_column(role, known, names, roles, headers)
         except AmbiguousColumnError as error:
             if role == "start":
                 raise
-            doubt = error if role == "length" else doubt
+            ambiguity = error if role == "length" else ambiguity
             continue
-        if at is not None:
-            found[role] = at
-    if doubt is not None and "end" not in found:
-        raise doubt
-    return found
+        if index is not None:
+            roles[role] = index
+    if ambiguity is not None and "end" not in roles:
+        raise ambiguity
+    return roles
 
 
 def _match_column(
@@ -121,36 +122,36 @@ def _match_column(
     known: Sequence[str],
     names: Sequence[str],
     taken: Mapping[Role, int],
-    heads: Sequence[str],
+    headers: Sequence[str],
 ) -> int | None:
     free = [
-        at
-        for at, name in enumerate(names)
-        if name and at not in taken.values() and not _OTHERS & {*name.split()}
+        index
+        for index, name in enumerate(names)
+        if name and index not in taken.values() and not _EXCLUDED_WORDS & {*name.split()}
     ]
-    for fits in _FITS:
+    for matcher in _MATCHERS:
         for word in known:
-            alike = [at for at in free if fits(names[at], word)]
-            if len(alike) > 1:
-                first, other = (heads[at].strip() for at in alike[:2])
+            matches = [index for index in free if matcher(names[index], word)]
+            if len(matches) > 1:
+                first, other = (headers[index].strip() for index in matches[:2])
                 raise AmbiguousColumnError(
                     f"columns {format_value(first)} and {format_value(other)} "
-                    f"could both be the {role}; say "
-                    f"--column '{role}={first}'"
+                    f"could both be the {role}; add"
+                    f" --column '{role}={first}'"
                 )
-            if alike:
-                return alike[0]
+            if matches:
+                return matches[0]
     return None
 
 
 def _strip_filler(name: str) -> str:
-    return " ".join(word for word in name.split() if word not in _AROUND)
+    return " ".join(word for word in name.split() if word not in _FILLER_WORDS)
 
 
-_FITS: Final[tuple[Callable[[str, str], bool], ...]] = (
+_MATCHERS: Final[tuple[Callable[[str, str], bool], ...]] = (
     lambda name, word: name == word,
-    lambda name, word: word not in _SHORT and _strip_filler(name) == word,
-    lambda name, word: word not in _SHORT and f"{name} ".startswith((f"{word} ", f"{word}s ")),
-    lambda name, word: word not in _SHORT and word in name.split(),
+    lambda name, word: word not in _EXACT_ONLY and _strip_filler(name) == word,
+    lambda name, word: word not in _EXACT_ONLY and f"{name} ".startswith((f"{word} ", f"{word}s ")),
+    lambda name, word: word not in _EXACT_ONLY and word in name.split(),
 )
-"""How a column's name may hold a known one, the surest way first."""
+"""Ways to match a column's name against a known one, the strictest first."""

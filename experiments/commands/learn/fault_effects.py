@@ -1,7 +1,7 @@
-"""Estimate how many outages each fault causes: a fault is not an outage.
+"""Estimate how many outages each fault causes, since not every fault is an outage.
 
 Users may or may not notice a partition between two of three zones. Each fault is injected at each
-of its targets, for several durations. Masters are at their initial hosts; `yearly_counts.py`
+of its targets, for several durations. Masters are on their initial hosts; `yearly_counts.py`
 corrects for failovers that move them.
 """
 
@@ -25,14 +25,15 @@ from sengu.sim.clock import from_seconds
 from sengu.sim.distributions import Distribution
 
 LENGTHS_S: Final = (10.0, 30.0, 60.0, 300.0, 1800.0)
-"""Chosen: how long faults are tried; time-outs are mostly between these. Longer ones do the same as
-the longest."""
+"""The fault durations that are tried; they span most timeouts. Longer faults are assumed to behave
+like the longest.
+"""
 
-MOMENTS: Final = 4
-MOMENTS_OF_SHARES: Final = 24
-"""Chosen: at how many moments each is tried; more where chance decides which hosts are struck."""
+TRIALS: Final = 4
+TRIALS_WITH_SHARE: Final = 24
+"""Trials for each injection; more if the affected hosts are random."""
 
-_PARTS: Final = 200
+_BINS: Final = 200
 """Equal-probability bins of a duration's distribution, each represented by its median."""
 
 
@@ -40,24 +41,26 @@ _PARTS: Final = 200
 class FaultEffect:
     """The outcomes of injecting one fault at each of its targets.
 
-    ``targets``: their number. ``tried``: the trials by the duration of the fault, s. ``by_place``:
-    trials of the longest fault, on a whole site, by the lower-case names of its hosts and sites.
+    Attributes:
+        targets: the number of targets.
+        by_duration: the trials, by the duration of the fault in seconds.
+        by_place: trials of the longest fault on a whole site, by lower-case host and site name.
     """
 
     targets: int
-    tried: Mapping[float, Sequence[Consequences]]
+    by_duration: Mapping[float, Sequence[Consequences]]
     by_place: Mapping[str, Sequence[Consequences]] = field(default_factory=dict)
 
     def outages(self, lasts: Distribution | None, least_s: float) -> float:
         """Return the expected outages of at least ``least_s`` if each target is hit once."""
         shares = {
-            length_s: sum(trial.down_s >= least_s for trial in some) / len(some)
-            for length_s, some in self.tried.items()
+            length_s: sum(trial.down_s >= least_s for trial in trials) / len(trials)
+            for length_s, trials in self.by_duration.items()
         }
         if lasts is None:
             return self.targets * next(iter(shares.values()))
-        lengths = (lasts.quantile((part + 0.5) / _PARTS) for part in range(_PARTS))
-        return self.targets * sum(shares[self._nearest(length_s)] for length_s in lengths) / _PARTS
+        lengths = (lasts.quantile((part + 0.5) / _BINS) for part in range(_BINS))
+        return self.targets * sum(shares[self._nearest(length_s)] for length_s in lengths) / _BINS
 
     def failover_time_s(self, record: str) -> float | None:
         """Return the longest outage that a failover ends; None if users wait for the repair.
@@ -66,86 +69,86 @@ class FaultEffect:
         most trials must.
         """
         places = [place for place in self.by_place if _mentions(record.lower(), place)]
-        groups = [self.by_place[place] for place in places] or self.tried.values()
+        groups = [self.by_place[place] for place in places] or self.by_duration.values()
         outages = [trial for trials in groups for trial in trials if trial.down_s > 0]
         recovered_s = [trial.down_s for trial in outages if trial.serving == "by itself"]
         tolerated = 0 if places else (len(outages) - 1) // 2
         fails_over = recovered_s and len(outages) - len(recovered_s) <= tolerated
         return max(recovered_s) if fails_over else None
 
-    def ends_with_it(self, length_s: float) -> bool:
-        """Whether outages mostly last as long as the fault."""
-        down = [trial for trial in self.tried[self._nearest(length_s)] if trial.down_s > 0]
+    def lasts_until_repair(self, length_s: float) -> bool:
+        """Return whether most outages last as long as the fault."""
+        down = [trial for trial in self.by_duration[self._nearest(length_s)] if trial.down_s > 0]
         waiting = sum(trial.serving == "after repair" for trial in down)
         return waiting > len(down) / 2
 
     def _nearest(self, length_s: float) -> float:
         return min(
-            self.tried, key=lambda tried_s: abs(log(max(tried_s, 1e-9) / max(length_s, 1e-9)))
+            self.by_duration, key=lambda tried_s: abs(log(max(tried_s, 1e-9) / max(length_s, 1e-9)))
         )
 
 
 class TrialSettings(NamedTuple):
     """The design in which faults are injected, and the settings of the trials.
 
-    ``expected`` is called with the number of trials or years, and returns the progress callback.
+    ``make_counter`` is called with the number of trials or years, and returns a progress callback.
     """
 
     design: DesignSpec
     seed: int
     workers: int
-    expected: Callable[[int], Callable[[int], object]]
+    make_counter: Callable[[int], Callable[[int], object]]
 
 
 def measure_effects(
-    trying: TrialSettings, faults: Mapping[str, FaultSpec]
+    settings: TrialSettings, faults: Mapping[str, FaultSpec]
 ) -> dict[str, FaultEffect]:
-    """Inject each recurring fault of a profile; those without a target are left out."""
-    design = trying.design
-    tried: dict[str, dict[float, list[FailureMode]]] = {}
+    """Inject each recurring fault of a profile, except for those without a target."""
+    design = settings.design
+    by_duration: dict[str, dict[float, list[FailureMode]]] = {}
     worst: dict[str, list[FailureMode]] = {}
     for cause, fault in faults.items():
         if fault.every is not None and fault.fault != "latent":
-            tried[cause] = {
+            by_duration[cause] = {
                 length: list(_list_injections(fault, design, length))
                 for length in _choose_durations_s(fault)
             }
             # A recorded power failure may have taken the whole site, not the profile's share of it.
             whole = fault.model_copy(update={"share": None})
-            worst[cause] = list(_list_injections(whole, design, max(tried[cause])))
-    alone = {
+            worst[cause] = list(_list_injections(whole, design, max(by_duration[cause])))
+    by_name = {
         injection.name: injection
-        for cause, lengths in tried.items()
-        for some in (*lengths.values(), worst[cause])
-        for injection in some
+        for cause, lengths in by_duration.items()
+        for injections in (*lengths.values(), worst[cause])
+        for injection in injections
     }
-    by_chance = {
-        name for name, injection in alone.items() if injection.script[0].options.share is not None
+    random_names = {
+        name for name, injection in by_name.items() if injection.script[0].options.share is not None
     }
-    groups = ((MOMENTS, alone.keys() - by_chance), (MOMENTS_OF_SHARES, by_chance))
-    finished = trying.expected(sum(moments * len(names) for moments, names in groups))
-    found: dict[str, tuple[Consequences, ...]] = {}
-    for moments, names in groups:
-        some = [alone[name] for name in sorted(names)]
+    groups = ((TRIALS, by_name.keys() - random_names), (TRIALS_WITH_SHARE, random_names))
+    finished = settings.make_counter(sum(trials * len(names) for trials, names in groups))
+    outcomes: dict[str, tuple[Consequences, ...]] = {}
+    for trials, names in groups:
+        batch = [by_name[name] for name in sorted(names)]
         results = survey_faults(
             design,
-            some,
-            trials=moments,
-            seed=trying.seed,
-            workers=trying.workers,
+            batch,
+            trials=trials,
+            seed=settings.seed,
+            workers=settings.workers,
             on_progress=finished,
         )
-        found |= {result.fault: result.trials for result in results}
+        outcomes |= {result.fault: result.trials for result in results}
     return {
         cause: FaultEffect(
             len(next(iter(lengths.values()))),
             {
-                length: [x for injection in some for x in found[injection.name]]
-                for length, some in lengths.items()
+                length: [x for injection in injections for x in outcomes[injection.name]]
+                for length, injections in lengths.items()
             },
-            _group_by_place(design, worst[cause], found),
+            _group_by_place(design, worst[cause], outcomes),
         )
-        for cause, lengths in tried.items()
+        for cause, lengths in by_duration.items()
         if all(lengths.values())
     }
 
@@ -155,7 +158,7 @@ def _group_by_place(
     faults: Sequence[FailureMode],
     trials: Mapping[str, Sequence[Consequences]],
 ) -> dict[str, list[Consequences]]:
-    """Group trials by each name of the hosts that were struck, and by their sites."""
+    """Group trials by the names, aliases and sites of the affected hosts."""
     groups: dict[str, list[Consequences]] = {}
     for fault in faults:
         targets = " ".join(command.target for command in fault.script)
@@ -183,11 +186,11 @@ def _list_injections(
 ) -> Iterator[FailureMode]:
     """Yield the fault on each target, or on all at once for a common-cause failure."""
     targets = targets_of(fault, design)
-    for struck in [targets] if fault.together and targets else [(target,) for target in targets]:
+    for affected in [targets] if fault.together and targets else [(target,) for target in targets]:
         lasts_ns = from_seconds(length_s)
         script = tuple(
             FaultCommand(fault.fault, target, BEGINS_NS, lasts_ns, fault.options)
-            for target in struck
+            for target in affected
         )
-        name = f"{fault.fault} {'+'.join(struck)} {length_s:g} {fault.options}"
+        name = f"{fault.fault} {'+'.join(affected)} {length_s:g} {fault.options}"
         yield FailureMode(name, (), script, passes=not lasts_ns)

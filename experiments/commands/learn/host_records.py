@@ -1,8 +1,8 @@
 """Read host crashes and reboots from ``last -x``, ``journalctl --list-boots`` and Prometheus.
 
-Read after util-linux ``login-utils/last.c`` (`process_wtmp_file`: what follows a boot without a
-shutdown between them was a crash), systemd ``src/journal/journalctl-misc.c`` (`show_log_ids`), and
-Prometheus' documentation of its HTTP API, "Range queries".
+Sources: ``process_wtmp_file`` in util-linux ``login-utils/last.c`` (a boot without a preceding
+shutdown follows a crash); ``show_log_ids`` in systemd ``src/journal/journalctl-misc.c``; and "Range
+queries" in the documentation of Prometheus' HTTP API.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from sengu.models.base.files.errors import SpecError
 Floats = NDArray[np.float64]
 
 REBOOT: Final = "reboot"
-"""What is said of a machine that was away, where nothing tells whether somebody wanted that."""
+"""The description of a host's downtime that may or may not have been planned."""
 
 CRASH: Final = "host crash"
 
@@ -36,9 +36,10 @@ _STAMP: Final = re.compile(
 _LISTED: Final = re.compile(r"^\s*-?\d+\s+[0-9a-f]{32}\s+(.+)$", re.MULTILINE)
 _ENTRY: Final = re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?: [A-Z]{3,4})?")
 
-_FEWEST: Final = 3
-"""Chosen: if so many machines are away at the same moment, and no other answers, Prometheus is cut
-off itself."""
+_MIN_HOSTS_FOR_BLIND_SPOT: Final = 3
+"""If at least this many hosts are down at once and none is up, Prometheus itself is assumed to be
+isolated.
+"""
 
 
 def is_last(text: str) -> bool:
@@ -55,27 +56,29 @@ def read_last(text: str, file: str, machine: str) -> Records:
     """Read the crashes of a host from ``last -x``, in any of its time formats."""
     begins = _BEGINS.search(text)
     since = before = read_date(begins[1]) if begins else datetime.min
-    lines = [(at, line) for at, line in enumerate(text.splitlines(), 1) if _BOOT.match(line)]
+    lines = [
+        (number, line) for number, line in enumerate(text.splitlines(), 1) if _BOOT.match(line)
+    ]
     events = []
-    for at, line in reversed(lines):
+    for number, line in reversed(lines):
         stamp = _STAMP.search(line)
         if stamp is None:
-            raise SpecError(file, at, 1, "has no date that sengu can read; run LC_ALL=C last -x -F")
+            raise SpecError(file, number, 1, "cannot read the date; run LC_ALL=C last -x -F")
         before = _parse_stamp(stamp[0], before)
-        events.append((line.split()[0], before, at))
-    # Only -x tells of shutdowns; without them each boot looks like that after a crash.
+        events.append((line.split()[0], before, number))
+    # Only -x lists shutdowns; without them, every boot would look like a crash.
     extended = any(kind != "reboot" for kind, _, _ in events)
-    what = CRASH if extended else REBOOT
-    found, stopped = [], True
-    for kind, when, at in events:
+    description = CRASH if extended else REBOOT
+    crashes, stopped = [], True
+    for kind, time, number in events:
         if kind == "reboot":
             if not stopped:
-                found.append(Outage(when, None, what, machine, f"{file}:{at}"))
+                crashes.append(Outage(time, None, description, machine, f"{file}:{number}"))
             stopped = False
         elif kind == "shutdown":
             stopped = True
     running = any("still running" in line for _, line in lines)
-    return Records(tuple(found), {machine: Span(since, None if running else before)})
+    return Records(tuple(crashes), {machine: Span(since, None if running else before)})
 
 
 def _parse_stamp(stamp: str, before: datetime) -> datetime:
@@ -122,28 +125,28 @@ def read_boots_json(items: Sequence[Mapping[str, Any]], file: str, machine: str)
 def _find_gaps(spans: Sequence[tuple[datetime, datetime]], file: str, machine: str) -> Records:
     """Return the gaps from the last entry of each boot to the first of the next."""
     spans = sorted(spans)
-    found = tuple(
+    gaps = tuple(
         Outage(last, max(first, last), REBOOT, machine, file)
         for (_, last), (first, _) in pairwise(spans)
     )
-    return Records(found, {machine: Span(spans[0][0], spans[-1][1])} if spans else {})
+    return Records(gaps, {machine: Span(spans[0][0], spans[-1][1])} if spans else {})
 
 
-def read_prometheus(answer: Mapping[str, Any], file: str) -> Records:
+def read_prometheus(response: Mapping[str, Any], file: str) -> Records:
     """Read hosts' downtimes from a range query of ``up``: /api/v1/query_range?query=up."""
-    data = answer.get("data")
+    data = response.get("data")
     if not isinstance(data, Mapping) or data.get("resultType") != "matrix":
-        told = (
-            f"Prometheus says {answer.get('error') or 'no range'}; ask /api/v1/query_range for up"
+        message = (
+            f"Prometheus returned {response.get('error') or 'no range'}; use /api/v1/query_range"
         )
-        raise SpecError(file, 0, 0, told)
+        raise SpecError(file, 0, 0, message)
     if any("alertname" in series.get("metric", {}) for series in data["result"]):
-        raise SpecError(file, 0, 0, "has alerts, of which 1 means trouble; ask Prometheus for up")
+        raise SpecError(file, 0, 0, "contains alerts; query Prometheus for up instead")
     hosts = _group_samples(data["result"])
     if not hosts:
-        raise SpecError(file, 0, 0, "Prometheus has answered without any host; ask for up")
+        raise SpecError(file, 0, 0, "the response contains no hosts; query Prometheus for up")
     blind = _find_blind_times(hosts.values())
-    found = [
+    outages = [
         outage
         for host in sorted(hosts)
         for outage in _find_downtimes(host, hosts[host], blind, file)
@@ -155,12 +158,12 @@ def read_prometheus(answer: Mapping[str, Any], file: str) -> Records:
     notes: tuple[str, ...] = ()
     if blind.size:
         first = _from_unix_time(blind[0])
-        notes = (f"at {first:%Y-%m-%d %H:%M} no host answered Prometheus: taken for its own fault",)
-    return Records(tuple(found), spans, notes)
+        notes = (f"at {first:%Y-%m-%d %H:%M} Prometheus reached no host; not counted as crashes",)
+    return Records(tuple(outages), spans, notes)
 
 
 class _Samples(NamedTuple):
-    """The scrapes of a host: Unix times, s, and whether any of its exporters answered."""
+    """The scrapes of a host: Unix times in seconds, and whether any exporter was up."""
 
     times_s: Floats
     up: NDArray[np.bool_]
@@ -174,34 +177,34 @@ def _group_samples(result: Sequence[Mapping[str, Any]]) -> dict[str, _Samples]:
         host = re.sub(r":\d+$", "", str(labels.get("instance") or labels.get("job") or "host"))
         if values := series.get("values"):
             parts.setdefault(host, []).append(np.array(values, dtype=np.float64))
-    found = {}
-    for host, some in parts.items():
-        times_s, values = np.concatenate(some).T
-        whole, place = np.unique(times_s, return_inverse=True)
-        up = np.bincount(place, weights=values >= 0.5) > 0
-        found[host] = _Samples(whole, up)
-    return found
+    samples = {}
+    for host, arrays in parts.items():
+        times_s, values = np.concatenate(arrays).T
+        unique_s, indices = np.unique(times_s, return_inverse=True)
+        up = np.bincount(indices, weights=values >= 0.5) > 0
+        samples[host] = _Samples(unique_s, up)
+    return samples
 
 
 def _find_blind_times(hosts: Collection[_Samples]) -> Floats:
     """Return the times at which several hosts were scraped and none answered."""
     down = np.concatenate([samples.times_s[~samples.up] for samples in hosts])
     times_s, silent = np.unique(down, return_counts=True)
-    asked = np.zeros(times_s.size, dtype=np.int64)
+    scraped = np.zeros(times_s.size, dtype=np.int64)
     for samples in hosts:
-        asked += np.isin(times_s, samples.times_s)
-    found: Floats = times_s[(silent == asked) & (asked >= _FEWEST)]
-    return found
+        scraped += np.isin(times_s, samples.times_s)
+    blind: Floats = times_s[(silent == scraped) & (scraped >= _MIN_HOSTS_FOR_BLIND_SPOT)]
+    return blind
 
 
 def _find_downtimes(host: str, samples: _Samples, blind: Floats, file: str) -> Iterator[Outage]:
-    seen = ~np.isin(samples.times_s, blind)
-    times_s, up = samples.times_s[seen], samples.up[seen]
-    answers = np.flatnonzero(up)
-    for at in np.flatnonzero(~up & np.concatenate(([True], up[:-1]))):
-        back = answers[np.searchsorted(answers, at) :][:1]
-        end = _from_unix_time(times_s[back[0]]) if back.size else None
-        yield Outage(_from_unix_time(times_s[at]), end, CRASH, host, file)
+    is_valid = ~np.isin(samples.times_s, blind)
+    times_s, up = samples.times_s[is_valid], samples.up[is_valid]
+    up_indices = np.flatnonzero(up)
+    for index in np.flatnonzero(~up & np.concatenate(([True], up[:-1]))):
+        recovery = up_indices[np.searchsorted(up_indices, index) :][:1]
+        end = _from_unix_time(times_s[recovery[0]]) if recovery.size else None
+        yield Outage(_from_unix_time(times_s[index]), end, CRASH, host, file)
 
 
 def _from_unix_time(seconds: float) -> datetime:

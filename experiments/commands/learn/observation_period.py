@@ -1,7 +1,7 @@
-"""Infer the observation period of a list of outages, where the user has not given it.
+"""Infer the observation period of a list of outages, if the user has not given it.
 
-A list ends with an outage, but the observation did not. Lists are mostly kept by calendar year, so
-the years of the first and last outage count in full, unless that would make the longest gap of all.
+The observation did not end with the last outage. Most lists are kept by calendar year, so the years
+of the first and last outage count in full, unless that would create the longest gap of all.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ YEAR = timedelta(days=365.25)
 
 
 class ObservationPeriod(NamedTuple):
-    """The period that records cover; ``assumed``: at least one end was inferred."""
+    """The period that records cover; ``assumed`` is set if at least one end was inferred."""
 
     since: datetime
     until: datetime
@@ -32,39 +32,39 @@ class ObservationPeriod(NamedTuple):
         return f"{self.since:%Y-%m-%d} to {self.until:%Y-%m-%d}"
 
 
-def infer_period(starts: Sequence[datetime], said: Span, now: datetime) -> ObservationPeriod:
-    """Return the period in which outages were recorded; raises ValueError if it is unknown."""
-    if said.since is None and len(starts) < 2:
-        some = "one outage" if starts else "a list without outages"
-        raise ValueError(f"{some} does not say how long you have watched; say --since 2024-01-01")
+def infer_period(starts: Sequence[datetime], stated: Span, now: datetime) -> ObservationPeriod:
+    """Return the period in which outages were recorded; raise ValueError if it is unknown."""
+    if stated.since is None and len(starts) < 2:
+        subject = "one outage" if starts else "a list without outages"
+        raise ValueError(f"{subject} does not show the observation period; add --since 2024-01-01")
     starts = sorted(starts)
     gaps = [later - earlier for earlier, later in pairwise(starts)] or [timedelta()]
-    usual, longest = sum(gaps, timedelta()) / len(gaps), max(gaps)
-    since, until = said.since, said.until
+    mean_gap, longest = sum(gaps, timedelta()) / len(gaps), max(gaps)
+    since, until = stated.since, stated.until
     if since is None:
         since = datetime(starts[0].year, 1, 1)
         if starts[0] - since > longest:
-            since = starts[0] - usual
+            since = starts[0] - mean_gap
     if until is None:
         until = now
         if starts:
             until = min(now, datetime(starts[-1].year + 1, 1, 1))
-            if said.since is None and until - starts[-1] > longest:
-                until = min(until, starts[-1] + usual)
-        if said.since is not None and said.since >= until:
+            if stated.since is None and until - starts[-1] > longest:
+                until = min(until, starts[-1] + mean_gap)
+        if stated.since is not None and stated.since >= until:
             until = now
     if until <= since:
-        raise ValueError(f"the time watched ends ({until:%Y-%m-%d}) before it begins")
-    return ObservationPeriod(since, until, None in (said.since, said.until))
+        raise ValueError(f"the observation period ends ({until:%Y-%m-%d}) before it begins")
+    return ObservationPeriod(since, until, None in (stated.since, stated.until))
 
 
 def merge_spans(spans: Sequence[Span]) -> list[Span]:
     """Merge overlapping periods, such as those of two monthly exports."""
-    found = list[Span]()
+    merged = list[Span]()
     for span in sorted(spans, key=lambda span: span.since or datetime.min):
-        last = found[-1] if found else None
+        last = merged[-1] if merged else None
         if last is None or (last.until is not None and (span.since or datetime.min) > last.until):
-            found.append(span)
+            merged.append(span)
         elif last.until is not None and (span.until is None or span.until > last.until):
-            found[-1] = Span(last.since, span.until)
-    return found
+            merged[-1] = Span(last.since, span.until)
+    return merged

@@ -12,11 +12,12 @@ class Outage:
     """One recorded outage.
 
     Attributes:
-        start, end: in UTC if the record has a time zone, else as written; ``end`` is None if
-            nobody has noted it.
-        what: what went wrong, in the words of the record.
-        where: the host, zone or service, if the record says it.
-        place: file and line of the record.
+        start, end: in UTC if the record has a time zone, otherwise as written. ``end`` is None if
+        it
+            was not recorded.
+        what: the record's description of the failure.
+        where: the host, zone or service, if the record names one.
+        place: the file and line of the record.
     """
 
     start: datetime
@@ -27,7 +28,7 @@ class Outage:
 
     @property
     def lasted_s(self) -> float | None:
-        """Its duration, s; None if that is unknown or zero."""
+        """The duration in seconds; None if it is unknown or zero."""
         lasted_s = (self.end - self.start).total_seconds() if self.end else 0.0
         return lasted_s if lasted_s > 0 else None
 
@@ -45,8 +46,8 @@ class Records:
     """The contents of one file of records.
 
     Attributes:
-        outages: of users or, if the file tells of machines, of these.
-        machines: those that were watched, by name; empty if the file tells what users noticed.
+        outages: outages of the service or, if the file is about hosts, of those hosts.
+        machines: the observation period of each host; empty for service outages.
         notes: what was not counted, and why.
     """
 

@@ -53,8 +53,8 @@ def learn(
         files: exports of pagers and status pages, spreadsheets saved as CSV, a range query of
             ``up`` from Prometheus as JSON, or the output of ``last -x`` or
             ``journalctl --list-boots``.
-        design: the design that had these outages. Rates are calibrated so that it has as many.
-        profile: the base profile, whose values stay where you have no records.
+        design: the design that had these outages. Rates are calibrated to reproduce their number.
+        profile: the base profile, which supplies the values for which you have no records.
         since: the start of the observation period. Default: inferred from the records.
         until: the end of the observation period.
         dates: how to read 01/02/2026: ``day-first`` or ``month-first``.
@@ -67,8 +67,8 @@ def learn(
         seed: the same seed gives the same numbers.
         workers: worker processes; 0 means one for each CPU.
 
-    Raises SpecError, with line and value, for what can be read in two ways; ValueError for any
-    other argument.
+    Raises SpecError, with the line and value, for an ambiguous record, and ValueError for any other
+    invalid argument.
     """
     from sengu.experiments.commands.learn.answer import (
         learn_profile,
@@ -76,5 +76,5 @@ def learn(
         read_period,
     )
 
-    how, asked = read_parse_options(dates, unit, column), read_period(since, until)
-    return learn_profile(files, how, asked, cause, count, design, profile, seed, workers)
+    options, period = read_parse_options(dates, unit, column), read_period(since, until)
+    return learn_profile(files, options, period, cause, count, design, profile, seed, workers)

@@ -1,12 +1,12 @@
 """Estimate the MTBF and the duration of each fault from recorded outages.
 
-A fault seen k times in so many years is written as that count. Users do not notice every fault, so
-the years are multiplied by the outages that one fault on each target causes in the design; a
-simulation then has as many outages as were recorded.
+A rate is written as an event count over a number of years. Users do not notice every fault, so the
+years are multiplied by the outages that one fault on each target causes in the design. A simulation
+then has as many outages as were recorded.
 
-A cause that was never seen can still occur. Half an event for each such cause, the usual estimate
-for one, would add several outages a year when there are many. So they share half an event, in the
-proportions of the base profile.
+A cause that was never observed can still occur. The usual estimate, half an event, would add
+several outages a year if each of many such causes got it. They therefore share half an event, in
+the proportions of the base profile.
 """
 
 from __future__ import annotations
@@ -24,33 +24,35 @@ from sengu.sim.clock import YEAR_S
 from sengu.sim.distributions import Counted, Distribution, Empirical, Exponential, Lognormal, Ranged
 from sengu.sim.distributions.counted import ZERO_EVENTS_COUNT
 
-_FEW: Final = 5
-"""Chosen: the fewest durations to which a distribution is fitted; fewer are used as they are."""
+_MIN_SAMPLES_TO_FIT: Final = 5
+"""The minimum number of durations for a lognormal fit; fewer are used as they are."""
 
-_LEAST_SPREAD: Final = 0.1
-"""Chosen: outages noted as equally long were not quite."""
+_MIN_LOG_SD: Final = 0.1
+"""The minimum spread, because recorded durations are rounded."""
 
-_SELDOM: Final = 100.0
-"""Chosen: so many times more seldom may come what nobody has ever counted."""
+_MAX_MTBF_FACTOR: Final = 100.0
+"""The upper bound of an MTBF without any observed event, as a multiple of its estimate."""
 
 
 class Exposure(NamedTuple):
     """The exposure over which the outages of a cause were counted.
 
-    ``years``: the observation period. ``per_strike``: the outages that follow if the fault hits
-    each of its targets once. ``told``: the same in words.
+    Attributes:
+        years: the observation period.
+        outages_per_round: the expected outages if the fault hits each of its targets once.
+        description: the same in words.
     """
 
     years: float
-    per_strike: float
-    told: str
+    outages_per_round: float
+    description: str
 
 
 class RateFactors(NamedTuple):
-    """Rate corrections for outages without a cause, and for causes that were never seen.
+    """Rate corrections for outages without a cause, and for causes that were never observed.
 
-    ``known`` multiplies the event count of each observed cause; ``never`` multiplies the base
-    profile's rate of the others.
+    ``known`` multiplies the event count of each observed cause, and ``never`` the base profile's
+    rate of the others.
     """
 
     known: float
@@ -58,18 +60,18 @@ class RateFactors(NamedTuple):
 
 
 def apportion_unclassified(
-    known: Mapping[str, int], expected: Mapping[str, float], unsaid: int
+    known: Mapping[str, int], expected: Mapping[str, float], unclassified: int
 ) -> RateFactors:
     """Apportion the outages without a cause among all causes, by their likelihood.
 
-    ``known``: how many outages said this cause; ``expected``: how many of each the base profile
-    expects in the same time.
+    ``known`` has the recorded outages of each cause, and ``expected`` the number that the base
+    profile predicts for the same period.
     """
     never = sum(number for cause, number in expected.items() if not known.get(cause))
     part = ZERO_EVENTS_COUNT / (ZERO_EVENTS_COUNT + never)
-    likely = sum(known.get(cause, 0) or number * part for cause, number in expected.items())
-    times = 1 + unsaid / likely if likely else 1.0
-    return RateFactors(times, part * times)
+    total = sum(known.get(cause, 0) or number * part for cause, number in expected.items())
+    factor = 1 + unclassified / total if total else 1.0
+    return RateFactors(factor, part * factor)
 
 
 def estimate_observed(
@@ -77,12 +79,12 @@ def estimate_observed(
     outages: int,
     exposure: Exposure,
     lasts: Distribution | None,
-    times: float = 1.0,
+    factor: float = 1.0,
 ) -> FaultSpec:
-    """Return the fault with its observed rate, multiplied by ``times``, and its duration."""
+    """Return the fault with its observed rate, multiplied by ``factor``, and its duration."""
     counted = Counted.in_years(
-        _round_significant(outages * times),
-        _round_significant(exposure.years * exposure.per_strike, 3),
+        _round_significant(outages * factor),
+        _round_significant(exposure.years * exposure.outages_per_round, 3),
     )
     changes: dict[str, object] = {
         "every": counted,
@@ -94,22 +96,22 @@ def estimate_observed(
 
 
 def estimate_unobserved(
-    fault: FaultSpec, exposure: Exposure, times: float, unsaid: int, base: str
+    fault: FaultSpec, exposure: Exposure, factor: float, unclassified: int, base: str
 ) -> FaultSpec:
-    """Return the fault at ``times`` the base rate, capped by the records' upper bound."""
+    """Return the fault at ``factor`` times the base rate, capped by the records' upper bound."""
     assert fault.every is not None
-    most_per_year = _bound_rate(unsaid, exposure.years)[1] / exposure.per_strike
-    seen = _describe_evidence(0, exposure)
-    if unsaid:
-        seen = f"its share of {unsaid} outages without a cause; {exposure.told}"
-    told = f"yours: {seen}; {times:.2g} times as often as in {base}: {fault.source}"
-    every = _scale_rate(fault.every, times, most_per_year)
-    return fault.model_copy(update={"every": every, "source": told})
+    max_per_year = _bound_rate(unclassified, exposure.years)[1] / exposure.outages_per_round
+    evidence = _describe_evidence(0, exposure)
+    if unclassified:
+        evidence = f"its share of {unclassified} outages without a cause; {exposure.description}"
+    source = f"yours: {evidence}; {factor:.2g} times as often as in {base}: {fault.source}"
+    every = _scale_rate(fault.every, factor, max_per_year)
+    return fault.model_copy(update={"every": every, "source": source})
 
 
-def _scale_rate(every: Distribution, times: float, most_per_year: float) -> Distribution:
+def _scale_rate(every: Distribution, factor: float, max_per_year: float) -> Distribution:
     """Multiply the rate of a distribution, and the uncertainty of its mean."""
-    mean_s = every.mean_s / times
+    mean_s = every.mean_s / factor
     match every:
         case Counted():
             low, high = _bound_rate(round(every.events), every.years)
@@ -117,8 +119,8 @@ def _scale_rate(every: Distribution, times: float, most_per_year: float) -> Dist
             low, high = YEAR_S / every.high_s, YEAR_S / every.low_s
         case _:
             return Exponential(_round_duration_s(mean_s))
-    fastest = min(high * max(times, 1.0), most_per_year)
-    slowest_s = YEAR_S / (low * times) if low else mean_s * _SELDOM
+    fastest = min(high * max(factor, 1.0), max_per_year)
+    slowest_s = YEAR_S / (low * factor) if low else mean_s * _MAX_MTBF_FACTOR
     mean_s = _round_duration_s(mean_s)
     return Ranged(
         mean_s,
@@ -135,19 +137,18 @@ def _round_duration_s(seconds: float) -> float:
 
 def _describe_evidence(outages: int, exposure: Exposure) -> str:
     low, high = _bound_rate(outages, exposure.years)
-    most = _format_rate(high)
-    between = f"between {_format_rate(low)} and {most}" if outages else f"{most} at most"
-    return (
-        f"{outages or 'none'} in {exposure.years:.3g} years, so {between} (95 %); {exposure.told}"
-    )
+    upper = _format_rate(high)
+    between = f"between {_format_rate(low)} and {upper}" if outages else f"{upper} at most"
+    observed = f"{outages or 'none'} in {exposure.years:.3g} years"
+    return f"{observed}, so {between} (95 %); {exposure.description}"
 
 
 def _bound_rate(events: int, years: float) -> tuple[float, float]:
     """Return the 95 % confidence interval of a Poisson rate, per year."""
-    found = poisson_rate(events, years)
-    assert found.low is not None
-    assert found.high is not None
-    return found.low, found.high
+    interval = poisson_rate(events, years)
+    assert interval.low is not None
+    assert interval.high is not None
+    return interval.low, interval.high
 
 
 def _format_rate(per_year: float) -> str:
@@ -157,20 +158,20 @@ def _format_rate(per_year: float) -> str:
 
 
 def _round_significant(number: float, digits: int = 2) -> float:
-    """Round to significant digits, but never before the point; whole numbers become int."""
-    found = round(number, max(0, digits - 1 - math.floor(math.log10(number)))) if number else 0
-    return int(found) if found == int(found) else found
+    """Round to significant digits, but never before the decimal point; return an int if whole."""
+    rounded = round(number, max(0, digits - 1 - math.floor(math.log10(number)))) if number else 0
+    return int(rounded) if rounded == int(rounded) else rounded
 
 
 def fit_durations(lengths_s: Sequence[float]) -> Distribution | None:
     """Fit a distribution to two or more durations: empirical for few, else lognormal."""
     if len(lengths_s) < 2:
         return None
-    if len(lengths_s) < _FEW:
+    if len(lengths_s) < _MIN_SAMPLES_TO_FIT:
         return Empirical(tuple(float(round(length_s, 3)) for length_s in sorted(lengths_s)))
     logs = [math.log(length_s) for length_s in lengths_s]
     median_s = float(f"{math.exp(fmean(logs)):.2g}")
-    return Lognormal(median_s, round(max(stdev(logs), _LEAST_SPREAD), 2))
+    return Lognormal(median_s, round(max(stdev(logs), _MIN_LOG_SD), 2))
 
 
 def estimate_duration(
@@ -178,16 +179,16 @@ def estimate_duration(
 ) -> Distribution | None:
     """Fit the duration of a fault to the recorded outages, if they measure it.
 
-    Where the design fails over, an outage ends long before its fault does.
+    If the design fails over, an outage ends long before its fault does.
     """
     lengths = [outage.lasted_s for outage in outages if outage.lasted_s]
-    law = fit_durations(lengths)
-    if law is None or fault.lasts is None:
+    fitted = fit_durations(lengths)
+    if fitted is None or fault.lasts is None:
         return None
-    if effect is None or effect.ends_with_it(median(lengths)):
-        return law
-    # It lasted no less than the outage.
-    return law if law.median_s > fault.lasts.median_s else None
+    if effect is None or effect.lasts_until_repair(median(lengths)):
+        return fitted
+    # The fault lasted at least as long as the outage.
+    return fitted if fitted.median_s > fault.lasts.median_s else None
 
 
 def mean_rate_per_year(fault: FaultSpec) -> float:

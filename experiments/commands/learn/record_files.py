@@ -24,16 +24,16 @@ from sengu.models.base.files.errors import SpecError
 from sengu.sim.encoding import decode_text
 
 MOST_BYTES: Final = 100_000_000
-"""Chosen: `up` of 40 hosts every 5 min for a year."""
+"""Enough for `up` of 40 hosts, every 5 min for a year."""
 
 _FENCE: Final = re.compile(r"^```.*\n?", re.MULTILINE)
-"""What is left around a text that was copied from a chat."""
+"""A Markdown code fence, as around text copied from a chat."""
 
 _TOOLS: Final = re.compile(r"[-_. ]*\b(last|(list-)?boots|reboots|journal(ctl)?|wtmp)\b[-_. ]*")
 
 
-def read_records(path: Path, how: ParseOptions) -> Records:
-    """Read the outages of a file; raises SpecError, with line and value, if it is ambiguous."""
+def read_records(path: Path, options: ParseOptions) -> Records:
+    """Read the outages of a file; raise SpecError, with the line and value, if it is ambiguous."""
     file = str(path)
     data = read_bytes(path, MOST_BYTES)
     if data.startswith(b"PK"):
@@ -41,7 +41,7 @@ def read_records(path: Path, how: ParseOptions) -> Records:
     try:
         text = decode_text(data)
     except UnicodeDecodeError:
-        # What Excel in western Europe calls CSV.
+        # Excel in western Europe saves CSV in this encoding.
         text = data.decode("cp1252", errors="replace")
     text = text.replace("\r\n", "\n").replace("\r", "\n").replace("\0", "")
     text = _FENCE.sub("", text)
@@ -49,51 +49,55 @@ def read_records(path: Path, how: ParseOptions) -> Records:
         raise SpecError(file, 0, 0, "the file is empty")
     machine = _TOOLS.sub("", path.stem) or path.stem
     if text.lstrip()[0] in "{[":
-        return _read_json(text, file, machine, how)
+        return _read_json(text, file, machine, options)
     if is_last(text):
         return read_last(text, file, machine)
     if is_list_of_boots(text):
         return read_boots(text, file, machine)
-    return read_csv(text, file, how)
+    return read_csv(text, file, options)
 
 
-def _read_json(text: str, file: str, machine: str, how: ParseOptions) -> Records:
+def _read_json(text: str, file: str, machine: str, options: ParseOptions) -> Records:
     try:
-        found = json.loads(text)
+        document = json.loads(text)
     except ValueError as error:
-        told = f"is no JSON: {error}"
+        message = f"is not valid JSON: {error}"
         if '"__REALTIME_TIMESTAMP"' in text:
-            told = "is a log; what sengu reads of a journal is journalctl --list-boots -o json"
-        raise SpecError(file, 0, 0, told) from None
-    if isinstance(found, dict) and "status" in found and ("data" in found or "error" in found):
-        return read_prometheus(found, file)
-    items = _find_items(found)
+            message = "is a journal; use the output of journalctl --list-boots -o json"
+        raise SpecError(file, 0, 0, message) from None
+    if (
+        isinstance(document, dict)
+        and "status" in document
+        and ("data" in document or "error" in document)
+    ):
+        return read_prometheus(document, file)
+    items = _find_items(document)
     if items and is_json_of_boots(items):
         return read_boots_json(items, file, machine)
     if items and "friendly_name" in items[0]:
         items = _read_uptimerobot(items, file)
-    return read_rows(items, file, how)
+    return read_rows(items, file, options)
 
 
-def _find_items(found: Any, depth: int = 3) -> list[Mapping[str, Any]]:
+def _find_items(value: Any, depth: int = 3) -> list[Mapping[str, Any]]:
     """Find the list of objects in an API response, such as that under ``incidents``."""
-    if isinstance(found, list) and found and all(isinstance(item, dict) for item in found):
-        return [_flatten(item) for item in found]
-    inside = found.values() if isinstance(found, dict) and depth else ()
-    return next((items for value in inside if (items := _find_items(value, depth - 1))), [])
+    if isinstance(value, list) and value and all(isinstance(item, dict) for item in value):
+        return [_flatten(item) for item in value]
+    children = value.values() if isinstance(value, dict) and depth else ()
+    return next((items for child in children if (items := _find_items(child, depth - 1))), [])
 
 
 def _flatten(item: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Merge into an object the ``attributes`` that Datadog, Better Stack and Rootly nest.
+    """Flatten the ``attributes`` that Datadog, Better Stack and Rootly nest in an object.
 
     Opsgenie's ``report`` has the time to close, in ms after the creation.
     """
     report = item.get("report")
     closed = report.get("closeTime") if isinstance(report, dict) else None
-    more = item.get("attributes")
+    attributes = item.get("attributes")
     return {
         **item,
-        **(more if isinstance(more, dict) else {}),
+        **(attributes if isinstance(attributes, dict) else {}),
         **({"close time (ms)": closed} if closed is not None else {}),
     }
 
@@ -101,8 +105,8 @@ def _flatten(item: Mapping[str, Any]) -> Mapping[str, Any]:
 def _read_uptimerobot(monitors: list[Mapping[str, Any]], file: str) -> list[Mapping[str, Any]]:
     """Read the outages of UptimeRobot's ``getMonitors``: ``logs`` of type 1, in s."""
     if not any("logs" in monitor for monitor in monitors):
-        told = "has monitors and not their outages; ask getMonitors for logs=1"
-        raise SpecError(file, 0, 0, told)
+        message = "lists monitors but no outages; call getMonitors with logs=1"
+        raise SpecError(file, 0, 0, message)
     return [
         {
             "start": log.get("datetime"),

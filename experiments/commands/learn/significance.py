@@ -18,66 +18,67 @@ from sengu.experiments.commands.learn.outage import Outage
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.phrases import pluralise
 
-_LEAST_PART: Final = 0.25
-"""Chosen: of a year that has only begun nothing is said, but of the one before."""
+_MIN_YEAR_FRACTION: Final = 0.25
+"""If less of the last year has passed, the year before it is tested instead."""
 
-_USUAL: Final = 4.0
-"""Chosen: what comes more often than in one year of four is usual."""
+_NORMAL_RETURN_PERIOD: Final = 4.0
+"""An outcome that occurs more often than once in this many years is normal."""
 
-_RARELY: Final = 0.1
-"""Chosen: what comes by chance more often than this is no trend."""
+_TREND_P_VALUE: Final = 0.1
+"""The significance level for a trend."""
 
 _STEPS: Final = 1000
-"""Into which the sum is cut. The lengths are rounded to them, by half a thousandth at most."""
+"""The number of steps into which the total duration is discretised."""
 
 
-def describe_last_year(outages: Sequence[Outage], watched: ObservationPeriod) -> str:
+def describe_last_year(outages: Sequence[Outage], period: ObservationPeriod) -> str:
     """Return a sentence that compares the last year with the expected one."""
-    year = watched.until.year
-    if (watched.until - max(watched.since, datetime(year, 1, 1))) / YEAR < _LEAST_PART:
+    year = period.until.year
+    if (period.until - max(period.since, datetime(year, 1, 1))) / YEAR < _MIN_YEAR_FRACTION:
         year -= 1
     begins, ends = datetime(year, 1, 1), datetime(year + 1, 1, 1)
-    part = (min(watched.until, ends) - max(watched.since, begins)) / YEAR
-    if not outages or part < _LEAST_PART or watched.years < part + _LEAST_PART:
+    part = (min(period.until, ends) - max(period.since, begins)) / YEAR
+    if not outages or part < _MIN_YEAR_FRACTION or period.years < part + _MIN_YEAR_FRACTION:
         return ""
-    those = [outage for outage in outages if begins <= outage.start < ends]
-    usual = len(outages) / watched.years * part
-    chance = poisson_tail(len(those), usual)
-    if len(those) < usual:
-        chance = 1 - poisson_tail(len(those) + 1, usual)
-    found = [(pluralise(len(those), "outage"), _format_count(usual), chance)]
+    in_year = [outage for outage in outages if begins <= outage.start < ends]
+    expected = len(outages) / period.years * part
+    p_value = poisson_tail(len(in_year), expected)
+    if len(in_year) < expected:
+        p_value = 1 - poisson_tail(len(in_year) + 1, expected)
+    comparisons = [(pluralise(len(in_year), "outage"), _format_count(expected), p_value)]
     lengths = [outage.lasted_s for outage in outages if outage.lasted_s]
-    if lengths and those:
-        total_s = sum(outage.lasted_s or 0.0 for outage in those)
-        usual_s = usual * sum(lengths) / len(lengths)
-        chance = compound_poisson_tail(total_s, usual, lengths)
-        chance = chance if total_s >= usual_s else 1 - chance
-        found.append(
-            (f"{format_seconds(total_s)} without service", format_seconds(usual_s), chance)
+    if lengths and in_year:
+        total_s = sum(outage.lasted_s or 0.0 for outage in in_year)
+        expected_s = expected * sum(lengths) / len(lengths)
+        p_value = compound_poisson_tail(total_s, expected, lengths)
+        p_value = p_value if total_s >= expected_s else 1 - p_value
+        comparisons.append(
+            (f"{format_seconds(total_s)} of downtime", format_seconds(expected_s), p_value)
         )
-    return f"{year}: {'; '.join(_format_comparison(*comparison) for comparison in found)}."
+    return f"{year}: {'; '.join(_format_comparison(*comparison) for comparison in comparisons)}."
 
 
-def describe_trend(cause: str, outages: Sequence[Outage], watched: ObservationPeriod) -> str:
+def describe_trend(cause: str, outages: Sequence[Outage], period: ObservationPeriod) -> str:
     """Return a sentence if a cause was significantly more frequent in the last year."""
-    year = watched.until.year
-    if (watched.until - max(watched.since, datetime(year, 1, 1))) / YEAR < _LEAST_PART:
+    year = period.until.year
+    if (period.until - max(period.since, datetime(year, 1, 1))) / YEAR < _MIN_YEAR_FRACTION:
         year -= 1
-    begins = max(watched.since, datetime(year, 1, 1))
-    part = (min(watched.until, datetime(year + 1, 1, 1)) - begins) / YEAR
-    before = (begins - watched.since) / YEAR
-    those = [outage for outage in outages if outage.start.year == year]
+    begins = max(period.since, datetime(year, 1, 1))
+    part = (min(period.until, datetime(year + 1, 1, 1)) - begins) / YEAR
+    before = (begins - period.since) / YEAR
+    in_year = [outage for outage in outages if outage.start.year == year]
     others = sum(outage.start < begins for outage in outages)
-    if before < _LEAST_PART or part < _LEAST_PART:
+    if before < _MIN_YEAR_FRACTION or part < _MIN_YEAR_FRACTION:
         return ""
-    # If nothing had changed, each of them would have come in either time by its length.
-    chance = binomial_tail(len(those), others, part / (part + before))
-    if chance > _RARELY:
+    # Without a trend, the outages would be split between the periods by their lengths.
+    p_value = binomial_tail(len(in_year), others, part / (part + before))
+    if p_value > _TREND_P_VALUE:
         return ""
-    a_year = others / before
+    per_year = others / before
     return (
-        f"{cause} got worse: {len(those)} in {year}, and {_format_count(a_year)} a year before. "
-        f"By chance that comes once in {1 / chance:,.0f} cases."
+        f"{cause} got worse: {len(in_year)} in {year}, "
+        f"and {_format_count(per_year)} a year before. "
+        f"By chance that happens in 1 of {1 / p_value:,.0f} cases."
     )
 
 
@@ -88,16 +89,16 @@ def binomial_tail(count: int, others: int, share: float) -> float:
     return float(betainc(count, others + 1, share)) if count else 1.0
 
 
-def _format_comparison(found: str, usual: str, chance: float) -> str:
-    years = 1 / max(chance, 1e-9)
-    if years < _USUAL:
-        return f"{found}, much as usual ({usual})"
-    rare = f"comes in one year of {years:,.0f}" if years < 1000 else "hardly ever comes by chance"
-    return f"{found} where {usual} {'is' if usual == '1' else 'are'} usual {rare}"
+def _format_comparison(observed: str, expected: str, p_value: float) -> str:
+    years = 1 / max(p_value, 1e-9)
+    if years < _NORMAL_RETURN_PERIOD:
+        return f"{observed}, within the normal range (expected {expected})"
+    rarity = f"once in {years:,.0f} years" if years < 1000 else "less than once in 1,000 years"
+    return f"{observed} (expected {expected}), which happens by chance {rarity}"
 
 
-def _format_count(usual: float) -> str:
-    return f"{usual:.0f}" if usual >= 3 else f"{usual:.1f}".removesuffix(".0")
+def _format_count(expected: float) -> str:
+    return f"{expected:.0f}" if expected >= 3 else f"{expected:.1f}".removesuffix(".0")
 
 
 def poisson_tail(count: int, expected: float) -> float:
@@ -115,7 +116,9 @@ def compound_poisson_tail(total: float, expected: float, lengths: Sequence[float
     shares = Counter(min(round(length / step), _STEPS) for length in lengths)
     weights = {size: number / len(lengths) for size, number in sorted(shares.items())}
     sums = [math.exp(expected * (weights.pop(0, 0.0) - 1))]
-    for at in range(1, _STEPS):
-        parts = (size * share * sums[at - size] for size, share in weights.items() if size <= at)
-        sums.append(expected / at * sum(parts))
+    for index in range(1, _STEPS):
+        parts = (
+            size * share * sums[index - size] for size, share in weights.items() if size <= index
+        )
+        sums.append(expected / index * sum(parts))
     return max(0.0, 1 - sum(sums))

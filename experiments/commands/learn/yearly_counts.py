@@ -1,6 +1,6 @@
 """Count the faults that cause an outage over whole simulated years, in which masters move.
 
-After a failover the master is elsewhere, and other faults matter: of three links between zones one
+After a failover the master is elsewhere, and other faults matter. Of three links between zones, one
 is critical at first, and two once the master is in the zone without applications.
 """
 
@@ -20,10 +20,10 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.worker_map import worker_map
 
 YEARS: Final = 200
-"""Chosen: where there are four outages a year, their number is known to 4 %."""
+"""The years to simulate; at four outages a year, this gives a standard error of 4 %."""
 
-_ENOUGH: Final = 10
-"""Chosen: fewer outages tell too little of what a fault does."""
+_MIN_OUTAGES: Final = 10
+"""The minimum number of outages for a meaningful correction."""
 
 
 class FaultCount(NamedTuple):
@@ -40,25 +40,25 @@ class FaultCount(NamedTuple):
     def differs_from(self, share: float) -> bool:
         """Whether the share differs significantly (two standard errors) from that of the trials."""
         expected = self.faults * share
-        by_chance = 2 * math.sqrt(max(expected * (1 - share), 0.0))
-        return self.outages >= _ENOUGH and abs(self.outages - expected) > by_chance
+        margin = 2 * math.sqrt(max(expected * (1 - share), 0.0))
+        return self.outages >= _MIN_OUTAGES and abs(self.outages - expected) > margin
 
 
 def count_in_years(
-    trying: TrialSettings, profile: ProfileSpec, least_s: float
+    settings: TrialSettings, profile: ProfileSpec, least_s: float
 ) -> Mapping[str, FaultCount]:
     """Simulate years; count by cause the faults, and the outages of at least ``least_s``."""
-    finished = trying.expected(YEARS)
-    came, noticed = Counter[str](), Counter[str]()
+    finished = settings.make_counter(YEARS)
+    all_faults, all_outages = Counter[str](), Counter[str]()
     orders = (
-        RunOrder("", trying.design, "", profile, trying.seed, number) for number in range(YEARS)
+        RunOrder("", settings.design, "", profile, settings.seed, number) for number in range(YEARS)
     )
-    with worker_map(trying.workers) as map_over:
+    with worker_map(settings.workers) as map_over:
         for faults, outages in map_over(partial(_count_in_year, least_s), orders):
-            came += faults
-            noticed += outages
+            all_faults += faults
+            all_outages += outages
             finished(1)
-    return {cause: FaultCount(number, noticed[cause]) for cause, number in came.items()}
+    return {cause: FaultCount(number, all_outages[cause]) for cause, number in all_faults.items()}
 
 
 def _count_in_year(least_s: float, order: RunOrder) -> tuple[Counter[str], Counter[str]]:

@@ -60,12 +60,12 @@ class Sensitivity(Answer):
     """The effects of the varied values, the largest first.
 
     Attributes:
-        frame: a row a value. One at a time: low and high (the ends of its range), at_low, base and
-            at_high (the means a year), low_less_base and high_less_base, each with the bounds of
-            its 95 % interval in two more columns (at_low_low, at_low_high, ...). By morris:
-            mu_star, mu_star_conf, sigma; by sobol: S1, ST and their half intervals.
-        results: of the study behind it, a design for each point.
-        title: of what, and by which method.
+        frame: one row per value. With one-at-a-time: low and high (the ends of its range); at_low,
+            base and at_high (the annual means); low_less_base and high_less_base. Each estimate has
+            its 95 % CI in two more columns (at_low_low, at_low_high, ...). With morris: mu_star,
+            mu_star_conf and sigma. With sobol: S1, ST and their half-widths.
+        results: the underlying study, with one design per point.
+        title: the metric and the method.
     """
 
     def __init__(self, frame: pd.DataFrame, table: Table, results: Results) -> None:
@@ -75,31 +75,31 @@ class Sensitivity(Answer):
         self._table = table
 
     def parts(self) -> Iterable[Table | str]:
-        # Rare causes are told for the downtime only.
+        # Rare causes are reported only for downtime.
         designs = self.results.summary().designs if self.title.startswith("downtime") else []
-        few = dict.fromkeys(f"{one.too_few}.\n" for one in designs if one.too_few)
-        return [*few, self._table, *format_notes(self.results.notes)]
+        warnings = dict.fromkeys(f"{design.too_few}.\n" for design in designs if design.too_few)
+        return [*warnings, self._table, *format_notes(self.results.notes)]
 
     def json(self) -> object:
-        """The title, and a row a value."""
+        """Return the title, and one row per value."""
         rows = json.loads(self.frame.to_json(orient="records"))
         return {"title": self.title, "rows": rows}
 
     def figure(
         self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
     ) -> Picture:
-        """A bar for each value; of a sensitivity one at a time."""
+        """Return a tornado chart; available only with one-at-a-time."""
         return self.results.figure("tornado", ax=ax, size=size)
 
     def __repr__(self) -> str:
         return f"<sensitivity to {', '.join(self.frame['parameter'])}>"
 
 
-def measured(
+def analyse_sensitivity(
     base: DesignLike,
     profile: ProfileLike,
     vary: Varied,
-    how: Execution,
+    execution: Execution,
     out: Path | str | None,
     *,
     force: bool,
@@ -107,51 +107,53 @@ def measured(
     method: str,
     samples: int,
     seed: int,
-    **of: Any,
+    **study_options: Any,
 ) -> Sensitivity:
-    """Simulate the ends of each range, or samples of all; ``of``: see `build_varied_study`."""
+    """Simulate the ends of each range, or a joint sample; see also `build_varied_study`."""
     metric = read_choice("metric", as_called(metric, MEASURES), tuple(MEASURES))
     read_choice("method", method, METHODS)
     try:
-        ranges = [range_of(one) for one in read_variations(vary)]
+        ranges = [range_of(variation) for variation in read_variations(vary)]
     except ArgumentError:
         raise
     except ValueError as error:
         raise ArgumentError("vary", str(error)) from None
     cube, notes = None, Notes()
     if method != ONE_AT_A_TIME:
-        cube = _sampled(cast("Method", method), ranges, samples, seed)
-    points = _points(ranges, method, cube)
-    with attribute_errors_to("--vary", [one.path for one in ranges]):
-        study = build_varied_study(base, profile, points, seed=seed, note=notes.add, **of)
-    stored = simulate_study(study, how, out, force=force)
+        cube = _sample_cube(cast("Method", method), ranges, samples, seed)
+    points = _list_points(ranges, method, cube)
+    with attribute_errors_to("--vary", [span.path for span in ranges]):
+        study = build_varied_study(
+            base, profile, points, seed=seed, note=notes.add, **study_options
+        )
+    stored = simulate_study(study, execution, out, force=force)
     results = Results(stored, notes)
     if cube is None:
-        found = effects(stored, ranges, metric)
-        frame = as_frame(found)
+        estimates = effects(stored, ranges, metric)
+        frame = as_frame(estimates)
         keep(frame, stored.directory)
-        table = effects_table(found, metric)
+        table = effects_table(estimates, metric)
         return Sensitivity(frame, table, results)
     values, errors = point_means(stored, metric, len(cube))
     try:
-        of_all = analyse(cast("Method", method), ranges, cube, values, errors, seed)
+        indices = analyse(cast("Method", method), ranges, cube, values, errors, seed)
     except ValueError as error:
         raise ArgumentError("method", f"{method}: {error}") from None
-    keep(of_all.table, stored.directory, f"{method}.csv")
-    left = f", {of_all.left_out} left out for failed runs" if of_all.left_out else ""
+    keep(indices.table, stored.directory, f"{method}.csv")
+    excluded = f", {indices.left_out} excluded for failed runs" if indices.left_out else ""
     title = (
-        f"{yearly_words(metric)}, by {method}: {of_all.blocks} samples{left}; noise of "
-        f"the years is at most {100 * min(of_all.noise_share, 1.0):.0f} % of the spread"
+        f"{yearly_words(metric)}, by {method}: {indices.blocks} samples{excluded}; sampling"
+        f" noise is at most {100 * min(indices.noise_share, 1.0):.0f} % of the variance"
     )
-    return Sensitivity(of_all.table, indices_table(of_all.table, title), results)
+    return Sensitivity(indices.table, indices_table(indices.table, title), results)
 
 
-def _sampled(method: Method, ranges: Sequence[Range], samples: int, seed: int) -> Floats:
-    """Points of the unit cube, a row a point and a column a range."""
-    for one in ranges:
-        if not one.kind:
-            told = f"'{one.path}': Morris and Sobol need two numbers or two times"
-            raise ArgumentError("vary", told)
+def _sample_cube(method: Method, ranges: Sequence[Range], samples: int, seed: int) -> Floats:
+    """Sample the unit cube, with one row per point and one column per range."""
+    for span in ranges:
+        if not span.kind:
+            message = f"'{span.path}': Morris and Sobol need two numbers or two durations"
+            raise ArgumentError("vary", message)
     read_integer("samples", samples, LEAST_BLOCKS, MOST_SAMPLES)
     if method == "sobol" and samples & (samples - 1):
         raise ArgumentError("samples", f"Sobol's sequence needs a power of two, not {samples}")
@@ -161,46 +163,49 @@ def _sampled(method: Method, ranges: Sequence[Range], samples: int, seed: int) -
         raise ArgumentError("method", f"{method}: {error}") from None
 
 
-def _points(
+def _list_points(
     ranges: Sequence[Range], method: str, cube: Floats | None
 ) -> list[tuple[str, list[str]]]:
-    """The points of the study: the name of each, and what it sets."""
+    """Return the name and the overrides of each point of the study."""
     if cube is None:
         return [(name, [setting] if setting else []) for name, setting in end_points(ranges)]
     return [
         (
             f"{method}-{number}",
-            [f"{one.path}={one.at(at)}" for one, at in zip(ranges, row, strict=True)],
+            [
+                f"{span.path}={span.at(fraction)}"
+                for span, fraction in zip(ranges, row, strict=True)
+            ],
         )
         for number, row in enumerate(cube)
     ]
 
 
 ORDER_BY: Final = ("ST", "mu_star")
-"""The index by which the rows of `indices_table` are put in order."""
+"""The indices by which `indices_table` sorts its rows."""
 
 
-def effects_table(found: Sequence[Effect], metric: str) -> Table:
-    """The effects of `one_at_a_time`, readable at 100 columns."""
+def effects_table(estimates: Sequence[Effect], metric: str) -> Table:
+    """Format the effects of `one_at_a_time` for 100 columns."""
     number = MEASURES[metric].format
     table = number_table(
         f"{metric} a year, one value at a time",
-        ("a year", "more than as it is"),
-        "In brackets: 95 % CI. More than as it is: the paired difference; (!)\n"
+        ("a year", "change from baseline"),
+        "In brackets: 95 % CI. Change from baseline: the paired difference; (!)\n"
         f"marks a significant one. {ROUGH_NOTE}",
     )
-    for one in found[:1]:
-        table.add_row("as it is", number_cell(one.base, number=number), "")
-    for one in found:
-        table.add_row(one.parameter, style="bold")
-        for end in (one.low, one.high):
+    for effect in estimates[:1]:
+        table.add_row("baseline", number_cell(effect.base, number=number), "")
+    for effect in estimates:
+        table.add_row(effect.parameter, style="bold")
+        for end in (effect.low, effect.high):
             cells = number_cell(end.mean, number=number), more_cell(end.more, number)
             table.add_row(f"  {end.value}", *cells)
     return table
 
 
 def indices_table(table: pd.DataFrame, title: str) -> Table:
-    """The rows of `Indices`, readable at 100 columns."""
+    """Format the rows of `Indices` for 100 columns."""
     by = next(name for name in ORDER_BY if name in table)
     columns = [name for name in table.columns if name not in ("parameter", "low", "high")]
     shown = number_table(title, columns)

@@ -46,25 +46,27 @@ def sensitivity(
 ) -> Sensitivity:
     """Find out which value matters most.
 
-    Give each value the range that you think possible. Each is set to both ends of its range while
-    the others stay. ``sengu plot tornado`` draws the result if you keep it with ``--out``.
+    Give each value its plausible range. Each is set to both ends of its range while the others are
+    fixed. Save the result with ``--out`` to draw it with ``sengu plot tornado``.
 
     Args:
-        base: a name as in ``sengu list``, or a YAML file.
-        profile: what goes wrong.
+        base: a name from ``sengu list``, or a YAML file.
+        profile: the failure rates and repair times.
         vary: a setting and the two ends of its range: ``sentinel.foo.quorum=1,3``. Settings of the
             profile begin with ``profile.``
-        metric: of what: downtime, split-brain, writes-lost, false-failovers, missed-failovers,
-            needless-failovers, pages.
-        method: one-at-a-time, or all values at once: morris (few runs) or sobol (shares of the
-            spread).
-        samples: how many, with morris and sobol (for sobol 4, 8, 16, ...).
-        years: as the other arguments, see :func:`run`, which has the errors, too.
+        metric: downtime, split-brain, writes-lost, false-failovers, missed-failovers,
+            needless-failovers or pages.
+        method: one-at-a-time or, to vary all values together, morris (few runs) or sobol (shares of
+            the variance).
+        samples: the number of samples for morris and sobol; a power of two for sobol.
+        years: see :func:`run` for this and the remaining arguments, and for the errors.
     """
     from sengu.experiments.api.studies import build_execution
-    from sengu.experiments.commands.sensitivity.answer import measured
+    from sengu.experiments.commands.sensitivity.answer import analyse_sensitivity
 
-    of: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
-    of["fresh_start"] = fresh_start
-    of |= {"metric": metric, "method": method, "samples": samples}
-    return measured(base, profile, vary, build_execution(workers, dask), out, force=force, **of)
+    options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
+    options["fresh_start"] = fresh_start
+    options |= {"metric": metric, "method": method, "samples": samples}
+    return analyse_sensitivity(
+        base, profile, vary, build_execution(workers, dask), out, force=force, **options
+    )

@@ -1,4 +1,4 @@
-"""The commands about incidents: what they print, what they write, and how they refuse."""
+"""The incident commands: their output, their files and their errors."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ def study(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def listed(study: Path, capsys: pytest.CaptureFixture[str], *words: str) -> list[dict[str, object]]:
     capsys.readouterr()
     assert main(["incidents", str(study), "--json", *words]) == 0
-    found: list[dict[str, object]] = json.loads(capsys.readouterr().out)
-    return found
+    rows: list[dict[str, object]] = json.loads(capsys.readouterr().out)
+    return rows
 
 
 def test_the_worst_are_listed_first(study: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -41,20 +41,20 @@ def test_the_worst_are_listed_first(study: Path, capsys: pytest.CaptureFixture[s
 
 
 def test_incidents_are_filtered(study: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Those of another cause or another run would be among them."""
+    """Incidents of another cause or another run would be listed."""
     flaps = listed(study, capsys, "--cause", "vpn-flap", "--replication", "1", "--limit", "99")
     assert flaps and all(row["cause"] == "vpn-flap" and row["replication"] == 1 for row in flaps)
     long = listed(study, capsys, "--min-downtime", "1min", "--limit", "999")
     assert long and all(float(str(row["unserved_s"])) >= 60 for row in long)
     assert main(["incidents", str(study), "--min-downtime", "1y"]) == 0
-    assert capsys.readouterr().out == "no incident of that kind\n"
+    assert capsys.readouterr().out == "no matching incidents\n"
 
 
 @pytest.mark.slow
 def test_a_replay_is_printed_drawn_and_written(
     study: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A file would be missing, or hold another incident than the trace."""
+    """A file would be missing, or show a different incident than the trace."""
     identity = str(listed(study, capsys, "--sort", "split-brain")[0]["id"])
     picture, story, trace = (tmp_path / name for name in ("a.png", "a.md", "a.txt"))
     command = ["replay", str(study), identity, "--timeline", str(picture)]
@@ -73,18 +73,18 @@ def test_a_replay_is_printed_drawn_and_written(
 def test_a_long_trace_says_what_it_leaves_out(
     study: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The end of an incident would be missing without a word."""
-    monkeypatch.setattr("sengu.experiments.commands.incidents.replaying.MOST_LINES", 5)
+    """The end of an incident would be cut off silently."""
+    monkeypatch.setattr("sengu.experiments.commands.incidents.replaying.MAX_LINES", 5)
     identity = str(listed(study, capsys)[0]["id"])
     assert main(["replay", str(study), identity]) == 0
     short = capsys.readouterr().out.splitlines()
-    assert len(short) == 7 and short[-1].endswith("--all prints them, --trace FILE keeps them")
+    assert len(short) == 7 and short[-1].endswith("--all prints them, --trace FILE saves them")
     assert main(["replay", str(study), identity, "--all"]) == 0
     assert len(capsys.readouterr().out.splitlines()) == 6 + int(short[-1].split()[1])
 
 
 def test_shrinking_names_the_faults(study: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """It would say that something was needed and not what."""
+    """The output would give the number of faults, but not name them."""
     identity = str(listed(study, capsys)[0]["id"])
     assert main(["shrink", str(study), identity]) == 0
     head, *faults = capsys.readouterr().out.splitlines()
@@ -95,9 +95,9 @@ def test_shrinking_names_the_faults(study: Path, capsys: pytest.CaptureFixture[s
 
 
 @pytest.mark.parametrize(
-    ("words", "told"),
+    ("words", "message"),
     [
-        (["incidents", "NOWHERE"], "no incidents.parquet: it holds no study"),
+        (["incidents", "NOWHERE"], "no incidents.parquet: it is not a results directory"),
         (["incidents", "STUDY", "--sort", "downtme"], "cannot sort by 'downtme'; did you mean"),
         (["incidents", "STUDY", "--design", "deck-redys"], "did you mean deck-redis?"),
         (["incidents", "STUDY", "--min-downtime", "5"], "--min-downtime: "),
@@ -111,12 +111,12 @@ def test_shrinking_names_the_faults(study: Path, capsys: pytest.CaptureFixture[s
         (["shrink", "STUDY", "deck-redis/cloud-2015/0/1", "--least", "0%"], "above 0 and at"),
     ],
 )
-def test_what_cannot_be_done_is_told_in_a_line(
-    words: list[str], told: str, study: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+def test_invalid_request_gives_a_one_line_error(
+    words: list[str], message: str, study: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A typing error would end in a traceback, or in an empty answer."""
+    """A typo would cause a traceback, or an empty answer."""
     places = {"STUDY": str(study), "NOWHERE": str(tmp_path)}
     capsys.readouterr()
     assert main([places.get(word, word) for word in words]) == 2
     printed = capsys.readouterr()
-    assert printed.out == "" and told in printed.err and printed.err.count("\n") == 1
+    assert printed.out == "" and message in printed.err and printed.err.count("\n") == 1

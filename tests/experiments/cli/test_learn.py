@@ -1,4 +1,4 @@
-"""``sengu learn``: a profile on the standard output, and what it says beside it."""
+"""``sengu learn``: the profile on stdout, and its summary on stderr."""
 
 from __future__ import annotations
 
@@ -35,8 +35,8 @@ def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.slow
-def test_the_design_tells_which_faults_bring_outages(capsys: pytest.CaptureFixture[str]) -> None:
-    """Users notice one pair of rooms of three: a third of the outages would come back."""
+def test_design_determines_which_faults_cause_outages(capsys: pytest.CaptureFixture[str]) -> None:
+    """Only one link in three is critical, so only a third of the outages would be reproduced."""
     words = ["learn", "cuts.csv", "--design", "rooms.yaml", "--profile", "toy.yaml"]
     assert main([*words, *YEARS, "--workers", "1"]) == 0
     out, err = capsys.readouterr()
@@ -45,34 +45,34 @@ def test_the_design_tells_which_faults_bring_outages(capsys: pytest.CaptureFixtu
     assert cut.source.endswith("one in 3 such faults is an outage in rooms")
     assert "sengu: 3 outages in 3 years, from 2024-01-01 to 2027-01-01.\n" in err
     assert (
-        "sengu: 2026: 1 outage, much as usual (1); 22 min without service, much as usual (11 min)."
-        in err
+        "sengu: 2026: 1 outage, within the normal range (expected 1); 22 min of downtime, within "
+        "the normal range (expected 11 min)." in err
     )
 
 
-def test_programs_get_the_same_profile_as_json(capsys: pytest.CaptureFixture[str]) -> None:
-    """A script would get another profile than people, or none."""
+def test_json_output_is_the_same_profile(capsys: pytest.CaptureFixture[str]) -> None:
+    """A script would get a different profile, or none."""
     words = ["learn", "cuts.csv", "--profile", "toy.yaml", *YEARS, "--count", "sites=3"]
-    found = []
+    outputs = []
     for more in ([], ["--json"]):
         assert main([*words, *more]) == 0
-        found.append(capsys.readouterr().out)
-    assert json.loads(found[1])["faults"]
-    assert parse_profile(found[1]).spec == parse_profile(found[0]).spec
+        outputs.append(capsys.readouterr().out)
+    assert json.loads(outputs[1])["faults"]
+    assert parse_profile(outputs[1]).spec == parse_profile(outputs[0]).spec
 
 
-def test_what_is_missing_is_asked_for(capsys: pytest.CaptureFixture[str]) -> None:
-    """A user would get a traceback, or a profile of nothing."""
+def test_missing_input_is_requested(capsys: pytest.CaptureFixture[str]) -> None:
+    """A user would get a traceback, or an empty profile."""
     assert main(["cuts.csv"]) == 2
     assert "outages, run: sengu learn cuts.csv --design my-des" in capsys.readouterr().err
     assert main(["learn", "cuts.csv", *YEARS]) == 2
-    asked = "'network between zones' struck one of your sites, and how many are there? Say --design"
-    assert asked in capsys.readouterr().err
+    message = "'network between zones' needs the number of your sites; add --design"
+    assert message in capsys.readouterr().err
     assert main(["learn", "cuts.csv", "--count", "sites=3", "--cause", "zones=rain"]) == 2
     assert capsys.readouterr().err.startswith("sengu: --cause: expected one of none, host-crash")
     day, id_ = "Fri 2026-01-02 10:00:00 UTC", "0" * 32
     Path("db1.txt").write_text(f"-1 {id_} {day} {day}\n 0 {id_} {day} {day}\n", encoding="utf-8")
     assert main(["learn", "db1.txt"]) == 2
-    assert capsys.readouterr().err.startswith("db1.txt: nothing shows whether this reboot was plan")
+    assert capsys.readouterr().err.startswith("db1.txt: cannot tell whether this reboot was plan")
     assert main(["learn", "cuts.csv", "--since", "03/04/2026"]) == 2
     assert "--since: expected a date such as 2024-01-31" in capsys.readouterr().err

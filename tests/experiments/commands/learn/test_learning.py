@@ -1,4 +1,4 @@
-"""Rates from outages: as many in the simulation as there were, and no surer than they are."""
+"""Rates from outage records: they reproduce the recorded number, with honest intervals."""
 
 from __future__ import annotations
 
@@ -77,32 +77,36 @@ def outages(tmp_path: Path) -> Path:
     return file
 
 
-def test_a_bad_year_is_told_from_a_worse_system(outages: Path) -> None:
-    """A team would rebuild what was only unlucky."""
-    said = sengu.learn(outages, count=["hosts=5", "sites=3"], **WHOLE_YEARS)
-    first, luck = said.spec.description.splitlines()[:2]
+def test_unlucky_year_is_distinguished_from_a_worse_system(outages: Path) -> None:
+    """A team would rebuild a system that was only unlucky."""
+    learned = sengu.learn(outages, count=["hosts=5", "sites=3"], **WHOLE_YEARS)
+    first, luck = learned.spec.description.splitlines()[:2]
     assert first == "12 outages in 3 years, from 2024-01-01 to 2027-01-01."
     assert luck == (
-        "2026: 7 outages where 4 are usual comes in one year of 9; 56 min without service where "
-        "23 min are usual comes in one year of 16."
+        "2026: 7 outages (expected 4), which happens by chance once in 9 years; 56 min of "
+        "downtime (expected 23 min), which happens by chance once in 16 years."
     )
-    cut = said.spec.faults["zone-cut"]
+    cut = learned.spec.faults["zone-cut"]
     assert cut.every == Counted.in_years(5, 9)  # three pairs of zones
     assert cut.lasts is not None
     assert cut.lasts.median_s == pytest.approx(600, rel=0.2)
-    assert said.spec.faults["disk-stall"].source.startswith("not in your records; evidence-2026: ")
+    assert learned.spec.faults["disk-stall"].source.startswith(
+        "not in your records; evidence-2026: "
+    )
 
 
 def _effect(down_s: float, *more: float, serving: str = "after repair") -> FaultEffect:
-    """Of a fault that leaves users without service for so long, target by target."""
-    some = [
-        Consequences(one, 0, 0, serving if one else "never gone", "never gone", "never gone")  # type: ignore[arg-type]
-        for one in (down_s, *more)
+    """Return the effect of a fault with this downtime on each of its targets."""
+    trials = [
+        Consequences(
+            seconds, 0, 0, serving if seconds else "never gone", "never gone", "never gone"
+        )  # type: ignore[arg-type]
+        for seconds in (down_s, *more)
     ]
-    return FaultEffect(len(some), {60.0: some})
+    return FaultEffect(len(trials), {60.0: trials})
 
 
-def _known(effects: Mapping[str, FaultEffect]) -> LearningContext:
+def _context(effects: Mapping[str, FaultEffect]) -> LearningContext:
     return LearningContext(
         "evidence-2026",
         EVIDENCE,
@@ -119,36 +123,36 @@ def _outages_a_year(fault: FaultSpec, effect: FaultEffect) -> float:
     return YEAR_S / fault.every.mean_s * effect.outages(fault.lasts, 30)
 
 
-def test_users_have_as_many_outages_as_there_were() -> None:
-    """A cut of one pair of three is noticed: a profile that strikes each would bring a third."""
+def test_simulated_outages_match_the_records() -> None:
+    """Only one link in three causes outages, so an uncorrected rate would give a third of them."""
     effects = {
         "zone-cut": _effect(1800, 0, 0),
         "host-crash": _effect(35, 0, 0, 0, serving="by itself"),
         "zone-outage": _effect(40, 2, 0, serving="by itself"),
     }
     starts = [datetime(2024, 1, 2) + timedelta(days=90 * at) for at in range(12)]
-    cuts = [Outage(one, one + timedelta(minutes=9), "cut between zones") for one in starts]
-    faults = estimate_profile([Records(tuple(cuts))], _known(effects)).faults
-    found = {cause: _outages_a_year(faults[cause], effects[cause]) for cause in effects}
-    assert found["zone-cut"] == pytest.approx(4, rel=0.02)
-    # What never came brings half an outage in all the time, whatever the number of causes.
-    assert 0 < found["host-crash"] + found["zone-outage"] < 0.5 / 2.9
+    cuts = [Outage(start, start + timedelta(minutes=9), "cut between zones") for start in starts]
+    faults = estimate_profile([Records(tuple(cuts))], _context(effects)).faults
+    per_year = {cause: _outages_a_year(faults[cause], effects[cause]) for cause in effects}
+    assert per_year["zone-cut"] == pytest.approx(4, rel=0.02)
+    # Unobserved causes share half an outage over the whole period, however many there are.
+    assert 0 < per_year["host-crash"] + per_year["zone-outage"] < 0.5 / 2.9
     assert "none in 2.96 years, so 1.2 a year at most" in faults["zone-outage"].source
 
 
 @pytest.mark.parametrize(("outages", "one_in"), [(300, 2), (205, 3)])
-def test_masters_that_move_bring_no_further_outages(outages: int, one_in: int) -> None:
-    """After a failover two cuts of three are noticed: there would be more outages than came."""
+def test_moving_masters_add_no_extra_outages(outages: int, one_in: int) -> None:
+    """After a failover two links in three are critical, so there would be too many outages."""
     effects = {"zone-cut": _effect(1800, 0, 0)}
     starts = [datetime(2024, 1, 2) + timedelta(days=90 * at) for at in range(12)]
-    cuts = [Outage(one, one + timedelta(minutes=9), "cut between zones") for one in starts]
+    cuts = [Outage(start, start + timedelta(minutes=9), "cut between zones") for start in starts]
     known = replace(
-        _known(effects), in_years=lambda profile, least_s: {"zone-cut": FaultCount(600, outages)}
+        _context(effects), in_years=lambda profile, least_s: {"zone-cut": FaultCount(600, outages)}
     )
-    (found,) = (estimate_profile([Records(tuple(cuts))], known).faults[one] for one in effects)
-    assert found.every is not None
-    assert YEAR_S / found.every.mean_s * 3 / one_in == pytest.approx(4, rel=0.02)
-    assert f"one in {one_in} such faults is an outage in shop" in found.source
+    (fault,) = (estimate_profile([Records(tuple(cuts))], known).faults[cause] for cause in effects)
+    assert fault.every is not None
+    assert YEAR_S / fault.every.mean_s * 3 / one_in == pytest.approx(4, rel=0.02)
+    assert f"one in {one_in} such faults is an outage in shop" in fault.source
 
 
 DESIGN = """\
@@ -172,64 +176,65 @@ SELDOM = {
 
 
 @pytest.mark.slow
-def test_as_many_outages_come_as_really_came(outages: Path) -> None:
-    """A promise would be refused for outages that the team never had: there were 4 a year."""
+def test_learned_profile_reproduces_the_outage_rate(outages: Path) -> None:
+    """An SLO would be rejected for outages that the team never had; it had 4 a year."""
     design = sengu.design(DESIGN)
     learned = sengu.learn(outages, design=design, profile=SELDOM, workers=1, **WHOLE_YEARS)
     years = 150
-    found = 0
+    count = 0
     for number in range(years):
         order = RunOrder("", design.spec, "", learned.spec, seed=1, replication=number)
         incidents = simulate(order).rows["incidents"]
-        found += sum(one["unserved_s"] >= 20 for one in incidents)
-    # Both are known to 4 %, that of the profile and this one.
-    assert found / years == pytest.approx(4, rel=0.12)
+        count += sum(incident["unserved_s"] >= 20 for incident in incidents)
+    # Both the profile's rate and this estimate have a standard error of 4 %.
+    assert count / years == pytest.approx(4, rel=0.12)
 
 
 def test_a_design_that_would_have_survived_is_questioned() -> None:
-    """A team would go on with a design that is not what runs."""
+    """A team would keep using a design that does not match its real system."""
     effects = {"zone-cut": _effect(0, 0, 0), "host-crash": _effect(35, serving="by itself")}
     cuts = [Outage(datetime(2024 + at, 5, 1), None, "cut between zones") for at in range(3)]
-    known = LearningContext(**{**vars(_known(effects)), "span": Span(datetime(2025, 1, 1))})
-    found = estimate_profile([Records(tuple(cuts))], known)
-    assert "In shop, 'cut between zones' alone would bring no outage: is it what runs?" in (
-        found.description.splitlines()
+    known = LearningContext(**{**vars(_context(effects)), "span": Span(datetime(2025, 1, 1))})
+    profile = estimate_profile([Records(tuple(cuts))], known)
+    assert (
+        "In shop, 'cut between zones' alone would cause no outage: "
+        "does the design match your system?" in (profile.description.splitlines())
     )
-    assert found.faults["zone-cut"].every == Counted.in_years(2, 5.99)  # not that of 2024
+    assert profile.faults["zone-cut"].every == Counted.in_years(2, 5.99)  # not that of 2024
 
 
-def test_an_outage_that_is_too_long_tells_that_the_failover_failed() -> None:
-    """A team would buy hosts, and its stand-by would go on doing nothing."""
+def test_overlong_outage_is_reported_as_a_failed_failover() -> None:
+    """A team would buy more hosts, while its failover stays broken."""
     crashes = [
         Outage(datetime(2025, month, 1), datetime(2025, month, 1, 2), "host db1 crashed")
         for month in (1, 6, 11)
     ]
-    known = _known({"host-crash": _effect(35, serving="by itself")})
-    told = estimate_profile([Records(tuple(crashes))], known).description
-    assert "3 outages by host-crash lasted 2 h (median), and shop would be back after 35 s" in told
+    known = _context({"host-crash": _effect(35, serving="by itself")})
+    description = estimate_profile([Records(tuple(crashes))], known).description
+    assert "from host-crash lasted 2 h (median), but shop should recover in 35 s" in description
 
 
-def test_a_cause_that_comes_more_often_is_named() -> None:
-    """The link of which everybody complains would be lost in a sum that looks as usual."""
+def test_worsening_cause_is_reported() -> None:
+    """A failing link would be hidden in a total that looks normal."""
     links = [datetime(2025, 2, 1), *(datetime(2026, month, 1) for month in range(1, 9))]
     time = ObservationPeriod(datetime(2024, 1, 1), datetime(2026, 12, 23), assumed=False)
-    told = describe_trend("zone-cut", [Outage(one) for one in links], time)
-    assert told.startswith("zone-cut got worse: 8 in 2026, and 0.5 a year before.")
-    assert describe_trend("zone-cut", [Outage(one) for one in links[:3]], time) == ""
+    trend = describe_trend("zone-cut", [Outage(start) for start in links], time)
+    assert trend.startswith("zone-cut got worse: 8 in 2026, and 0.5 a year before.")
+    assert describe_trend("zone-cut", [Outage(start) for start in links[:3]], time) == ""
 
 
 def test_outages_without_a_cause_are_shared_out() -> None:
-    """A status page says "elevated error rates", and nothing would follow from it."""
+    """A vague record such as "elevated error rates" would have no effect on the rates."""
     expected = {"common": 0.9, "rare": 0.1}
-    share = apportion_unclassified({}, expected, unsaid=5)
+    share = apportion_unclassified({}, expected, unclassified=5)
     assert share.never * sum(expected.values()) == pytest.approx(5, rel=0.1)
-    share = apportion_unclassified({"common": 3}, expected, unsaid=3)
+    share = apportion_unclassified({"common": 3}, expected, unclassified=3)
     assert share.known == pytest.approx(2, rel=0.05)
 
 
 @pytest.mark.parametrize("years", [1, 3, 10])
-def test_the_range_of_a_rate_holds_the_true_one(years: int) -> None:
-    """A promise would rest on rates that look surer than they are."""
+def test_interval_of_a_rate_covers_the_true_rate(years: int) -> None:
+    """An SLO would rest on rates that look more certain than they are."""
     words = {
         "zone-cut": "cut between zones",
         "host-crash": "host crash",
@@ -240,50 +245,52 @@ def test_the_range_of_a_rate_holds_the_true_one(years: int) -> None:
         for cause in words
         if (every := EVIDENCE.faults[cause].every) is not None
     }
-    # So many targets, each of which users notice, that there are a few outages a year.
+    # Enough critical targets for a few outages a year.
     targets = {"zone-cut": 300, "host-crash": 20, "zone-outage": 20}
-    effects = {cause: FaultEffect(number, _effect(1800).tried) for cause, number in targets.items()}
+    effects = {
+        cause: FaultEffect(number, _effect(1800).by_duration) for cause, number in targets.items()
+    }
     draws = np.random.default_rng(years)
     since, until = NOW - years * YEAR, NOW
-    held = []
+    covered = []
     for _ in range(150):
         outages = [
             Outage(since + at * (until - since), None, words[cause])
             for cause, number in targets.items()
             for at in draws.random(draws.poisson(truth[cause] * number * years))
         ]
-        known = _known(effects)
+        known = _context(effects)
         known = LearningContext(**{**vars(known), "span": Span(since, until)})
         faults = estimate_profile([Records(tuple(outages))], known).faults
         for cause, rate in truth.items():
             low, high = _range_of(faults[cause])
-            held.append(low <= rate <= high)
-    assert np.mean(held) >= 0.935
+            covered.append(low <= rate <= high)
+    assert np.mean(covered) >= 0.935
 
 
 def _range_of(fault: FaultSpec) -> tuple[float, float]:
     match fault.every:
         case Counted(events=events, years=years):
-            found = poisson_rate(round(events), years)
-            return found.low or 0.0, found.high or 0.0
+            interval = poisson_rate(round(events), years)
+            return interval.low or 0.0, interval.high or 0.0
         case Ranged(low_s=low_s, high_s=high_s):
             return YEAR_S / high_s, YEAR_S / low_s
     raise AssertionError(fault.every)
 
 
-def test_machines_tell_faults_themselves(tmp_path: Path) -> None:
-    """Three years without a crash would say nothing, or that hosts never crash."""
+def test_host_records_count_faults_directly(tmp_path: Path) -> None:
+    """Three years without a crash would give no estimate, or a rate of zero."""
     day = "Mon 2024-01-01 00:00:00 UTC"
     for host in ("db1", "db2"):
         boot = f" 0 {'0' * 32} {day} Fri 2027-01-01 00:00:00 UTC\n"
         (tmp_path / f"{host}.txt").write_text(boot, encoding="utf-8")
-    found = sengu.learn(*tmp_path.iterdir())
-    assert found.spec.description == "0 crashes in 6 years of 2 hosts."
-    assert found.spec.faults["host-crash"].every == Counted.in_years(0, 6)
+    learned = sengu.learn(*tmp_path.iterdir())
+    assert learned.spec.description == "0 crashes in 6 years of 2 hosts."
+    assert learned.spec.faults["host-crash"].every == Counted.in_years(0, 6)
 
 
 def test_files_of_the_same_machine_may_overlap() -> None:
-    """A year of Prometheus takes several files: it would count for one, or twice."""
+    """A year of Prometheus data in several files would be undercounted or counted twice."""
     months = [datetime(2026, month, 1) for month in range(1, 7)]
     spans = [Span(months[0], months[2]), Span(months[1], months[3]), Span(months[4], None)]
     assert merge_spans(spans) == [Span(months[0], months[3]), Span(months[4], None)]
@@ -293,8 +300,10 @@ def test_several_alerts_are_one_outage() -> None:
     """Ten pages in one night would count as ten outages."""
     start = datetime(2026, 1, 1)
     alerts = [
-        Outage(start + timedelta(minutes=at), start + timedelta(minutes=at + 5), what)
-        for at, what in ((0, "db down"), (3, "errors"), (60, "db down"))
+        Outage(
+            start + timedelta(minutes=minute), start + timedelta(minutes=minute + 5), description
+        )
+        for minute, description in ((0, "db down"), (3, "errors"), (60, "db down"))
     ]
     first, second = merge_overlapping(alerts)
     assert (first.lasted_s, first.what, second.lasted_s) == (480, "db down; errors", 300)
@@ -315,37 +324,37 @@ def test_several_alerts_are_one_outage() -> None:
         ("core switch", "zone-network"),
     ],
 )
-def test_the_words_of_people_name_a_fault(words: str, cause: str | None) -> None:
+def test_keywords_map_to_faults(words: str, cause: str | None) -> None:
     """Outages would have to be sorted by hand."""
     causes = CauseClassifier(EVIDENCE.faults, {"Core Switch": "zone-network"}, EVIDENCE.faults)
-    assert causes.of(words) == cause
+    assert causes.classify(words) == cause
 
 
-def test_the_time_watched_is_not_that_between_outages() -> None:
-    """Twelve outages in three years would be taken for thirteen in the time between them."""
+def test_observation_period_extends_beyond_the_outages() -> None:
+    """The rate would be inflated by counting only the time between the first and last outage."""
     starts = [datetime(2024, 2, 1), datetime(2025, 1, 1), datetime(2025, 12, 1)]
     time = infer_period(starts, Span(), NOW)
     assert (time.since, time.until) == (datetime(2024, 1, 1), datetime(2026, 1, 1))
     assert infer_period(starts, Span(datetime(2023, 1, 1)), datetime(2025, 12, 24)).years > 2.9
-    with pytest.raises(ValueError, match="say --since"):
+    with pytest.raises(ValueError, match="add --since"):
         infer_period(starts[:1], Span(), NOW)
 
 
-def test_chances_of_counts_and_minutes() -> None:
-    """Luck would be told from a wrong law."""
+def test_tail_probabilities_of_counts_and_durations() -> None:
+    """An unlucky year would be judged against the wrong distribution."""
     assert poisson_tail(7, 4) == pytest.approx(0.1107, abs=1e-4)
-    # With one length, the minutes say what the count says.
+    # With a single duration, the total gives the same probability as the count.
     assert compound_poisson_tail(700, 4, [100]) == pytest.approx(poisson_tail(7, 4), abs=1e-3)
     quiet = [Outage(datetime(2024, 1, 1) + timedelta(days=day)) for day in range(0, 700, 70)]
     time = ObservationPeriod(datetime(2024, 1, 1), datetime(2027, 1, 1), False)
     assert describe_last_year(quiet, time).startswith(
-        "2026: 0 outages where 3 are usual comes in one year"
+        "2026: 0 outages (expected 3), which happens by chance once in"
     )
 
 
 @pytest.mark.parametrize(("where", "is_blamed"), [("hall1", True), ("PG1", True), ("hall2", False)])
 def test_a_failover_is_blamed_only_where_there_can_be_one(where: str, is_blamed: bool) -> None:
-    """A team would debug a failover that its majority site can never have."""
+    """A team would debug a failover that is impossible after the loss of its majority site."""
     design = sengu.parse_design(
         "hosts: {db1: {site: hall1, also: pg1}, db2: hall2, witness: hall2, a: hall1, b: hall2}\n"
         "postgresql: {stock: [db1, db2]}\npatroni: [stock]\netcd: {members: [db1, db2, witness]}\n"
@@ -356,5 +365,5 @@ def test_a_failover_is_blamed_only_where_there_can_be_one(where: str, is_blamed:
     effects = measure_effects(settings, {"zone-outage": fault})
     starts = (datetime(2024, 1, 2), datetime(2025, 6, 2))
     outages = [Outage(start, start + timedelta(minutes=35), "power", where) for start in starts]
-    description = estimate_profile([Records(tuple(outages))], _known(effects)).description
+    description = estimate_profile([Records(tuple(outages))], _context(effects)).description
     assert ("its failover did not work" in description) == is_blamed

@@ -1,4 +1,4 @@
-"""Outages as teams have them written down: each export in three spellings says the same."""
+"""Outage records in real formats: each export, in several variants, gives the same outages."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from sengu.experiments.commands.learn.outage_tables import ParseOptions
 from sengu.experiments.commands.learn.record_files import read_records
 from sengu.models.base.files.errors import SpecError
 
-# Columns as PagerDuty, Statuspage's API and people have them.
+# Column names as in PagerDuty, Statuspage's API and hand-written lists.
 PAGER = {
     "as exported": """\
 id,description,service_name,created_on,resolved_on,seconds_to_resolve
@@ -98,7 +98,7 @@ began;ended;cause
 46056,211805556;46056,227083333;network between zones
 """,
 }
-SAME = [
+EXPECTED = [
     (datetime(2025, 3, 19, 9, 15), 300.0, "host db1 crashed"),
     (datetime(2026, 2, 3, 5, 5), 1320.0, "network between zones"),
 ]
@@ -161,11 +161,11 @@ IDX BOOT ID                          FIRST ENTRY                 LAST ENTRY
 
 
 def _up(*series: tuple[str, str, str]) -> str:
-    """An answer of Prometheus; each series has a job, an instance, and a letter a minute."""
+    """Return a Prometheus response; each series has a job, an instance and a digit per minute."""
     result = [
         {
             "metric": {"__name__": "up", "job": job, "instance": instance},
-            "values": [[1_768_000_000 + 60 * at, one] for at, one in enumerate(values)],
+            "values": [[1_768_000_000 + 60 * minute, value] for minute, value in enumerate(values)],
         }
         for job, instance, values in series
     ]
@@ -185,25 +185,25 @@ UP = {
 }
 
 
-def _read(tmp_path: Path, text: str, encoding: str = "utf-8", **how: object):
+def _read(tmp_path: Path, text: str, encoding: str = "utf-8", **options: object):
     file = tmp_path / "db1.txt"
     file.write_text(text, encoding=encoding)
-    return read_records(file, ParseOptions(**how))
+    return read_records(file, ParseOptions(**options))
 
 
 TABLES = {"pager": PAGER, "status page": STATUS_PAGE, "spreadsheet": SPREADSHEET}
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
-@pytest.mark.parametrize("of", TABLES)
+@pytest.mark.parametrize("source", TABLES)
 def test_outages_are_the_same_however_a_table_is_saved(
-    tmp_path: Path, of: str, encoding: str
+    tmp_path: Path, source: str, encoding: str
 ) -> None:
     """A team whose spreadsheet is German would get other rates from the same outages."""
-    for spelling, text in TABLES[of].items():
-        found = _read(tmp_path, text, encoding).outages
-        told = sorted((one.start, one.lasted_s, one.what) for one in found)
-        assert told == SAME, spelling
+    for spelling, text in TABLES[source].items():
+        outages = _read(tmp_path, text, encoding).outages
+        parsed = sorted((outage.start, outage.lasted_s, outage.what) for outage in outages)
+        assert parsed == EXPECTED, spelling
 
 
 EXPORTS = {
@@ -238,12 +238,12 @@ EXPORTS = {
 
 @pytest.mark.parametrize("product", EXPORTS)
 def test_columns_of_pagers_and_status_pages_are_known(product: str) -> None:
-    """Who resolved an outage would be taken for the time when that was."""
+    """A column of people, such as resolved_by, would be read as a time."""
     heads, roles = EXPORTS[product]
     assert detect_roles(heads.split(","), {}) == roles
 
 
-ANSWERS = {
+RESPONSES = {
     "Datadog": {
         "data": [
             {"id": "1", "type": "incidents", "attributes": {
@@ -275,32 +275,35 @@ ANSWERS = {
         {"prevState": "Alerting", "newState": "Normal", "time": 1742376000000},
     ],
 }  # fmt: skip
-"""One outage of 5 min, as the APIs of monitors and pagers answer."""
+"""One outage of 5 min, as the APIs of monitors and pagers return it."""
 
 
-@pytest.mark.parametrize("product", ANSWERS)
-def test_an_outage_is_one_in_every_api(tmp_path: Path, product: str) -> None:
-    """Monitors, recoveries and what nobody noticed would count as outages."""
-    (found,) = _read(tmp_path, json.dumps(ANSWERS[product])).outages
-    assert (found.start, found.lasted_s) == (datetime(2025, 3, 19, 9, 15), 300)
+@pytest.mark.parametrize("product", RESPONSES)
+def test_each_api_gives_one_outage(tmp_path: Path, product: str) -> None:
+    """Monitors, recoveries and incidents without impact would count as outages."""
+    (outage,) = _read(tmp_path, json.dumps(RESPONSES[product])).outages
+    assert (outage.start, outage.lasted_s) == (datetime(2025, 3, 19, 9, 15), 300)
 
 
-def test_columns_that_come_twice_and_are_not_needed_do_no_harm(tmp_path: Path) -> None:
-    """Jira repeats a column for each value, and ServiceNow has two lengths beside the end."""
+def test_ambiguous_optional_columns_are_ignored(tmp_path: Path) -> None:
+    """An export would be rejected: Jira repeats columns, and ServiceNow has two durations."""
     text = (
         "opened_at,resolved_at,calendar_duration,business_duration,Component/s,Component/s\n"
         "2025-03-19 09:15,2025-03-19 09:20,300,0,db,web\n"
     )
-    assert [one.lasted_s for one in _read(tmp_path, text).outages] == [300]
+    assert [outage.lasted_s for outage in _read(tmp_path, text).outages] == [300]
 
 
-def test_what_a_pager_calls_low_is_marked(tmp_path: Path) -> None:
-    """Nobody could tell alerts that users never noticed from outages, to leave them out."""
+def test_low_urgency_is_marked(tmp_path: Path) -> None:
+    """Alerts that users never noticed could not be excluded."""
     text = "created_on,description,urgency\n2025-03-19 09:15,disk,low\n2025-03-20 09:15,disk,high\n"
-    assert [one.what for one in _read(tmp_path, text).outages] == ["disk [low urgency]", "disk"]
+    assert [outage.what for outage in _read(tmp_path, text).outages] == [
+        "disk [low urgency]",
+        "disk",
+    ]
     known = {"count": {"hosts": 3}, "since": "2025-01-01", "until": "2025-12-31"}
-    told = sengu.learn(tmp_path / "db1.txt", **known).spec.description
-    assert "1 outage marked 'low urgency'" in told
+    description = sengu.learn(tmp_path / "db1.txt", **known).spec.description
+    assert "1 outage marked 'low urgency'" in description
     fewer = sengu.learn(tmp_path / "db1.txt", cause={"low urgency": "none"}, **known)
     assert fewer.spec.description.startswith("1 outage in")
 
@@ -311,106 +314,104 @@ def test_a_german_list_has_sums_at_its_end(tmp_path: Path) -> None:
         "Ausfallliste;;;;;\nNr.;System;Beginn;Ende;Dauer (Min.);Ursache\n"
         "1;db1;19.03.2025 10:15;19.03.2025 10:20;5,0;host db1 crashed\n;;;Summe;1.350,8;\n"
     )
-    (found,) = _read(tmp_path, text, "cp1252").outages
-    assert (found.lasted_s, found.what, found.where) == (300, "host db1 crashed", "db1")
+    (outage,) = _read(tmp_path, text, "cp1252").outages
+    assert (outage.lasted_s, outage.what, outage.where) == (300, "host db1 crashed", "db1")
 
 
 @pytest.mark.parametrize("spelling", LAST)
 def test_a_boot_without_a_shutdown_is_a_crash(tmp_path: Path, spelling: str) -> None:
     """Reboots for a new kernel would count as failures."""
-    found = _read(tmp_path, LAST[spelling])
-    (crash,) = found.outages
+    records = _read(tmp_path, LAST[spelling])
+    (crash,) = records.outages
     assert (crash.start, crash.what) == (datetime(2026, 1, 14, 11, 25), "host crash")
-    assert found.machines["db1"].since == datetime(2025, 11, 2, 8)
-    assert found.machines["db1"].until is None
+    assert records.machines["db1"].since == datetime(2025, 11, 2, 8)
+    assert records.machines["db1"].until is None
 
 
 @pytest.mark.parametrize("spelling", BOOTS)
-def test_a_machine_was_away_between_two_boots(tmp_path: Path, spelling: str) -> None:
-    """Nobody would know for how long it was down, nor for how long it was watched."""
-    found = _read(tmp_path, BOOTS[spelling])
-    (away,) = found.outages
-    assert (away.start, away.lasted_s) == (datetime(2026, 1, 14, 11, 20), 300)
-    span = found.machines["db1"]
+def test_gap_between_two_boots_is_downtime(tmp_path: Path, spelling: str) -> None:
+    """The downtime of a host and its observation period would be unknown."""
+    records = _read(tmp_path, BOOTS[spelling])
+    (outage,) = records.outages
+    assert (outage.start, outage.lasted_s) == (datetime(2026, 1, 14, 11, 20), 300)
+    span = records.machines["db1"]
     assert (span.since, span.until) == (datetime(2025, 11, 2, 8), datetime(2026, 3, 1, 2))
 
 
 @pytest.mark.parametrize("spelling", UP)
 def test_a_host_is_down_when_nothing_on_it_answers(tmp_path: Path, spelling: str) -> None:
     """A stopped exporter, or Prometheus without a network, would count as crashes of hosts."""
-    found = _read(tmp_path, UP[spelling])
-    (down,) = found.outages
+    records = _read(tmp_path, UP[spelling])
+    (down,) = records.outages
     assert (down.where, down.lasted_s) == ("db1", 120)
-    assert {"db1", "db2"} <= found.machines.keys()
+    assert {"db1", "db2"} <= records.machines.keys()
 
 
-QUESTIONS: Mapping[str, tuple[str, str]] = {
+AMBIGUOUS: Mapping[str, tuple[str, str]] = {
     "dates": (
         "start,cause\n01/02/2026,x\n03/04/2026,y\n",
-        "2:1: '01/02/2026': is the day 1 or 2? Say --dates",
+        "2:1: '01/02/2026': is the day 1 or 2? Add --dates",
     ),
     "two orders": ("start\n1/31/2026\n31/1/2026\n", "2:1: '1/31/2026' has the month first"),
     "columns": (
         "Start (UTC),Start (local)\n2026-01-02,2026-01-02\n",
-        "say --column 'start=Start (UTC)'",
+        "add --column 'start=Start (UTC)'",
     ),
-    "no start": ("a,b\n1,2\n", "there are 'a', 'b'. Say --column start=NAME"),
-    "unit": ("start,duration\n2026-01-02,5\n", "2:1: '5': in which unit? Say --unit min"),
-    "clock": ("start,duration\n2026-01-02,1:05\n", "say --unit h or --unit min"),
+    "no start": ("a,b\n1,2\n", "the columns are 'a', 'b'. Add --column start=NAME"),
+    "unit": ("start,duration\n2026-01-02,5\n", "2:1: '5' has no unit; add --unit s, min"),
+    "clock": ("start,duration\n2026-01-02,1:05\n", "add --unit h or --unit min"),
     "thousands": ('start,min\n2026-01-02,"1,234"\n', '2:1: "1,234min" is ambiguous'),
-    "no date": ("start\n2026-01-02\nsoon\n", "3:1: 'soon' is no date"),
+    "no date": ("start\n2026-01-02\nsoon\n", "3:1: 'soon' is not a date"),
     "end first": ("start,end\n2026-01-02,2026-01-01\n", "ends (2026-01-01 00:00) before it begins"),
     "empty": (" \n", "the file is empty"),
     "samples": (
         "Time,db1\n" + "".join(f"2026-01-02 10:{at:02}:00,1\n" for at in range(9)),
-        "has a row every 60 s, so these are samples and no outages",
+        "has a row every 60 s, so these are samples, not outages",
     ),
     "alerts": (
         _up(("node", "db1", "11")).replace('"job"', '"alertname"'),
-        "has alerts, of which 1 means trouble",
+        "contains alerts",
     ),
 }
 
 
-@pytest.mark.parametrize("doubt", QUESTIONS)
-def test_what_can_be_read_in_two_ways_is_asked(tmp_path: Path, doubt: str) -> None:
+@pytest.mark.parametrize("doubt", AMBIGUOUS)
+def test_ambiguous_input_is_rejected_with_a_hint(tmp_path: Path, doubt: str) -> None:
     """A wrong guess would give wrong rates, and nobody would notice."""
-    text, question = QUESTIONS[doubt]
+    text, question = AMBIGUOUS[doubt]
     with pytest.raises(SpecError) as caught:
         _read(tmp_path, text)
     assert question in str(caught.value)
 
 
-def test_the_answer_settles_it(tmp_path: Path) -> None:
-    """The option that a question names would not help."""
+def test_suggested_options_resolve_the_ambiguity(tmp_path: Path) -> None:
+    """The option that an error suggests would not help."""
     text = "began,lasted\n01/02/2026 10:00,1:05\n"
     for dates, day in (("day-first", (2, 1)), ("month-first", (1, 2))):
-        (one,) = _read(tmp_path, text, dates=dates, unit="h").outages
-        assert (one.start.month, one.start.day, one.lasted_s) == (*day, 3900)
-    (one,) = _read(tmp_path, "a,b\n2026-01-02,x\n", columns={"start": "a", "what": "b"}).outages
-    assert one.what == "x"
+        (outage,) = _read(tmp_path, text, dates=dates, unit="h").outages
+        assert (outage.start.month, outage.start.day, outage.lasted_s) == (*day, 3900)
+    (outage,) = _read(tmp_path, "a,b\n2026-01-02,x\n", columns={"start": "a", "what": "b"}).outages
+    assert outage.what == "x"
 
 
-def test_a_column_that_nobody_knows_is_named(tmp_path: Path) -> None:
-    """Lengths would be those of public records, though the team has noted its own."""
-    found = _read(tmp_path, "start,Fin,cause\n2026-01-02 10:00,2026-01-02 10:05,x\n")
-    assert found.notes == (
-        "no column says when outages ended; if 'Fin' does, say --column 'end=Fin'",
-    )
+def test_unrecognised_end_column_is_pointed_out(tmp_path: Path) -> None:
+    """Durations would come from public data, although the team has recorded its own."""
+    records = _read(tmp_path, "start,Fin,cause\n2026-01-02 10:00,2026-01-02 10:05,x\n")
+    assert records.notes == ("no end column; if 'Fin' is one, add --column 'end=Fin'",)
 
 
 @pytest.mark.parametrize("zone", ["", " -0500", " +0900"])
 def test_an_outage_over_midnight_ends_the_next_day(tmp_path: Path, zone: str) -> None:
     """It would last a day more in some time zones."""
     text = f"date,start,end\n2026-01-02,23:50{zone},00:10{zone}\n"
-    (one,) = _read(tmp_path, text).outages
-    assert one.lasted_s == 1200
+    (outage,) = _read(tmp_path, text).outages
+    assert outage.lasted_s == 1200
 
 
 def test_times_with_and_without_a_year() -> None:
     """A date without a year would be taken for one of this year."""
     assert read_date("Wed Jan 14 2026 11:20:00 GMT+0100 (CET)") == datetime(2026, 1, 14, 10, 20)
     assert read_date("1768389600") == datetime(2026, 1, 14, 11, 20)
-    with pytest.raises(ValueError, match="is no date"):
+    with pytest.raises(ValueError, match="is not a date"):
         read_date("14 Jan")
     assert read_length("1h 5m", "") == 3900
