@@ -43,12 +43,22 @@ _MAX_HISTORIES: Final = 8
 _PRIORITIES: Final = np.array([1.0, 0.1, 0.1])
 """Chosen: the weights of the relative variances of downtime, split brain and lost writes."""
 
+_SHARED_EFFORT: Final = 0.3
+"""Chosen: after this share of the greatest effort, only the error of the downtime counts."""
+
 _UNSEEN_S: Final = 30.0
 _UNSEEN_FACTOR: Final = 3.0
 """Chosen: a small sample is assumed to hide a standard deviation of this many times the mean
 downtime of its incidents, and at most `_UNSEEN_S`.
 
 That makes room for rare outcomes, such as a client that hangs in one failover of twenty.
+"""
+
+_HIDDEN_STATE_ERROR: Final = 0.02
+"""Fitted: the relative standard error from using only a few worlds for each state.
+
+They differ in what `RestState` omits. The leader of etcd alone moved the downtime of a Patroni
+cluster by this much between seeds.
 """
 
 _NEGLIGIBLE_OVERLAP: Final = 0.001
@@ -230,7 +240,8 @@ class Integration:
 
     def _refine(self, solution: _Solution, effort: Effort) -> bool:
         """Double the samples that matter most; return False if the effort is spent."""
-        candidates = [*self._candidates(solution)]
+        is_early = self._runner.cost < _SHARED_EFFORT * effort.max_events
+        candidates = [*self._candidates(solution, _PRIORITIES if is_early else np.eye(1, 3)[0])]
         candidates.sort(key=lambda candidate: -candidate.variance / candidate.cost)
         remaining = sum(candidate.variance for candidate in candidates)
         goal = max(effort.error_share**2, 0.6 * remaining)
@@ -243,14 +254,14 @@ class Integration:
                 remaining -= variance / 2
         return self._runner.cost > start
 
-    def _candidates(self, solution: _Solution) -> Iterator[_Candidate]:
+    def _candidates(self, solution: _Solution, priorities: Floats) -> Iterator[_Candidate]:
         """Yield each sample that can be doubled."""
         overlaps, width = self._overlaps, len(_PRIORITIES)
         state_rewards = solution.rewards.sum(axis=1)[:, :width]
         totals = solution.occupancy @ state_rewards + np.array([*NEGLIGIBLE.values()])
         if overlaps is not None:
             totals += np.abs(overlaps.contributions[:, :width].sum(axis=0))
-        scale, shifts = _PRIORITIES / totals**2, solution.gradient @ state_rewards
+        scale, shifts = priorities / totals**2, solution.gradient @ state_rewards
         for cell in self._sampled:
             refine = partial(
                 cell.refine, self._histories[cell.state], partial(self._simulate, cell.state)
@@ -315,6 +326,7 @@ class Integration:
             for place, number in enumerate(overlaps.first_sources):
                 means[number] += overlaps.contributions[place]
                 errors[:, number] += np.outer(signs[:, place], terms[place])
+        errors += _HIDDEN_STATE_ERROR * multipliers(1, "hidden state")[:, :, None] * means
         for number, source in enumerate(self._sources):
             mean = np.maximum(means[number], 0.0)
             yield YearlyFault(source, self._stores, mean, errors[:, number], np.zeros_like(mean))

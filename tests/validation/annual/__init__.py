@@ -1,0 +1,1 @@
+"""The annual estimate against whole years: `python -m tests.validation.annual`."""
