@@ -161,7 +161,11 @@ class CauseRecorder:
             if stage == "backend":
                 programs = self._trial.config.design.programs()
                 kind = needs.path.partition("@")[0]
-                is_alone = sum(program.process == kind for program in programs) == 1
+                callees = (peer for peer in self._world.instances if peer.process is needs)
+                if callee := next(callees, None):
+                    is_alone = len(callee.spec.instances) == 1
+                else:
+                    is_alone = sum(program.process == kind for program in programs) == 1
                 rest = "there is no second one" if is_alone else "still gets requests"
                 text = f"{other} {'hangs' if needs.alive else 'is down'}, and {rest}"
                 is_untracked = any(

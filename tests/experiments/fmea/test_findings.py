@@ -120,3 +120,12 @@ applications: {web: {instances: [app1], stores: [db]}}
     (proxy,) = with_remedies(ranked(design, outcomes)[:1], design, outcomes, map)
     assert proxy.cause == "haproxy on lb1 is down, and there is no second one."
     assert proxy.advice.startswith("Run HAProxy on each host of the application.")
+
+
+def test_a_cause_does_not_deny_a_second_backend():
+    """A redundant application would be reported as having a single instance."""
+    design = parse_design(
+        "hosts: [a, b, c]\napplications: {web: {instances: [c], calls: [api]}, api: [a, b]}"
+    )
+    (finding,) = ranked(design, survey(design, "down a"))
+    assert "api1 on a is down, and still gets requests" in finding.cause
