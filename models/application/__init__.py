@@ -1,1 +1,1 @@
-"""The application: instances on web hosts, their connections to data stores, and who calls whom."""
+"""Applications: their instances, their connections to data stores, and calls between them."""

@@ -1,7 +1,7 @@
-"""One instance of an application: what it depends on, and how much of its work succeeds.
+"""One instance of an application: its dependencies and its share of successful requests.
 
-Model card: ``docs/models/application.md``. Left out: single requests, retries of a request, work
-that needs only some of the stores.
+Model card: ``docs/models/application.md``. Not modelled: individual requests, their retries, and
+requests that need only some of the stores.
 """
 
 from __future__ import annotations
@@ -16,18 +16,18 @@ from sengu.sim.engine import Kernel
 from sengu.sim.network import Route
 from sengu.sim.state import Entity, computed, state
 
-# Three shares of a third add up to a little less than 1.
+# Three shares of one third do not sum to exactly 1.
 _ALL = 1.0 - 1e-9
 
 
 class Application(Entity):
     """One instance of an application.
 
-    ``name`` is that of the application, ``path`` that of the instance.
+    ``name`` identifies the application, and ``path`` the instance. ``to_users`` is the route to the
+    public network, or None for internal traffic.
 
-    ``by_store``, ``calls`` and ``callers`` are set when the world is wired. ``by_store`` has the
-    pools of each store that it uses: one, or one for each shard, which get equal parts of the
-    requests. ``to_users`` is the way from them, if its traffic is public.
+    ``by_store``, ``calls`` and ``callers`` are set when the world is built. ``by_store`` has the
+    pools for each store: a single one, or one per shard, with equal shares of the requests.
     """
 
     name: Final[str]
@@ -55,14 +55,14 @@ class Application(Entity):
 
     @computed
     def pools(self) -> tuple[Pool, ...]:
-        """All its pools."""
+        """The pools for all of its stores."""
         return tuple(pool for pools in self.by_store for pool in pools)
 
-    # What its users get ------------------------------------------------------------------------
+    # As seen by users --------------------------------------------------------------------------
 
     @computed
     def is_asked(self) -> bool:
-        """Whether requests are sent to it: it is alive, and in touch with its users."""
+        """Whether it is in rotation, that is, gets any requests."""
         return self.request_weight > 0.0
 
     @computed
@@ -81,15 +81,15 @@ class Application(Entity):
 
     @computed
     def success_share(self) -> float:
-        """The share of the requests sent to it that succeed: those need all that it depends on."""
+        """The share of its requests that succeed. Each request needs all dependencies."""
         return self.success_for(())
 
     def success_for(self, waiting: tuple[str, ...]) -> float:
-        """Return that share for requests for which the instances ``waiting`` (paths) wait.
+        """Return the success share for requests from the call stack ``waiting`` (instance paths).
 
-        It is the least of the shares of all that it depends on, not their product: what fails at
-        one time mostly has one cause. Applications may call each other in a ring. The question ends
-        at an instance that waits.
+        This is the minimum over the dependencies, not their product, because simultaneous failures
+        usually have one cause. Calls may form a cycle; the recursion stops at an instance that is
+        already on the stack.
         """
         share = self.served_share
         if share == 0.0 or self.path in waiting:
@@ -102,14 +102,14 @@ class Application(Entity):
 
     @property
     def holds_back(self) -> bool:
-        """Whether requests wait in a buffer now."""
+        """Whether any requests are waiting in a buffer."""
         return any(pool.holds_back for pool in self.pools)
 
-    # What its callers get ----------------------------------------------------------------------
+    # As seen by callers ------------------------------------------------------------------------
 
     @computed
     def load_per_s(self) -> float:
-        """The requests a second that its callers send it."""
+        """The requests per second that arrive from its callers."""
         return sum(call.load_on(self) for call in self.callers)
 
     @property
@@ -141,17 +141,17 @@ class Application(Entity):
         return self.process.listening
 
     def answer(self, question: str) -> bool | None:
-        """Whether a health check gets its page; None: not in time."""
-        found = self.health()
-        return None if found == "hung" else found == "passing"
+        """Return whether a health check passes, or None if it times out."""
+        health = self.health()
+        return None if health == "hung" else health == "passing"
 
-    # Life ------------------------------------------------------------------------------------
+    # Process lifecycle -------------------------------------------------------------------------
 
     def started(self) -> None:
         """Start without connections."""
 
     def stopped(self) -> None:
-        """Lose all connections, and whoever waited for them."""
+        """Drop all connections and buffered requests."""
         for pool in self.pools:
             pool.disconnect("stopped")
             if pool.reads is not None:
@@ -160,4 +160,4 @@ class Application(Entity):
                 pool.buffer.drop()
 
     def resumed(self, paused_ns: int) -> None:
-        """Connections have survived the pause, or are found broken at their next use."""
+        """Do nothing: connections survive a pause, or are found broken at their next use."""

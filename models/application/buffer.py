@@ -1,9 +1,9 @@
-"""Requests held back while the store cannot be reached, instead of an error at once.
+"""A buffer for requests while the store is unreachable, instead of an immediate error.
 
-The idea is from kenjiskywalker's talk at YAPC::Asia Tokyo 2015, slide 92; it was not built there.
-Requests arrive at a steady rate. So the first one fails when the buffer is full, or when the one
-that has waited longest times out, whichever is first. From then on as many fail as arrive. Requests
-that wait when the store comes back succeed.
+The idea is from kenjiskywalker's talk at YAPC::Asia Tokyo 2015, slide 92, where it was proposed but
+not built. Requests arrive at a steady rate. The first one fails when the buffer is full or the
+oldest request times out, whichever comes first. After that, requests fail as fast as they arrive.
+Those that are still waiting when the store returns succeed.
 """
 
 from __future__ import annotations
@@ -18,8 +18,8 @@ from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.watch import Watch
 
-Need = Literal["served", "unserved", "still"]
-"""Whether the store answers; ``still``: the instance itself does not run."""
+Demand = Literal["served", "unserved", "halted"]
+"""Whether the store serves the instance; ``halted`` if the instance itself is not running."""
 
 
 class OutageCost(NamedTuple):
@@ -33,19 +33,18 @@ class OutageCost(NamedTuple):
 class Buffer(Entity):
     """A queue of requests that wait during an outage instead of failing.
 
-    ``filling``: requests wait because the store is out, or was when the instance hung.
-
-    ``saved`` requests were answered late instead of failing.
+    ``filling`` is true while the store is unavailable, or was when the instance hung. ``saved``
+    counts the requests that were answered late instead of failing.
     """
 
     spec: Final[BufferSpec]
     rate_per_s: Final[float]
-    need: Final[Callable[[], Need]]
-    spent: Final[Alarm]
+    demand: Final[Callable[[], Demand]]
+    exhausted: Final[Alarm]
     filling: bool = state(False)
     since_ns: int = hidden(0)
     saved: float = hidden(0.0)
-    past: OutageCost = hidden(OutageCost())
+    past_cost: OutageCost = hidden(OutageCost())
 
     def __init__(
         self,
@@ -53,62 +52,61 @@ class Buffer(Entity):
         owner: str,
         spec: BufferSpec,
         rate_per_s: float,
-        need: Callable[[], Need],
+        demand: Callable[[], Demand],
     ) -> None:
         super().__init__(kernel, f"{owner}/buffer")
         self.spec = spec
         self.rate_per_s = rate_per_s
-        self.need = need
-        self.spent = Alarm(kernel, f"{self.path}/spent")
-        served: Need = "served"
-        Watch(kernel, f"{self.path}/need", need, self._changed, initial=served)
+        self.demand = demand
+        self.exhausted = Alarm(kernel, f"{self.path}/spent")
+        served: Demand = "served"
+        Watch(kernel, f"{self.path}/need", demand, self._on_demand_change, initial=served)
 
     @property
     def lasts_ns(self) -> int:
-        """How long an outage can last until the first request fails."""
+        """The length of an outage at which the first request fails."""
         return min(self.spec.timeout, from_seconds(self.spec.size / self.rate_per_s))
 
     @property
     def holds(self) -> bool:
-        """Whether requests wait now and none of them fails yet."""
-        return self.need() == "unserved" and self.filling and not self.spent.due
+        """Whether requests are waiting and none has failed yet."""
+        return self.demand() == "unserved" and self.filling and not self.exhausted.due
 
     @property
     def failed_late(self) -> float:
-        """Requests that failed after having waited, up to now."""
-        return self.past.failed_late + self._cost().failed_late
+        """The number of requests so far that waited and then failed."""
+        return self.past_cost.failed_late + self._cost().failed_late
 
     @property
     def waited_s(self) -> float:
-        """The time that all requests have waited up to now, request-seconds.
+        """The total waiting time so far, in request-seconds; each occupies a thread."""
+        return self.past_cost.waited_s + self._cost().waited_s
 
-        Somebody's thread or connection was held for so long.
-        """
-        return self.past.waited_s + self._cost().waited_s
-
-    def _changed(self, need: Need) -> None:
-        """Begin or end an outage. An instance that hangs keeps the requests that wait."""
-        if need == "unserved" and not self.filling:
+    def _on_demand_change(self, demand: Demand) -> None:
+        """Start or end an outage. A hung instance keeps its waiting requests."""
+        if demand == "unserved" and not self.filling:
             self.since_ns, self.filling = self.kernel.now, True
-            self.spent.arm(self.kernel.now + self.lasts_ns)
-        elif need == "served" and self.filling:
+            self.exhausted.arm(self.kernel.now + self.lasts_ns)
+        elif demand == "served" and self.filling:
             cost = self._cost()
             self.saved += cost.waiting
-            self._book(cost.failed_late, cost.waited_s)
+            self._close_outage(cost.failed_late, cost.waited_s)
 
     def drop(self) -> None:
-        """The process is gone, and with it all requests that waited."""
+        """Fail all waiting requests, because the process has died."""
         cost = self._cost()
-        self._book(cost.waiting + cost.failed_late, cost.waited_s)
+        self._close_outage(cost.waiting + cost.failed_late, cost.waited_s)
 
-    def _book(self, failed_late: float, waited_s: float) -> None:
-        past = self.past
-        self.past = OutageCost(0.0, past.failed_late + failed_late, past.waited_s + waited_s)
+    def _close_outage(self, failed_late: float, waited_s: float) -> None:
+        past_cost = self.past_cost
+        self.past_cost = OutageCost(
+            0.0, past_cost.failed_late + failed_late, past_cost.waited_s + waited_s
+        )
         self.filling = False
-        self.spent.disarm()
+        self.exhausted.disarm()
 
     def _cost(self) -> OutageCost:
-        """Return what the outage that is on has cost up to now."""
+        """Return the cost of the current outage so far."""
         if not self.filling:
             return OutageCost()
         outage_s = to_seconds(self.kernel.now - self.since_ns)
@@ -119,13 +117,13 @@ class Buffer(Entity):
         return OutageCost(self._admitted(outage_s) - failed, failed, waited_s)
 
     def _admitted(self, after_s: float) -> float:
-        """Return how many requests have found room in the first ``after_s`` of the outage.
+        """Return how many requests were admitted in the first ``after_s`` of the outage.
 
-        A full buffer stays full: each request that times out makes room for one. So after each
-        time-out it takes as many again, in as much time.
+        A full buffer stays full, because each request that times out makes room for another. The
+        admissions therefore repeat with the period of the timeout.
         """
         if after_s <= 0.0:
             return 0.0
-        turns, rest_s = divmod(after_s, to_seconds(self.spec.timeout))
+        periods, rest_s = divmod(after_s, to_seconds(self.spec.timeout))
         depth_s = to_seconds(self.lasts_ns)
-        return self.rate_per_s * (turns * depth_s + min(rest_s, depth_s))
+        return self.rate_per_s * (periods * depth_s + min(rest_s, depth_s))

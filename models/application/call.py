@@ -1,7 +1,7 @@
-"""Calls from one instance to the instances of another application, found by name.
+"""Calls from one instance to the instances of another application.
 
-Requests are not simulated one at a time. The resolver's answer says which share of them goes to
-which instance first, and each instance serves what it can.
+Requests are not simulated individually. The resolver's answer gives the share that goes to each
+instance first, and each instance serves as much as it can.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class Addressed(NamedTuple):
-    """A backend, and the probability that a request goes to it first; ``proxy`` passes it on."""
+    """A backend, the probability that a request tries it first, and the proxy in between."""
 
     backend: Application
     share: float
@@ -57,23 +57,23 @@ class Call(Entity):
 
     @computed
     def shares(self) -> tuple[Addressed, ...]:
-        """The backends of the requests: with ``tries-next-address`` only those that answer."""
-        asked = self.resolve()
+        """The backends that get the requests. ``tries-next-address`` skips unreachable ones."""
+        targets = self.resolve()
         if not self.spec.tries_next_address:
-            return asked
-        reached = [one for one in asked if self._reaches(one)]
-        weight = sum(one.share for one in reached)
-        if not reached:
-            return asked
-        if weight == 0 and reached[0].is_ordered:
-            return (Addressed(reached[0].backend, 1.0),)
+            return targets
+        reachable = [target for target in targets if self._reaches(target)]
+        weight = sum(target.share for target in reachable)
+        if not reachable:
+            return targets
+        if weight == 0 and reachable[0].is_ordered:
+            return (Addressed(reachable[0].backend, 1.0),)
         # Addresses that are never first share the overflow evenly.
         if weight == 0:
-            return tuple(Addressed(one.backend, 1 / len(reached)) for one in reached)
-        return tuple(Addressed(one.backend, one.share / weight) for one in reached)
+            return tuple(Addressed(target.backend, 1 / len(reachable)) for target in reachable)
+        return tuple(Addressed(target.backend, target.share / weight) for target in reachable)
 
-    def _reaches(self, asked: Addressed) -> bool:
-        proxy, process = asked.proxy, asked.backend.process
+    def _reaches(self, target: Addressed) -> bool:
+        proxy, process = target.proxy, target.backend.process
         client = End(self.process, self.network)
         if proxy is None:
             return client.hears(process)
@@ -92,16 +92,18 @@ class Call(Entity):
         return share * self.spec.request_rate
 
     def load_on(self, backend: Application) -> float:
-        """Return how many requests a second arrive at ``backend`` from here."""
+        """Return the requests per second that arrive at ``backend`` from this caller."""
         if not self.process.running:
             return 0.0
-        asked = [one for one in self.shares if one.backend is backend and self._reaches(one)]
-        return sum(one.share for one in asked) * self.spec.request_rate
+        targets = [
+            target for target in self.shares if target.backend is backend and self._reaches(target)
+        ]
+        return sum(target.share for target in targets) * self.spec.request_rate
 
     def success_for(self, waiting: tuple[str, ...]) -> float:
-        """Return the share of requests that succeed: answered in time, and not with an error."""
+        """Return the share of requests that are answered in time and without an error."""
         return sum(
-            one.share * one.backend.success_for(waiting)
-            for one in self.shares
-            if self._reaches(one)
+            target.share * target.backend.success_for(waiting)
+            for target in self.shares
+            if self._reaches(target)
         )

@@ -1,10 +1,9 @@
 """Default settings of well-known database clients: the values behind ``client`` in a design.
 
-A client is a row: a value that it lacks is that of an option without ``client``. Where a client has
-no time-out of its own, Linux ends the wait: a connection whose data nobody acknowledges after
-924.6 s (``tcp_retries2`` 15), an attempt to connect after 131 s (``tcp_syn_retries`` 6); both are
-in ``Documentation/networking/ip-sysctl.rst`` of the kernel. A client without ``retry-interval``
-connects when a request needs it.
+An option that a client does not list keeps its general default. If a client has no timeout of its
+own, Linux ends the wait: after 924.6 s for unacknowledged data (``tcp_retries2`` 15), and after 131
+s for a connection attempt (``tcp_syn_retries`` 6). Both are in the kernel's
+``Documentation/networking/ip-sysctl.rst``. A client without ``retry-interval`` connects on demand.
 """
 
 from __future__ import annotations
@@ -13,54 +12,54 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Final, Literal
 
-_TCP_GIVES_UP: Final = "924600ms"
-_SYNS_GIVE_UP: Final = "131s"
-# redis/connection.py, ConnectionPool: max_connections, as good as none.
+_TCP_TIMEOUT: Final = "924600ms"
+_SYN_TIMEOUT: Final = "131s"
+# redis/connection.py, ConnectionPool: the default max_connections, effectively unlimited.
 _NO_LIMIT: Final = 2**31
 
 _NPGSQL: Final[dict[str, Any]] = {"connect_timeout": "15s", "read_timeout": "32s", "pool_size": 100}
-# redis/sentinel.py, SentinelManagedConnection: a ReadOnlyError makes it ask again.
-_LEAVES: Final = {"leaves-on-read-only": True}
+# redis/sentinel.py, SentinelManagedConnection: a ReadOnlyError triggers a new lookup.
+_RECONNECT_ON_READ_ONLY: Final = {"leaves-on-read-only": True}
 
 
 class Client:
     """The default settings of a database client.
 
     Args:
-        drivers: by the kind of store, what reads its URL (``connections/drivers.py``).
-        on_a_jvm: it looks a name up as Java does.
-        fetches_slots: when a cluster is down, it asks its nodes for the map anew, one after the
-            other, and waits for it (``slot_map.py``).
-        asking_sentinels: the values that differ with resolver ``sentinel``.
-        connect_timeout: the longest wait for a connection, as `read_timeout` for an answer.
-        values: those of the other options of a store that a design does not give.
+        drivers: The parser of its URL for each kind of store (``connections/drivers.py``).
+        is_jvm: Whether it caches DNS answers as the JVM does.
+        fetches_slots: The order in which it queries nodes for a new slot map while a cluster is
+        down (``slot_map.py``).
+        sentinel_overrides: The values that differ with resolver ``sentinel``.
+        connect_timeout: The timeout of a connection attempt.
+        read_timeout: The timeout of a reply.
+        values: The defaults of the store's other options.
     """
 
     def __init__(
         self,
         drivers: Mapping[str, str],
         *,
-        on_a_jvm: bool = False,
+        is_jvm: bool = False,
         fetches_slots: Literal["never", "in order", "in random order"] = "never",
-        asking_sentinels: Mapping[str, object] = MappingProxyType({}),
-        connect_timeout: str = _SYNS_GIVE_UP,
-        read_timeout: str = _TCP_GIVES_UP,
+        sentinel_overrides: Mapping[str, object] = MappingProxyType({}),
+        connect_timeout: str = _SYN_TIMEOUT,
+        read_timeout: str = _TCP_TIMEOUT,
         **values: Any,
     ) -> None:
         self.drivers = drivers
-        self.on_a_jvm = on_a_jvm
+        self.is_jvm = is_jvm
         self.fetches_slots = fetches_slots
-        self.asking_sentinels = asking_sentinels
-        waits = {"connect_timeout": connect_timeout, "read_timeout": read_timeout}
-        self.values = {name.replace("_", "-"): value for name, value in (waits | values).items()}
+        self.sentinel_overrides = sentinel_overrides
+        timeouts = {"connect_timeout": connect_timeout, "read_timeout": read_timeout}
+        self.values = {name.replace("_", "-"): value for name, value in (timeouts | values).items()}
 
 
 CLIENTS: Final[dict[str, Client]] = {
-    # HikariCP 5 and 6, HikariConfig.java and HikariPool.java: maximumPoolSize, maxLifetime,
-    # validationTimeout for a connection that was idle for 0.5 s. PoolEntryCreator tries to connect
-    # again after 10 ms, and twice as long each time, up to 5 s. Read-only errors (25006, 1290) are
-    # not among those for which ProxyConnection.java drops a connection.
-    # pgjdbc 42, PGProperty.java: connectTimeout 10, and no socketTimeout.
+    # HikariCP 5 and 6, HikariConfig.java and HikariPool.java: maximumPoolSize, maxLifetime, and
+    # validationTimeout for a connection that was idle for 0.5 s. PoolEntryCreator retries after 10
+    # ms, doubling up to 5 s. ProxyConnection.java does not evict a connection on read-only errors
+    # (25006, 1290). pgjdbc 42, PGProperty.java: connectTimeout 10, and no socketTimeout.
     "hikaricp": Client(
         {"postgresql": "pgjdbc", "mysql": "Connector/J"},
         connect_timeout="10s",
@@ -72,7 +71,7 @@ CLIENTS: Final[dict[str, Client]] = {
         pool_size=10,
         min_idle=10,
         connects_in_turn=True,
-        on_a_jvm=True,
+        is_jvm=True,
     ),
     # PgBouncer 1.18 to 1.25, doc/config.md: server_connect_timeout, query_timeout (none),
     # server_login_retry, server_lifetime, default_pool_size. janitor.c and objects.c open one
@@ -85,9 +84,9 @@ CLIENTS: Final[dict[str, Client]] = {
         pool_size=20,
         connects_in_turn=True,
     ),
-    # psycopg_pool 3.3, pool.py: min_size 4, max_size the same, max_lifetime; it opens connections
-    # in the background, again after 1 s, 2 s, 4 s (sched.py, AttemptWithBackoff). libpq has no
-    # time-outs.
+    # psycopg_pool 3.3, pool.py: min_size 4, max_size the same, max_lifetime. It connects in the
+    # background, and retries after 1 s, 2 s, 4 s (sched.py, AttemptWithBackoff). libpq has no
+    # timeouts.
     "psycopg": Client(
         {"postgresql": "libpq"},
         retry_interval="1s",
@@ -99,8 +98,8 @@ CLIENTS: Final[dict[str, Client]] = {
     ),
     # SQLAlchemy 2, pool/impl.py, QueuePool: pool_size 5 and max_overflow 10; pool_recycle is off.
     "sqlalchemy": Client({"postgresql": "libpq", "mysql": "mysqlclient"}, pool_size=15),
-    # Django 4 and 5, conf of DATABASES: CONN_MAX_AGE 0 closes the connection after each request,
-    # for which 10 ms stand. Each thread has one.
+    # Django 4 and 5, DATABASES setting: CONN_MAX_AGE 0 closes the connection after each request,
+    # modelled as a lifetime of 10 ms. Each thread has its own connection.
     "django": Client(
         {"postgresql": "libpq", "mysql": "mysqlclient"}, max_lifetime="10ms", pool_size=_NO_LIMIT
     ),
@@ -115,13 +114,12 @@ CLIENTS: Final[dict[str, Client]] = {
         passes_silent_hosts=False,
     ),
     # pg 8, pg-pool/index.js: max 10, connectionTimeoutMillis 0. pool.query() closes the connection
-    # after any error; who calls pool.connect() and release() keeps it.
+    # after any error; with pool.connect() and release() it stays open.
     "node-postgres": Client(
         {"postgresql": "node-postgres"}, leaves_on_read_only=True, pool_size=10
     ),
     # postgres 3 and 4 for Node.js, src/index.js: max, connect_timeout, max_pipeline, max_lifetime
-    # (30 to 60 min), and backoff: 30 ms, three times as long each time, up to 20 s, of which it
-    # waits half or more.
+    # (30 to 60 min), and backoff: 30 ms, tripling up to 20 s, with a jitter of 50 to 100 %.
     "postgres.js": Client(
         {"postgresql": "postgres.js"},
         connect_timeout="30s",
@@ -137,16 +135,16 @@ CLIENTS: Final[dict[str, Client]] = {
     "sequelize": Client({"postgresql": "sequelize", "mysql": "mysql2"}, pool_size=5),
     # knex 3, lib/client.js: max; tarn 3, Pool.js: createTimeoutMillis.
     "knex": Client({"postgresql": "knex", "mysql": "mysql2"}, connect_timeout="30s", pool_size=10),
-    # typeorm 1, PostgresDriver.ts: a Pool of pg, to which each connection goes back.
+    # typeorm 1, PostgresDriver.ts: a pg Pool, to which every connection is returned.
     "typeorm": Client({"postgresql": "typeorm", "mysql": "mysql2"}, pool_size=10),
-    # Prisma 7, @prisma/adapter-pg: pool.query of pg. Before that it had a pool of its own.
+    # Prisma 7, @prisma/adapter-pg: pg's pool.query. Earlier versions had their own pool.
     "prisma": Client({"postgresql": "prisma"}, leaves_on_read_only=True, pool_size=10),
-    # ActiveRecord 6 to 8, hash_config.rb: pool 5. libpq has no time-outs.
+    # ActiveRecord 6 to 8, hash_config.rb: pool 5. libpq has no timeouts.
     "activerecord": Client(
         {"postgresql": "libpq for Ruby", "mysql": "mysql2 for Ruby"}, pool_size=5
     ),
-    # PDO with PostgreSQL, pgsql_driver.c: PDO_ATTR_TIMEOUT 30. Each request opens a connection and
-    # closes it, for which 10 ms stand.
+    # PDO with PostgreSQL, pgsql_driver.c: PDO_ATTR_TIMEOUT 30. Each request opens and closes a
+    # connection, modelled as a lifetime of 10 ms.
     "pdo": Client(
         {"postgresql": "pdo"}, connect_timeout="30s", max_lifetime="10ms", pool_size=_NO_LIMIT
     ),
@@ -168,26 +166,25 @@ CLIENTS: Final[dict[str, Client]] = {
     "mysql2": Client(
         {"mysql": "mysql2"}, connect_timeout="10s", leaves_on_read_only=True, pool_size=10
     ),
-    # redis-py 8, redis/_defaults.py: both time-outs; connection.py: max_connections. Versions below
-    # 8 have none of them: "redis-py-7".
+    # redis-py 8, redis/_defaults.py: both timeouts; connection.py: max_connections. Versions below
+    # 8 have none of these: "redis-py-7".
     "redis-py": Client(
         {"redis": "redis-py"},
         connect_timeout="5s",
         read_timeout="5s",
         pool_size=100,
-        asking_sentinels=_LEAVES,
+        sentinel_overrides=_RECONNECT_ON_READ_ONLY,
         fetches_slots="in random order",
     ),
     # redis-py 4 to 7, redis/connection.py: socket_timeout is None.
     "redis-py-7": Client(
         {"redis": "redis-py"},
         pool_size=_NO_LIMIT,
-        asking_sentinels=_LEAVES,
+        sentinel_overrides=_RECONNECT_ON_READ_ONLY,
         fetches_slots="in order",
     ),
     # ioredis 6, lib/redis/RedisOptions.ts: connectTimeout, reconnectOnError null. It has one
-    # connection. retryStrategy waits 50 ms, and twice as long each time, up to 5 s, and up to 0.2 s
-    # more.
+    # connection. retryStrategy waits 50 ms, doubling up to 5 s, plus up to 0.2 s of jitter.
     "ioredis": Client(
         {"redis": "ioredis"},
         connect_timeout="10s",
@@ -203,9 +200,8 @@ CLIENTS: Final[dict[str, Client]] = {
         retry_factor=1.2,
         longest_retry_interval="2s",
     ),
-    # redis 5 and 6 for Node.js, client/lib/client/socket.ts: connectTimeout;
-    # defaultReconnectStrategy waits 50 ms, and twice as long each time, up to 2 s, and up to 0.2 s
-    # more.
+    # redis 5 and 6 for Node.js, client/lib/client/socket.ts: connectTimeout.
+    # defaultReconnectStrategy waits 50 ms, doubling up to 2 s, plus up to 0.2 s of jitter.
     "node-redis": Client(
         {"redis": "node-redis"},
         connect_timeout="5s",
@@ -230,28 +226,28 @@ CLIENTS: Final[dict[str, Client]] = {
         leaves_on_read_only=True,
         pool_size=40,
     ),
-    # lettuce 5 to 7, SocketOptions.java: connectTimeout, tcpUserTimeout off; a command that times
-    # out leaves the one connection open. Delay.exponential of DefaultClientResources.java.
+    # lettuce 5 to 7, SocketOptions.java: connectTimeout, tcpUserTimeout off. A command timeout
+    # leaves the single connection open. DefaultClientResources.java: Delay.exponential.
     "lettuce": Client(
         {"redis": "Lettuce"},
         connect_timeout="10s",
         retry_interval="1ms",
         retry_factor=2.0,
         longest_retry_interval="30s",
-        on_a_jvm=True,
+        is_jvm=True,
     ),
     # Jedis 3 to 7, Protocol.java: DEFAULT_TIMEOUT for both; commons-pool2, GenericObjectPoolConfig:
     # maxTotal 8.
     "jedis": Client(
-        {"redis": "Jedis"}, connect_timeout="2s", read_timeout="2s", pool_size=8, on_a_jvm=True
+        {"redis": "Jedis"}, connect_timeout="2s", read_timeout="2s", pool_size=8, is_jvm=True
     ),
     # redis-rb 5 and 6, redis_client/config.rb: DEFAULT_TIMEOUT for all; redis_client.rb: a
-    # ReadOnlyError is a ConnectionError, and ends the one connection.
+    # ReadOnlyError is a ConnectionError, which closes the single connection.
     "redis-rb": Client(
         {"redis": "redis-rb"}, connect_timeout="1s", read_timeout="1s", leaves_on_read_only=True
     ),
 }
-"""By their names in a design."""
+"""The known clients, by their names in a design."""
 
 if TYPE_CHECKING:
     ClientName = str

@@ -8,14 +8,14 @@ from sengu.models.application.application import Application
 from sengu.models.base.spec.commands import Command
 
 
-def _page(at: Application, path: str) -> int:
-    """Return the status code of any page; raises TimeoutError if it does not come."""
-    health = at.health()
+def _get_page(application: Application, path: str) -> int:
+    """Return the status code of any page. Raises TimeoutError if the instance does not respond."""
+    health = application.health()
     if health == "hung":
         raise TimeoutError
     return 200 if health == "passing" else 500
 
 
 APPLICATION_COMMANDS: Final = (
-    Command("GET <path>", _page, "`200`, or `500` while its users see errors"),
+    Command("GET <path>", _get_page, "`200`, or `500` while its users see errors"),
 )

@@ -1,9 +1,9 @@
-"""Pool exhaustion: when a server goes silent, one request after another takes a connection.
+"""Pool exhaustion: when a server goes silent, each new request blocks one more connection.
 
-A request that takes an open connection waits for an answer. When all of those are taken, the next
-ones open new connections, which lead to wherever the address leads by then. When the pool is full,
-nobody is served until the first of them gives up: an attempt to connect often does so long before
-a request on an open connection.
+A request on an open connection waits for a reply. Once all open connections are blocked, later
+requests open new ones, which go to wherever the address points by then. When the pool is full, no
+request is served until one times out. A connection attempt often times out long before a request on
+an open connection does.
 """
 
 from __future__ import annotations
@@ -19,15 +19,15 @@ from sengu.sim.engine import Kernel
 from sengu.sim.grid import Grid, Regular, Stepped
 from sengu.sim.ticker import Ticker
 
-# HikariPool.java, aliveBypassWindowMs: a connection that was used later than this is not tried.
-TRUSTED_NS: Final = from_seconds(0.5)
+# HikariPool.java, aliveBypassWindowMs: a connection used more recently is not validated.
+VALIDATION_BYPASS_NS: Final = from_seconds(0.5)
 
 
 class Silence(NamedTuple):
-    """The times, ns after a server went silent, at which a pool gives up and reconnects.
+    """The times at which a pool times out and reconnects, in ns after its server went silent.
 
-    ``room``: how many requests can connect at a time, while others wait on what was open.
-    ``every_ns``: the time between two that do. Each has its place for ``connect_ns``.
+    ``room`` is the number of requests that can connect at once while the others are blocked. They
+    start ``every_ns`` apart, and each occupies its slot for ``connect_ns``.
     """
 
     ends_ns: int
@@ -38,30 +38,30 @@ class Silence(NamedTuple):
 
     @classmethod
     def of(cls, spec: StoreUseSpec, patience_ns: int) -> Silence:
-        """Return what follows if a request waits for ``patience_ns`` for an answer."""
+        """Compute the times for a pool whose requests wait ``patience_ns`` for a reply."""
         request_ns = spec.request_interval_ns
         waiting = min(spec.pool_size, spec.workers or spec.pool_size)
-        in_use = _lately_used(spec)
-        is_open = min(max(spec.min_idle, in_use), spec.pool_size)
-        # Only a connection that was idle is tried before it is used.
+        in_use = _recently_used(spec)
+        open_count = min(max(spec.min_idle, in_use), spec.pool_size)
+        # Only an idle connection is validated before use.
         idle_ns = min(patience_ns, spec.validation_timeout or patience_ns)
-        used_ns = idle_ns if in_use < min(waiting, is_open) else patience_ns
-        turns = ceil(is_open / min(is_open, waiting))
+        used_ns = idle_ns if in_use < min(waiting, open_count) else patience_ns
+        rounds = ceil(open_count / min(open_count, waiting))
         if spec.newest_first:
-            # While the first is replaced, the next request meets another.
-            turns = min(turns, 2)
-        # The first request comes half an interval after the beginning, on average.
+            # While the first connection is being replaced, the next request picks another.
+            rounds = min(rounds, 2)
+        # On average, the first request arrives half an interval after the start.
         first_ns = request_ns // 2 if spec.client is not None else 0
         return cls(
-            first_ns + used_ns + (turns - 1) * idle_ns,
-            int((is_open * spec.pipeline + 0.5) * request_ns),
-            waiting - is_open,
+            first_ns + used_ns + (rounds - 1) * idle_ns,
+            int((open_count * spec.pipeline + 0.5) * request_ns),
+            waiting - open_count,
             spec.connect_timeout if spec.connects_in_turn else request_ns,
             spec.connect_timeout,
         )
 
     def openings(self, now_ns: int) -> Grid:
-        """Return when new connections are opened if the silence begins now."""
+        """Return when new connections are opened if the silence starts now."""
         if self.room <= 0:
             return Regular(now_ns + self.ends_ns + NS_PER_S, NS_PER_S)
         first_ns = now_ns + self.opens_ns
@@ -71,20 +71,20 @@ class Silence(NamedTuple):
         return Stepped(first_ns, tuple(offsets_ns), self.connect_ns)
 
 
-def _lately_used(spec: StoreUseSpec) -> int:
-    """Return how many connections are in use so often that they are not tried before."""
-    if spec.request_interval_ns - spec.request_time >= TRUSTED_NS:
+def _recently_used(spec: StoreUseSpec) -> int:
+    """Return the number of connections that are used too often to be validated."""
+    if spec.request_interval_ns - spec.request_time >= VALIDATION_BYPASS_NS:
         return 0
     busy = spec.write_rate * to_seconds(spec.request_time)
-    # In half a second, the number in use at one time exceeds its mean by some three deviations.
-    most = ceil((busy + 3.0 * sqrt(busy)) / spec.pipeline)
-    return min(most, spec.workers or spec.pool_size)
+    # Within half a second, concurrency peaks at about three standard deviations above its mean.
+    peak = ceil((busy + 3.0 * sqrt(busy)) / spec.pipeline)
+    return min(peak, spec.workers or spec.pool_size)
 
 
 class WaitingRequests:
-    """The requests that wait for a silent server, and those that come after them.
+    """The requests that wait for a silent server, and those that arrive after them.
 
-    ``gone``: the first have given up.
+    ``timed_out`` is due once the first of them has timed out.
     """
 
     def __init__(
@@ -95,12 +95,12 @@ class WaitingRequests:
         open_another: Callable[[], object],
     ) -> None:
         self.kernel = kernel
-        self.gone = Alarm(kernel, f"{owner}/gone")
+        self.timed_out = Alarm(kernel, f"{owner}/gone")
         never = Regular(0, NS_PER_S)
         self.opening = Ticker(kernel, f"{owner}/another", never, served_elsewhere, open_another)
 
-    def gather(self, silence: Silence) -> None:
-        """Begin to wait."""
+    def start(self, silence: Silence) -> None:
+        """Start waiting."""
         now = self.kernel.now
-        self.gone.arm(now + silence.ends_ns)
+        self.timed_out.arm(now + silence.ends_ns)
         self.opening.regrid(silence.openings(now))

@@ -1,10 +1,10 @@
 """Slot map refresh of a Redis Cluster client, and the requests that wait for it.
 
-Source: redis-py 8.2.1 and 6.4.0, ``redis/cluster.py``. A request that is told CLUSTERDOWN sleeps
-for 0.25 s and calls ``NodesManager.initialize``, which asks one node after the other, and waits for
-a time-out at each that does not answer. Version 8 asks in random order and has the others that were
-told so wait for it; versions before that ask in an order that stays. Further requests go on with
-the map that there is, as long as the instance has workers left for them.
+Source: redis-py 8.2.1 and 6.4.0, ``redis/cluster.py``. A request that gets CLUSTERDOWN sleeps for
+0.25 s and calls ``NodesManager.initialize``. That queries the nodes one by one, and waits for a
+timeout at each unresponsive node. Version 8 uses a random order, and other requests that got the
+error wait for the result; earlier versions use a fixed order. New requests keep using the old map
+while the instance has free workers.
 """
 
 from __future__ import annotations
@@ -24,11 +24,11 @@ _SLEEP_NS: Final = from_seconds(0.25)
 
 
 class SlotMap(Entity):
-    """The map that the pools of an instance share, one for each shard.
+    """The slot map shared by an instance's pools, of which there is one per shard.
 
-    They wait for it together, when all workers wait for a node that does not answer. ``told_ns``:
-    since when a master has refused commands; ``asks_until_ns``: when a node answers the request
-    that has asked first.
+    All pools block once every worker is waiting for an unresponsive node. ``down_since_ns`` is when
+    a master started to reject commands, and ``fetch_ends_ns`` when the first refresh gets its
+    answer.
     """
 
     pools: Final[tuple[Pool, ...]]
@@ -36,8 +36,8 @@ class SlotMap(Entity):
     in_random_order: Final[bool]
     fetching: Final[Ticker]
     rank: Final[int]
-    told_ns: int = hidden(0)
-    asks_until_ns: int = hidden(0)
+    down_since_ns: int = hidden(0)
+    fetch_ends_ns: int = hidden(0)
     order: tuple[Server, ...] = hidden(())
 
     def __init__(
@@ -55,56 +55,56 @@ class SlotMap(Entity):
         self.in_random_order = in_random_order
         self.rank = kernel.claim_rank(f"{self.path}/answer")
         grid = Regular(0, _SLEEP_NS)
-        self.fetching = Ticker(kernel, f"{self.path}/fetch", grid, self._matters, self._fetch)
-        Watch(kernel, f"{self.path}/down", lambda: self.told_down, self._sleep, initial=False)
+        self.fetching = Ticker(kernel, f"{self.path}/fetch", grid, self._should_fetch, self._fetch)
+        Watch(kernel, f"{self.path}/down", lambda: self.is_cluster_down, self._sleep, initial=False)
 
     @property
-    def told_down(self) -> bool:
-        """Whether a master answers that it takes no commands."""
-        return any(self._refuses(pool) for pool in self.pools)
+    def is_cluster_down(self) -> bool:
+        """Whether a master rejects commands with CLUSTERDOWN."""
+        return any(self._is_rejected(pool) for pool in self.pools)
 
     @staticmethod
-    def _refuses(pool: Pool) -> bool:
+    def _is_rejected(pool: Pool) -> bool:
         connection = pool.connection
         if connection is None or not pool.process.running or not connection.answered(pool.end):
             return False
         return connection.server.is_master and not connection.server.accepts_writes
 
-    def _sleep(self, told_down: bool) -> None:
-        if told_down:
-            self.told_ns = self.kernel.now
+    def _sleep(self, is_cluster_down: bool) -> None:
+        if is_cluster_down:
+            self.down_since_ns = self.kernel.now
             self.fetching.regrid(Regular(self.kernel.now + _SLEEP_NS, _SLEEP_NS))
 
-    def _matters(self) -> bool:
-        """Whether all workers may come to wait for a node that does not answer."""
+    def _should_fetch(self) -> bool:
+        """Return whether all workers could end up waiting for an unresponsive node."""
         if self.pools[0].awaits_slots or self.pools[0].spec.workers is None:
             return False
-        return self.told_down and any(map(self._silence_ns, self.nodes))
+        return self.is_cluster_down and any(map(self._silence_ns, self.nodes))
 
     def _silence_ns(self, node: Server) -> int:
-        """Return how long a node keeps the client waiting in vain, ns."""
+        """Return how long the client waits for a node without getting a reply, ns."""
         pool = self.pools[0]
         wait_ns = pool.spec.connect_timeout
         attempt = End(pool.process, pool.network).attempt(node, False, wait_ns)
         return attempt.logged_in(node, wait_ns).takes_ns
 
     def _fetch(self) -> None:
-        """Have a redirected request fetch the slot map, while the others wait for it."""
+        """Let a redirected request refresh the slot map, while the others wait for it."""
         now = self.kernel.now
-        if now >= self.asks_until_ns:
-            self.asks_until_ns = now + self._asked_in_vain_ns()
-        if now < self.asks_until_ns and self._all_were_told(now):
-            self._hold(True)
-            self.kernel.call_at(self.asks_until_ns, self.rank, self._answered)
+        if now >= self.fetch_ends_ns:
+            self.fetch_ends_ns = now + self._query_nodes_ns()
+        if now < self.fetch_ends_ns and self._are_all_workers_blocked(now):
+            self._set_blocked(True)
+            self.kernel.call_at(self.fetch_ends_ns, self.rank, self._on_answer)
 
-    def _all_were_told(self, now: int) -> bool:
-        """Whether so many requests have come since then that each worker has one."""
+    def _are_all_workers_blocked(self, now: int) -> bool:
+        """Return whether enough requests have failed to occupy every worker."""
         spec = self.pools[0].spec
-        requests = (now - self.told_ns) // spec.request_interval_ns * len(self.pools)
+        requests = (now - self.down_since_ns) // spec.request_interval_ns * len(self.pools)
         return requests >= (spec.workers or 0)
 
-    def _asked_in_vain_ns(self) -> int:
-        """Ask the nodes one after the other; return how long it takes until one answers, ns."""
+    def _query_nodes_ns(self) -> int:
+        """Query the nodes one by one, and return the time until one answers, ns."""
         wait_ns = 0
         draws = self.kernel.stream(self.path, "order")
         if not self.order or self.in_random_order:
@@ -116,9 +116,9 @@ class SlotMap(Entity):
                 break
         return wait_ns
 
-    def _answered(self) -> None:
-        self._hold(False)
+    def _on_answer(self) -> None:
+        self._set_blocked(False)
 
-    def _hold(self, awaits_slots: bool) -> None:
+    def _set_blocked(self, awaits_slots: bool) -> None:
         for pool in self.pools:
             pool.awaits_slots = awaits_slots

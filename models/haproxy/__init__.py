@@ -1,1 +1,1 @@
-"""HAProxy: a proxy that sends clients to those servers which its health checks find up."""
+"""HAProxy: a proxy that routes clients to the servers that pass its health checks."""

@@ -20,16 +20,17 @@ from sengu.sim.ticker import Ticker
 from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
-Finding = Literal["passes", "refused", "wrong", "unfinished", "silent", "unreachable"]
-"""What a check finds. The last three take until a time-out: an answer of which the right words may
-still come, none, not even a connection."""
+CheckResult = Literal["passes", "refused", "wrong", "unfinished", "silent", "unreachable"]
+"""The result of a check. The last three end in a timeout: a reply that lacks the expected string so
+far, no reply, or no connection.
+"""
 
-_SLOW: Final = ("unfinished", "silent", "unreachable")
+_TIMEOUTS: Final = ("unfinished", "silent", "unreachable")
 
-# tcpcheck_eval_expect of src/tcpcheck.c (TCPCHK_EVAL_WAIT): a text that lacks the string may go on.
+# src/tcpcheck.c, tcpcheck_eval_expect (TCPCHK_EVAL_WAIT): without a match, it waits for more data.
 _WAITS_FOR_MORE: Final = ("tcp-check", "redis-check")
 
-REASONS: Final[dict[Finding, str]] = {
+REASONS: Final[dict[CheckResult, str]] = {
     "passes": "check passed",
     "refused": "Layer4 connection problem",
     "wrong": "Layer7 invalid response",
@@ -38,18 +39,19 @@ REASONS: Final[dict[Finding, str]] = {
     "unreachable": "Layer4 timeout",
 }
 
-# BE_WEIGHT_SCALE of include/haproxy/backend-t.h: the steps in which a weight grows.
+# include/haproxy/backend-t.h, BE_WEIGHT_SCALE: the number of steps in which a weight grows.
 _WEIGHT_STEPS: Final = 16
 
 
 class HealthCheck(Entity):
     """HAProxy's health check of one server.
 
-    ``health`` counts as HAProxy does: the server is up from ``rise`` on, and down for sure at 0.
-
-    ``weight``: the share of its usual new connections that the server gets (``slowstart``).
-    ``times_down``: how often it has been marked down. ``under_way``: a check waits, for the
-    connection or (``connected``) for the answer, or (``heard``) for the rest of it.
+    Attributes:
+        health: HAProxy's counter. The server is up from ``rise`` upwards, and fully down at 0.
+        weight: The fraction of its normal share of new connections (``slowstart``).
+        times_down: How often the server has been marked down.
+        in_progress: Whether a check is waiting: for the connection, for the reply (``connected``),
+        or for the rest of the reply (``has_partial_reply``).
     """
 
     process: Final[Process]
@@ -62,13 +64,13 @@ class HealthCheck(Entity):
     health: int = state(0)
     weight: float = state(1.0)
     times_down: int = state(0)
-    under_way: bool = state(False)
+    in_progress: bool = state(False)
     connected: bool = hidden(False)
-    heard: bool = hidden(False)
-    begun_ns: int = hidden(0)
+    has_partial_reply: bool = hidden(False)
+    started_ns: int = hidden(0)
     ends_ns: int = hidden(0)
     up_since_ns: int = hidden(0)
-    found_before: Finding = hidden("passes")
+    last_finding: CheckResult = hidden("passes")
     waiting: Final[Timer]
 
     def __init__(
@@ -80,21 +82,23 @@ class HealthCheck(Entity):
         server: str,
         port: Port,
     ) -> None:
-        """Begin in the steady state; ``server`` is how logs name it (``section/host``)."""
+        """Start in the steady state. ``server`` is the name used in logs (``section/host``)."""
         kernel, path = process.kernel, f"{process.path}/{server}/check"
         super().__init__(kernel, path)
         self.process, self.network = process, network
         self.options, self.spec = options, spec
         self.server, self.port = server, port
         self.waiting = Timer(kernel, f"{path}/end")
-        self.found_before = found = self.finding
-        self.health = self.full_health if found == "passes" else 0
+        self.last_finding = result = self.finding
+        self.health = self.full_health if result == "passes" else 0
         phase_ns = kernel.stream(path, "phase").between(0, spec.inter)
-        grid = Regular(phase_ns, self._interval_ns() + self._takes_ns(found))
-        self.ticker = Ticker(kernel, f"{path}/begin", grid, self._matters, self._begin)
-        Watch(kernel, f"{path}/finding", lambda: self.finding, self._changed, initial=found)
+        grid = Regular(phase_ns, self._interval_ns() + self._takes_ns(result))
+        self.ticker = Ticker(kernel, f"{path}/begin", grid, self._should_check, self._start_check)
+        Watch(
+            kernel, f"{path}/finding", lambda: self.finding, self._on_result_change, initial=result
+        )
 
-    # What it knows ---------------------------------------------------------------------------
+    # State -------------------------------------------------------------------------------------
 
     @property
     def up(self) -> bool:
@@ -103,29 +107,29 @@ class HealthCheck(Entity):
 
     @property
     def full_health(self) -> int:
-        """The count of a server of which no check has failed lately."""
+        """The counter of a server that has passed all recent checks."""
         return self.spec.rise + self.spec.fall - 1
 
     @computed
-    def finding(self) -> Finding:
-        """The result of a check that begins now."""
-        port, here = self.port, self.process.host.name
-        arrives = self.network.route(here, port.process.host.name).open
-        found = call_now(
-            self.network, here, port.process, arrives=arrives, listening=port.listening
+    def finding(self) -> CheckResult:
+        """The result of a check that starts now."""
+        port, host = self.port, self.process.host.name
+        arrives = self.network.route(host, port.process.host.name).open
+        outcome = call_now(
+            self.network, host, port.process, arrives=arrives, listening=port.listening
         )
-        if found in ("refused", "silent"):
-            return "refused" if found == "refused" else "unreachable"
+        if outcome in ("refused", "silent"):
+            return "refused" if outcome == "refused" else "unreachable"
         if self.spec.check == "connect":
             return "passes"
-        answer = port.answer(self.spec.question) if found == "answered" else None
+        answer = port.answer(self.spec.question) if outcome == "answered" else None
         if answer is None:
             return "silent"
         if answer:
             return "passes"
         return "unfinished" if self.spec.check in _WAITS_FOR_MORE else "wrong"
 
-    # Time ------------------------------------------------------------------------------------
+    # Timing ------------------------------------------------------------------------------------
 
     def _interval_ns(self) -> int:
         """Return the time from the end of a check to the next one."""
@@ -134,9 +138,9 @@ class HealthCheck(Entity):
             return spec.inter
         return (spec.fastinter if self.health else spec.downinter) or spec.inter
 
-    def _takes_ns(self, finding: Finding) -> int:
-        """Return how long a check takes that ends like this: an answer comes at once."""
-        if finding not in _SLOW:
+    def _takes_ns(self, finding: CheckResult) -> int:
+        """Return the duration of a check with this result. Replies take no time."""
+        if finding not in _TIMEOUTS:
             return 0
         inter_ns, options = self.spec.inter, self.options
         if finding == "unreachable":
@@ -146,79 +150,81 @@ class HealthCheck(Entity):
 
     # Checks ----------------------------------------------------------------------------------
 
-    def _matters(self) -> bool:
-        """Whether a check would change anything: most of them find what is known."""
-        if self.under_way or not self.process.running:
+    def _should_check(self) -> bool:
+        """Return whether a check would change anything. Most only confirm the known state."""
+        if self.in_progress or not self.process.running:
             return False
         if self.finding != "passes":
             return self.health > 0
         return self.health < self.full_health or self.weight < 1.0
 
-    def _begin(self) -> None:
+    def _start_check(self) -> None:
         finding = self.finding
         if self._takes_ns(finding):
             self._wait(self.kernel.now, finding)
         else:
-            self._conclude(finding)
+            self._finish(finding)
 
-    def _wait(self, begun_ns: int, finding: Finding) -> None:
-        """Wait for the connection, or for the answer, of a check that has begun."""
-        self.under_way, self.connected = True, finding != "unreachable"
-        self.heard = finding == "unfinished"
-        self.begun_ns = begun_ns
-        self.ends_ns = begun_ns + self._takes_ns(finding)
-        self.waiting.set(self.ends_ns, self._give_up)
+    def _wait(self, started_ns: int, finding: CheckResult) -> None:
+        """Wait for the connection or the reply of a check that has started."""
+        self.in_progress, self.connected = True, finding != "unreachable"
+        self.has_partial_reply = finding == "unfinished"
+        self.started_ns = started_ns
+        self.ends_ns = started_ns + self._takes_ns(finding)
+        self.waiting.set(self.ends_ns, self._time_out)
 
-    def _give_up(self) -> None:
+    def _time_out(self) -> None:
         if self.process.running:
-            self._conclude("silent" if self.connected else "unreachable")
+            self._finish("silent" if self.connected else "unreachable")
 
-    def _changed(self, finding: Finding) -> None:
-        """Go by what checks find from now on, also the one that is under way."""
-        before, self.found_before = self.found_before, finding
+    def _on_result_change(self, finding: CheckResult) -> None:
+        """Apply a new result to future checks, and to the one in progress."""
+        previous, self.last_finding = self.last_finding, finding
         now, grid = self.kernel.now, self.ticker.grid
-        if not self.under_way:
-            begun_ns = grid.until(now)
+        if not self.in_progress:
+            started_ns = grid.until(now)
             # A dead HAProxy checks nothing.
-            known = self.health or not self.process.alive
-            if known or begun_ns is None or now >= begun_ns + self._takes_ns(before):
-                self._go_on(grid.after(now))
+            was_simulated = self.health or not self.process.alive
+            if was_simulated or started_ns is None or now >= started_ns + self._takes_ns(previous):
+                self._schedule(grid.after(now))
                 return
-            # It has begun to no effect: nothing but another failure was to be expected.
-            self._wait(begun_ns, before)
-        self._hear(finding)
+            # A check is in progress that was skipped, because it could only have failed again.
+            self._wait(started_ns, previous)
+        self._update_pending(finding)
 
-    def _hear(self, finding: Finding) -> None:
-        """Conclude a check that is answered now, or find out when it gets through."""
+    def _update_pending(self, finding: CheckResult) -> None:
+        """Finish a check that is answered now, or schedule its next SYN."""
         if not self.process.running:
             return
         if self.connected:
-            self.heard = self.heard or finding == "unfinished"
-            if finding == "refused" or not (self.heard or finding in _SLOW):
-                self._conclude(finding)
+            self.has_partial_reply = self.has_partial_reply or finding == "unfinished"
+            if finding == "refused" or not (self.has_partial_reply or finding in _TIMEOUTS):
+                self._finish(finding)
             return
-        here, there = self.process.host.name, self.port.process.host.name
-        tries = (self.begun_ns + after_ns for after_ns in self.network.route(here, there).syns_ns)
+        source, target = self.process.host.name, self.port.process.host.name
+        tries = (
+            self.started_ns + after_ns for after_ns in self.network.route(source, target).syns_ns
+        )
         next_ns = next((at_ns for at_ns in tries if at_ns > self.kernel.now), self.ends_ns)
         if finding != "unreachable" and next_ns < self.ends_ns:
             self.waiting.set(next_ns, self._connect)
         else:
-            self.waiting.set(self.ends_ns, self._give_up)
+            self.waiting.set(self.ends_ns, self._time_out)
 
     def _connect(self) -> None:
-        """A repeated SYN arrives."""
+        """Handle a retransmitted SYN that gets through."""
         finding = self.finding
-        if finding not in _SLOW:
-            self._conclude(finding)
+        if finding not in _TIMEOUTS:
+            self._finish(finding)
         elif self.options.timeout_check is None:
-            self.connected, self.heard = True, finding == "unfinished"
-            self.waiting.set(self.ends_ns, self._give_up)
+            self.connected, self.has_partial_reply = True, finding == "unfinished"
+            self.waiting.set(self.ends_ns, self._time_out)
         else:
             self._wait(self.kernel.now, finding)
 
-    def _conclude(self, finding: Finding) -> None:
-        """Count the outcome of a check, and plan the next one."""
-        self._forget()
+    def _finish(self, finding: CheckResult) -> None:
+        """Count the result of a check, and schedule the next one."""
+        self._clear_pending()
         was_up = self.up
         if finding == "passes":
             counted = self.health + 1
@@ -226,13 +232,13 @@ class HealthCheck(Entity):
         else:
             self.health = self.health - 1 if self.health > self.spec.rise else 0
         if self.up != was_up:
-            self._turned(finding)
+            self._on_state_change(finding)
         elif self.weight < 1.0:
-            self._grow()
-        self._go_on(self.kernel.now + self._interval_ns())
+            self._ramp_up_weight()
+        self._schedule(self.kernel.now + self._interval_ns())
 
-    def _turned(self, finding: Finding) -> None:
-        """The server has come up or gone down."""
+    def _on_state_change(self, finding: CheckResult) -> None:
+        """Record that the server has been marked up or down."""
         self.up_since_ns = self.kernel.now
         self.weight = 1.0 / _WEIGHT_STEPS if self.up and self.spec.slowstart else 1.0
         if not self.up:
@@ -240,45 +246,51 @@ class HealthCheck(Entity):
         event = "UP" if self.up else "DOWN"
         self.process.record(event, server=self.server, reason=REASONS[finding])
 
-    def _grow(self) -> None:
+    def _ramp_up_weight(self) -> None:
         slowstart_ns = self.spec.slowstart or 1
         steps = 1 + _WEIGHT_STEPS * (self.kernel.now - self.up_since_ns) // slowstart_ns
         self.weight = min(1.0, steps / _WEIGHT_STEPS)
 
-    def _go_on(self, next_ns: int) -> None:
-        """Begin the next check at ``next_ns``, and the others as if nothing changed any more."""
+    def _schedule(self, next_ns: int) -> None:
+        """Schedule the next check at ``next_ns``, and later ones as if nothing changed."""
         self.ticker.regrid(Regular(next_ns, self._interval_ns() + self._takes_ns(self.finding)))
 
-    def _forget(self) -> None:
-        self.under_way = False
+    def _clear_pending(self) -> None:
+        self.in_progress = False
         self.waiting.clear()
 
-    # The life of its HAProxy -------------------------------------------------------------------
+    # Process lifecycle -------------------------------------------------------------------------
 
     def started(self, after_ns: int) -> None:
-        """Take the server for what ``init-state`` says; the first check comes ``after_ns`` later.
+        """Reset the server to its ``init-state``, and run the first check after ``after_ns``.
 
-        HAProxy 3.1, ``enum srv_init_state`` of ``include/haproxy/server-t.h``; before, always up.
+        Source: HAProxy 3.1, ``enum srv_init_state`` in ``include/haproxy/server-t.h``. In earlier
+        versions a server always starts as up.
         """
         rise = self.spec.rise
-        known = {"fully-up": self.full_health, "up": rise, "down": rise - 1, "fully-down": 0}
-        self.health, self.weight = known[self.spec.init_state], 1.0
-        self._go_on(self.kernel.now + after_ns)
+        initial_health = {
+            "fully-up": self.full_health,
+            "up": rise,
+            "down": rise - 1,
+            "fully-down": 0,
+        }
+        self.health, self.weight = initial_health[self.spec.init_state], 1.0
+        self._schedule(self.kernel.now + after_ns)
 
     def stopped(self) -> None:
-        """Forget the check that was under way."""
-        self._forget()
+        """Abandon the check in progress."""
+        self._clear_pending()
 
     def resumed(self, paused_ns: int) -> None:
-        """Read the answer that has come meanwhile, or find that the time is over."""
+        """Read a reply that arrived during the pause, or time the check out."""
         now = self.kernel.now
-        if self.under_way:
+        if self.in_progress:
             finding = self.finding
-            if not (self.heard or finding in _SLOW):
-                self._conclude(finding)
+            if not (self.has_partial_reply or finding in _TIMEOUTS):
+                self._finish(finding)
             elif now >= self.ends_ns:
-                self._give_up()
+                self._time_out()
         else:
             missed_ns = self.ticker.grid.until(now)
             if missed_ns is not None and missed_ns > now - paused_ns:
-                self._go_on(now + 1)
+                self._schedule(now + 1)

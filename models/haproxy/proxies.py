@@ -1,4 +1,4 @@
-"""The HAProxies of a world: what they check, and how applications connect through them."""
+"""The HAProxy instances of a world: what they check, and how applications use them."""
 
 from __future__ import annotations
 
@@ -18,23 +18,23 @@ from sengu.models.haproxy.spec import HaproxySpec, ListenSpec
 
 
 class Proxies:
-    """All HAProxies, by host; a section is the same on each host of its block."""
+    """All HAProxy instances by host. A section is identical on each host of its block."""
 
-    def __init__(self, ground: Infrastructure, behind: BuildContext) -> None:
-        """Start them in the steady state; what they check is there."""
+    def __init__(self, ground: Infrastructure, context: BuildContext) -> None:
+        """Start the instances in their steady state. Their backends must already exist."""
         self.by_host: dict[str, Haproxy] = {}
         self.sections: dict[str, list[Listen]] = {}
-        self.behind = behind
+        self.context = context
         for _, spec in sorted(ground.design.haproxy.items()):
             for host in spec.hosts:
                 self._start(ground, spec, host)
 
     def _ports(self, section: ListenSpec) -> dict[str, Port]:
-        """Return what answers the checks of a section, by the address of each server."""
-        if section.of in self.behind.applications:
-            group = self.behind.applications[section.of]
-            return {one.process.path: one for one in group}
-        manager = self.behind.managers[section.of]
+        """Return the ports that answer the checks of a section, by server address."""
+        if section.of in self.context.applications:
+            group = self.context.applications[section.of]
+            return {instance.process.path: instance for instance in group}
+        manager = self.context.managers[section.of]
         servers = manager.store.servers
         return {address: manager.health_port(address, section.check) for address in servers}
 
@@ -58,52 +58,58 @@ class Proxies:
 
     @property
     def lanes(self) -> list[Lane]:
-        """Their lanes in a timeline."""
-        return [_lane_of(one) for _, one in sorted(self.by_host.items())]
+        """The timeline lane of each instance."""
+        return [_lane_of(proxy) for _, proxy in sorted(self.by_host.items())]
 
     @property
     def remembered(self) -> None:
-        """Nothing: health checks have refreshed all their state."""
+        """None: health checks refresh all state, so nothing outlives an incident."""
 
     def near(self, name: str, host: str) -> Listen:
-        """Return the section of that name on a host, or else on the first one that has it."""
-        found = self.sections[name]
-        return next((one for one in found if one.process.host.name == host), found[0])
+        """Return the named section on ``host``, or else on the first host that has it."""
+        sections = self.sections[name]
+        return next(
+            (section for section in sections if section.process.host.name == host), sections[0]
+        )
 
 
-def connects_through(
+def store_resolver(
     section: Listen, store: Store, client: End, use: StoreUseSpec
 ) -> Callable[[], Resolution]:
-    """Return how an instance finds servers of a store through a section of HAProxy."""
+    """Return the function by which an instance finds a store's servers through a section."""
     proxy = section.process
 
-    def find() -> Resolution:
+    def resolve() -> Resolution:
         lines = section.used
         servers = tuple(store.servers[line.address] for line in lines)
         return Resolution(servers, shares=section.shares, relays=lines, proxy=proxy)
 
-    return via_proxy(proxy, client, use.connect_timeout, find)
+    return via_proxy(proxy, client, use.connect_timeout, resolve)
 
 
-def passed_on(
+def backend_resolver(
     section: Listen, instances: tuple[Application, ...]
 ) -> Callable[[], tuple[Addressed, ...]]:
-    """Return to which instances a section of HAProxy passes requests on, and how many."""
-    by_address = {one.process.path: one for one in instances}
+    """Return the function that lists the backends of a section, with their shares of requests."""
+    by_address = {instance.process.path: instance for instance in instances}
 
-    def find() -> tuple[Addressed, ...]:
+    def resolve() -> tuple[Addressed, ...]:
         pairs = zip(section.used, section.shares, strict=True)
         return tuple(
             Addressed(by_address[line.address], share, section.process) for line, share in pairs
         )
 
-    return find
+    return resolve
 
 
 def _lane_of(haproxy: Haproxy) -> Lane:
-    """Return the lane of a HAProxy: whether each of its sections has a server."""
+    """Return the timeline lane of an HAProxy: whether every section has a server that is up."""
 
     def state() -> str:
-        return "servers up" if all(one.used for one in haproxy.sections.values()) else "no server"
+        return (
+            "servers up"
+            if all(section.used for section in haproxy.sections.values())
+            else "no server"
+        )
 
     return Lane.of(haproxy.process, "haproxy", state)

@@ -1,4 +1,4 @@
-"""HAProxy: its ``listen`` sections, and which server a new connection goes to.
+"""HAProxy: its ``listen`` sections, and the choice of server for a new connection.
 
 Model card: ``docs/models/haproxy.md``.
 """
@@ -17,7 +17,7 @@ from sengu.sim.clock import NS_PER_S
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, computed
 
-# back_handle_st_cer of src/backend.c waits so long, or timeout connect, before it tries again.
+# src/backend.c, back_handle_st_cer: the delay before a retry, unless timeout connect is shorter.
 _TURN_AROUND_NS: Final = NS_PER_S
 
 
@@ -39,15 +39,15 @@ class CheckedServer(Relay):
         address: str,
         port: Port,
     ) -> None:
-        """Check the server at ``address``; ``port`` answers for it."""
-        name, turn_ns = f"{section}/{address}", min(_TURN_AROUND_NS, options.timeout_connect)
-        # ``show stat`` at the socket of Debian's haproxy.cfg: section, server, and its state.
-        asks = "echo show stat | socat - /run/haproxy/admin.sock | cut -d, -f1,2,18"
+        """Create the line for the server at ``address``, whose checks ``port`` answers."""
+        name, retry_ns = f"{section}/{address}", min(_TURN_AROUND_NS, options.timeout_connect)
+        # ``show stat`` on the socket in Debian's haproxy.cfg: section, server and state.
+        show_stat = "echo show stat | socat - /run/haproxy/admin.sock | cut -d, -f1,2,18"
         super().__init__(
             process,
             name,
-            f"ssh {process.host.name} '{asks}'",
-            refusal_ns=options.retries * turn_ns,
+            f"ssh {process.host.name} '{show_stat}'",
+            refusal_ns=options.retries * retry_ns,
             unreachable_ns=(options.retries + 1) * options.timeout_connect,
             silence_ns=options.timeout_server,
         )
@@ -59,15 +59,19 @@ class CheckedServer(Relay):
 
     @property
     def closings(self) -> int:
-        """How often it has closed all connections to the server (``shutdown-sessions``)."""
+        """How often ``shutdown-sessions`` has closed all connections to the server."""
         return self.check.times_down if self.spec.on_marked_down else 0
 
     def silenced_ns(self, refused_ns: int) -> int:
-        """Return the same if the server refuses for ``refused_ns``, and then does not answer."""
-        turn_ns = min(_TURN_AROUND_NS, self.options.timeout_connect)
-        refused = min(refused_ns // turn_ns, self.options.retries) + 1
-        left = self.options.retries + 1 - refused
-        return min(refused, self.options.retries) * turn_ns + left * self.options.timeout_connect
+        """Return how long an attempt takes if the server refuses for ``refused_ns``, then is
+        silent.
+        """
+        retry_ns = min(_TURN_AROUND_NS, self.options.timeout_connect)
+        refused = min(refused_ns // retry_ns, self.options.retries) + 1
+        remaining = self.options.retries + 1 - refused
+        return (
+            min(refused, self.options.retries) * retry_ns + remaining * self.options.timeout_connect
+        )
 
 
 class Listen(Entity):
@@ -83,19 +87,19 @@ class Listen(Entity):
 
     @computed
     def used(self) -> tuple[CheckedServer, ...]:
-        """The servers that new connections go to; none: they are closed at once."""
+        """The servers that get new connections. Without any, connections are closed at once."""
         up = [line for line in self.lines if line.check.up]
         return tuple(line for line in up if not line.backup) or tuple(up[:1])
 
     @computed
     def shares(self) -> tuple[float, ...]:
-        """The share of new connections that each of those gets."""
+        """The share of new connections that each of the used servers gets."""
         weights = [line.check.weight for line in self.used]
         return tuple(weight / sum(weights) for weight in weights)
 
 
 class Haproxy:
-    """One process of HAProxy, with its sections by name."""
+    """One HAProxy process, with its sections by name."""
 
     def __init__(self, process: Process, sections: Mapping[str, Listen]) -> None:
         self.process = process
@@ -107,15 +111,15 @@ class Haproxy:
         return [line.check for section in self.sections.values() for line in section.lines]
 
     def started(self) -> None:
-        """Spread the first checks, each over its own ``inter`` (``start_check_task``, check.c)."""
+        """Stagger the first checks over their ``inter`` (``start_check_task`` in check.c)."""
         checks = self._checks
-        for place, check in enumerate(checks):
-            check.started(check.spec.inter * place // len(checks) + 1)
+        for index, check in enumerate(checks):
+            check.started(check.spec.inter * index // len(checks) + 1)
 
     def reload(self) -> None:
-        """SIGUSR2: a new process takes new connections, and has yet to check its servers.
+        """Handle SIGUSR2: a new process takes new connections before it has checked any server.
 
-        The old one keeps those that it has until they end (management.txt, "Stopping and
+        The old process serves its connections until they end (management.txt, "Stopping and
         restarting HAProxy").
         """
         for check in self._checks:
@@ -123,11 +127,11 @@ class Haproxy:
         self.started()
 
     def stopped(self) -> None:
-        """Lose all connections, and what the checks have found."""
+        """Drop all connections and the results of the checks."""
         for check in self._checks:
             check.stopped()
 
     def resumed(self, paused_ns: int) -> None:
-        """Go on with the checks; connections have survived."""
+        """Continue the checks. Connections survive the pause."""
         for check in self._checks:
             check.resumed(paused_ns)

@@ -1,4 +1,4 @@
-"""Options of HAProxy, by the names of its configuration file; defaults are those of 2.6.
+"""Options of HAProxy, named as in its configuration file, with the defaults of 2.6.
 
 Source: HAProxy 2.6, ``doc/configuration.txt`` and ``include/haproxy/defaults.h``.
 """
@@ -29,8 +29,8 @@ CheckOption = Literal[
     "connect", "redis-check", "mysql-check", "pgsql-check", "tcp-check", "httpchk"
 ]
 
-ASKS: Final[dict[CheckOption, str]] = {"tcp-check": "expect", "httpchk": "uri"}
-"""The checks that ask something, each with the option that says what."""
+REQUEST_OPTIONS: Final[dict[CheckOption, str]] = {"tcp-check": "expect", "httpchk": "uri"}
+"""The checks that send a request, each with the option that specifies it."""
 
 
 class ListenSpec(StrictModel):
@@ -46,46 +46,47 @@ class ListenSpec(StrictModel):
         "fall": ("1", "5"),
     }
     of: Name
-    """The data store or the application whose servers stand behind this port."""
+    """The data store or application whose servers are behind this port."""
     check: CheckOption = "connect"
-    """What a check does: only connect, as `check` alone does in a file of HAProxy; PING a Redis
-    (`redis-check`); log in at a database (`mysql-check`, `pgsql-check`); ask a Redis for its role
-    (`tcp-check`); or ask for a page (`httpchk`): of an application, of Patroni, or of a script
-    beside a database, where `/master` and `/slave` tell the role."""
+    """The type of health check. `connect` only opens a connection, like a bare `check` in
+    haproxy.cfg. `redis-check` sends PING. `mysql-check` and `pgsql-check` log in. `tcp-check` asks
+    Redis for its role. `httpchk` requests a page from an application, from Patroni, or from a
+    script next to a database, where `/master` and `/slave` report the role.
+    """
     expect: Literal["role:master", "role:slave"] | None = None
-    """The answer that `tcp-check` expects of `info replication`."""
+    """The string that `tcp-check` expects in the reply to `info replication`."""
     uri: str | None = Field(default=None, pattern=r"^/\S*$")
-    """The page that `httpchk` asks for, such as `/primary`."""
+    """The page that `httpchk` requests, such as `/primary`."""
     inter: PositiveDuration = from_seconds(2)
-    """Time from the end of a check to the next one; also how long an attempt to connect may take,
-    and a whole check without `timeout-check`."""
+    """The time from the end of one check to the start of the next. It is also the connect timeout
+    of a check and, without `timeout-check`, the timeout of the whole check.
+    """
     fastinter: PositiveDuration | None = None
-    """The same while a server goes up or down. Default: `inter`"""
+    """The interval while a server is going up or down. Default: `inter`"""
     downinter: PositiveDuration | None = None
-    """The same while it is down. Default: `inter`"""
+    """The interval while a server is down. Default: `inter`"""
     fall: int = Field(default=3, ge=1)
-    """After how many failed checks in a row a server is down."""
+    """The number of consecutive failed checks that mark a server down."""
     rise: int = Field(default=2, ge=1)
-    """After how many good checks in a row it is up again."""
+    """The number of consecutive successful checks that mark it up again."""
     init_state: Literal["fully-up", "up", "down", "fully-down"] = "up"
-    """What a server counts as when HAProxy has started: `up` until one check fails, or `down` until
-    one passes; with `fully-`, until `fall` or `rise` of them have. Since HAProxy 3.1"""
+    """The state of a server when HAProxy starts: `up` until one check fails, or `down` until one
+    passes. With `fully-`, it takes `fall` or `rise` checks. Since HAProxy 3.1
+    """
     on_marked_down: Literal["shutdown-sessions"] | None = None
-    """What happens to the connections to a server that goes down. Default: they stay"""
+    """Close the connections to a server that is marked down. Default: they stay open"""
     backup: tuple[Name, ...] = ()
-    """The hosts of servers that are used only while all others are down, and then one at a time."""
+    """The hosts of backup servers, which are used one at a time while all others are down."""
     slowstart: PositiveDuration | None = None
-    """How long a server that has come up again gets fewer new connections than the others."""
+    """The time over which a recovered server ramps up to its full share of new connections."""
 
     @model_validator(mode="after")
-    def _asks_for_something(self) -> ListenSpec:
-        for option, key in ASKS.items():
-            given = getattr(self, key) is not None
-            if given and self.check != option:
-                raise FieldError(
-                    (key,), f"'{key}' is for check '{option}', and this is '{self.check}'"
-                )
-            if not given and self.check == option:
+    def _validate_request(self) -> ListenSpec:
+        for option, key in REQUEST_OPTIONS.items():
+            is_set = getattr(self, key) is not None
+            if is_set and self.check != option:
+                raise FieldError((key,), f"'{key}' applies to check '{option}', not '{self.check}'")
+            if not is_set and self.check == option:
                 raise FieldError(("check",), f"check '{option}' needs '{key}'")
         return self
 
@@ -95,13 +96,13 @@ class ListenSpec(StrictModel):
         return self.expect or self.uri or ""
 
 
-_ASKED: Final = {
+_SUPPORTED_BLOCKS: Final = {
     "redis-check": "redis",
     "tcp-check": "redis",
     "mysql-check": "mysql group_replication galera",
     "pgsql-check": "postgresql",
 }
-"""The blocks whose servers understand a health check; all others suit everybody."""
+"""The blocks whose servers understand each check. Checks not listed work with any server."""
 
 
 class HaproxySpec(StrictModel):
@@ -116,59 +117,59 @@ class HaproxySpec(StrictModel):
     )
     short_form: ClassVar[tuple[str, ...] | None] = ("hosts",)
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b"]])
-    """Where it runs: on hosts of its own, or on those of its clients."""
+    """The hosts that run it: dedicated ones, or those of its clients."""
     timeout_connect: PositiveDuration
-    """How long an attempt to connect to a server may take."""
+    """The timeout for connecting to a server."""
     timeout_server: PositiveDuration
     """How long a server may be silent before its connection is closed."""
     timeout_check: PositiveDuration | None = None
-    """How long a server that has accepted the connection of a check may take to answer. Default:
-    what is left of `inter`"""
+    """The timeout for the reply to a check, once connected. Default: the rest of `inter`"""
     retries: int = Field(default=3, ge=0)
-    """How often a connection is tried again at the same server."""
+    """The number of connection retries to the same server."""
     listen: dict[Name, ListenSpec] = Field(min_length=1)
     """The ports to which clients connect."""
     restart: SupervisorDelay = None
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield its programs, each with its host."""
-        behind = " and ".join(section.of for section in self.listen.values())
-        for number, host in enumerate(self.hosts):
-            text = f"HAProxy {name}, leads to {behind}"
-            yield PlacedProgram(HAPROXY, ("hosts", number), "haproxy", host, text)
+        backends = " and ".join(section.of for section in self.listen.values())
+        for index, host in enumerate(self.hosts):
+            text = f"HAProxy {name}, routes to {backends}"
+            yield PlacedProgram(HAPROXY, ("hosts", index), "haproxy", host, text)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless each section leads to something that understands its checks."""
+        """Raise FieldError unless each section routes to servers that understand its check."""
         name, proxies = str(place[-1]), design.haproxy
-        for number, host in enumerate(self.hosts):
+        for index, host in enumerate(self.hosts):
             other = earlier_block_on(
-                host, number, name, {key: one.hosts for key, one in proxies.items()}
+                host, index, name, {key: proxy.hosts for key, proxy in proxies.items()}
             )
             if other:
                 raise FieldError(
-                    (*place, "hosts", number), f"'{host}' has the HAProxy '{other}' already"
+                    (*place, "hosts", index), f"'{host}' already runs the HAProxy '{other}'"
                 )
-        behind: dict[str, tuple[str, ...]] = {}
+        hosts_of: dict[str, tuple[str, ...]] = {}
         block_of: dict[str, str] = {}
         for program in design.programs():
             if program.system.stores_data or program.place[0] == "applications":
-                behind[program.group] = (*behind.get(program.group, ()), program.host)
+                hosts_of[program.group] = (*hosts_of.get(program.group, ()), program.host)
                 block_of[program.group] = str(program.place[0])
         names = [listen for proxy in proxies.values() for listen in proxy.listen]
         for listen, section in self.listen.items():
-            here = (*place, "listen", listen)
-            if section.of not in behind:
-                known = listed(behind)
+            section_place = (*place, "listen", listen)
+            if section.of not in hosts_of:
+                known = listed(hosts_of)
                 raise FieldError(
-                    (*here, "of"), f"nothing is called '{section.of}'; there is {known}"
+                    (*section_place, "of"),
+                    f"unknown data store or application '{section.of}'; there is {known}",
                 )
             block = block_of[section.of]
-            asked = _ASKED.get(section.check, block)
-            if block not in asked.split():
-                text = f"check '{section.check}' asks {asked.split()[0]}, "
-                text += f"and '{section.of}' is one of {block}"
-                raise FieldError((*here, "check"), text)
-            for number, host in enumerate(section.backup):
-                require_server(host, behind[section.of], (*here, "backup", number))
+            supported = _SUPPORTED_BLOCKS.get(section.check, block)
+            if block not in supported.split():
+                text = f"check '{section.check}' needs {supported.split()[0]}, "
+                text += f"but '{section.of}' is in the block {block}"
+                raise FieldError((*section_place, "check"), text)
+            for index, host in enumerate(section.backup):
+                require_server(host, hosts_of[section.of], (*section_place, "backup", index))
             if names.count(listen) > 1:
-                raise FieldError(here, f"two are called '{listen}'")
+                raise FieldError(section_place, f"two listen sections are called '{listen}'")

@@ -1,1 +1,1 @@
-"""keepalived: an IP address that moves between hosts by VRRP."""
+"""keepalived: a virtual IP address that moves between hosts by VRRP."""

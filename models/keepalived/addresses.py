@@ -1,4 +1,4 @@
-"""The addresses that keepalived moves between the hosts of a world."""
+"""The virtual IPs that keepalived manages in a world."""
 
 from __future__ import annotations
 
@@ -14,25 +14,25 @@ from sengu.models.keepalived.track_script import TrackScript
 from sengu.models.keepalived.vrrp import VrrpInstance
 
 
-def start_keepalived(ground: Infrastructure, behind: BuildContext) -> Addresses:
-    """Start all in the steady state: of each address, the host of the highest priority has it."""
+def start_keepalived(ground: Infrastructure, context: BuildContext) -> Addresses:
+    """Start all instances in the steady state, in which the highest priority holds each address."""
 
     def start(name: str, spec: VrrpInstanceSpec) -> VirtualAddress:
         return VirtualAddress(
-            ground, name, lambda announce: _instances(ground, behind, name, spec, announce)
+            ground, name, lambda announce: _start_instances(ground, context, name, spec, announce)
         )
 
-    return Addresses((start(*one) for one in sorted(ground.design.keepalived.items())), _lane_of)
+    return Addresses((start(*item) for item in sorted(ground.design.keepalived.items())), _lane_of)
 
 
-def _instances(
+def _start_instances(
     ground: Infrastructure,
-    behind: BuildContext,
+    context: BuildContext,
     name: str,
     spec: VrrpInstanceSpec,
     announce: Announce,
 ) -> tuple[VrrpInstance, ...]:
-    found = []
+    instances = []
     for host in sorted(spec.priority):
         process = ground.table.make("keepalived", host, spec.restart)
         scripts = tuple(
@@ -40,29 +40,31 @@ def _instances(
                 ground.kernel,
                 f"{process.path}/{name}/{script}",
                 process,
-                one,
-                _result(behind, one, host),
+                script_spec,
+                _script_check(context, script_spec, host),
             )
-            for script, one in sorted(spec.track_script.items())
+            for script, script_spec in sorted(spec.track_script.items())
         )
         process.start()
-        found.append(VrrpInstance(name, process, ground.network, spec, scripts, announce))
-    for instance in found:
-        instance.others = tuple(one for one in found if one is not instance)
-    fit = [one for one in found if not one.in_fault]
-    max(fit or found, key=lambda one: (one.priority, one.host)).settle()
-    return tuple(found)
+        instances.append(VrrpInstance(name, process, ground.network, spec, scripts, announce))
+    for instance in instances:
+        instance.others = tuple(other for other in instances if other is not instance)
+    healthy = [candidate for candidate in instances if not candidate.in_fault]
+    max(healthy or instances, key=lambda candidate: (candidate.priority, candidate.host)).settle()
+    return tuple(instances)
 
 
-def _result(behind: BuildContext, script: TrackScriptSpec, host: str) -> Callable[[], bool | None]:
-    """Return how a run of a script on that host ends; None: by its timeout."""
-    if script.of in behind.stores:
-        port: Port = behind.stores[script.of].on_hosts[host]
-    elif script.of in behind.applications:
-        group = behind.applications[script.of]
-        port = next(one for one in group if one.process.host.name == host)
+def _script_check(
+    context: BuildContext, script: TrackScriptSpec, host: str
+) -> Callable[[], bool | None]:
+    """Return a function that runs a script on a host: True, False, or None for a timeout."""
+    if script.of in context.stores:
+        port: Port = context.stores[script.of].on_hosts[host]
+    elif script.of in context.applications:
+        group = context.applications[script.of]
+        port = next(instance for instance in group if instance.process.host.name == host)
     else:
-        proxies = behind.fronts["haproxy"]
+        proxies = context.fronts["haproxy"]
         assert isinstance(proxies, Proxies)
         process = proxies.by_host[host].process
         if script.asks == "alive":
@@ -72,22 +74,22 @@ def _result(behind: BuildContext, script: TrackScriptSpec, host: str) -> Callabl
         return lambda: port.process.alive
     question = "" if script.asks == "answers" else script.asks
 
-    def ask() -> bool | None:
+    def check() -> bool | None:
         if not port.listening:
             return False
         return port.answer(question) if port.process.running else None
 
-    return ask
+    return check
 
 
 def _lane_of(instance: VrrpInstance, group: str) -> Lane:
-    """Return the lane of one host: whether it has the address, and whether it is alone in that."""
+    """Return the timeline lane of one host: whether it holds the address, alone or not."""
 
     def state() -> str:
         if instance.holds:
             if not instance.process.alive:
                 return "left behind"
-            rivals = [one for one in instance.others if one.holds]
+            rivals = [other for other in instance.others if other.holds]
             return "two have it" if rivals else "has the address"
         return instance.process.halt or ("fault" if instance.role == "FAULT" else "backup")
 

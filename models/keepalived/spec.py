@@ -1,7 +1,7 @@
-"""Options of keepalived, by the names of ``keepalived.conf``; defaults are those of 2.2.
+"""Options of keepalived, named as in ``keepalived.conf``, with the defaults of 2.2.
 
 Source: keepalived 2.2.7, ``keepalived/include/vrrp.h`` and ``vrrp_track.h``, ``alloc_vrrp_script``
-of ``vrrp_data.c``, and the manual page ``keepalived.conf(5)``.
+in ``vrrp_data.c``, and the manual page ``keepalived.conf(5)``.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 
 class TrackScriptSpec(StrictModel):
-    """A script that each host runs to find out whether it may have the address."""
+    """A health check that each host runs to decide whether it may hold the address."""
 
     kind: ClassVar[str] = "track-script"
     units: ClassVar[Mapping[str, str]] = {"interval": "s", "timeout": "s"}
@@ -39,25 +39,27 @@ class TrackScriptSpec(StrictModel):
         "fall": ("1", "5"),
     }
     of: Name
-    """What it looks at on its own host: a `haproxy` block, a data store or an application."""
+    """The local program to check: a `haproxy` block, a data store or an application."""
     asks: Literal["alive", "answers", "role:master"] = "alive"
-    """Whether the process exists (`killall -0`), whether it answers, or whether a data store's
-    server is the master."""
+    """The condition to check: the process exists (`killall -0`), it responds, or the data store's
+    server is the master.
+    """
     interval: PositiveDuration = from_seconds(1)
-    """Time between two runs."""
+    """The time between two runs."""
     timeout: PositiveDuration | None = None
-    """How long a run may take; then it has failed. Default: `interval`"""
+    """The time after which a run counts as failed. Default: `interval`"""
     fall: int = Field(default=1, ge=1)
-    """After how many failures in a row it counts as failed."""
+    """The number of consecutive failures that mark the script as failed."""
     rise: int = Field(default=1, ge=1)
-    """After how many successes in a row it counts as good again."""
+    """The number of consecutive successes that mark it as passing again."""
     weight: int = Field(default=0, ge=-253, le=253)
-    """What it adds to the priority: a positive weight while it is good, a negative one while it has
-    failed. With 0 a host whose script has failed gives the address up."""
+    """The adjustment of the priority: a positive weight applies while the script passes, a negative
+    one while it fails. With 0, a host whose script fails releases the address.
+    """
 
 
 class VrrpInstanceSpec(StrictModel):
-    """keepalived: an address that one of several hosts has at a time.
+    """keepalived: a virtual IP that is held by one of several hosts.
 
     Defaults are those of keepalived 2.2.
     """
@@ -73,18 +75,20 @@ class VrrpInstanceSpec(StrictModel):
     )
     """The `priority` of each host on which it runs, such as `{lb1: 101, lb2: 100}`."""
     state: dict[Name, Literal["MASTER", "BACKUP"]] = Field(default={})
-    """The `state` of single hosts. It changes nothing: each waits for three advertisements when
-    keepalived starts. Default: `BACKUP`"""
+    """The initial `state` of individual hosts. It has no effect: every host waits for three
+    advertisements when keepalived starts. Default: `BACKUP`
+    """
     advert_int: PositiveDuration = from_seconds(1)
-    """Time between two advertisements of the host that has the address: whole seconds, as VRRP
-    version 2 has no others."""
+    """The time between two advertisements of the master. VRRP version 2 supports only whole
+    seconds.
+    """
     nopreempt: YesNo = False
-    """Leave the address where it is when a host of higher priority comes back."""
+    """Leave the address where it is when a host of higher priority returns."""
     higher_prio_send_advert: YesNo = False
     """Send one last advertisement before yielding to a master of higher priority. That master then
     repeats its gratuitous ARP, so clients do not keep a stale entry."""
     track_script: dict[Name, TrackScriptSpec] = Field(default={})
-    """What decides beside the advertisements."""
+    """The health checks that affect the election."""
     restart: SupervisorDelay = None
 
     @property
@@ -94,26 +98,24 @@ class VrrpInstanceSpec(StrictModel):
         return min(max(whole_s, 1), 255) * NS_PER_S
 
     @model_validator(mode="after")
-    def _fits_together(self) -> VrrpInstanceSpec:
-        for host, wanted in self.state.items():
+    def _validate_options(self) -> VrrpInstanceSpec:
+        for host, initial_state in self.state.items():
             if host not in self.priority:
-                raise FieldError(
-                    ("state", host), f"'{host}' has no priority: it is not one of them"
-                )
-            if self.nopreempt and wanted == "MASTER":
-                # vrrp.c resets nopreempt then, and says so in the log.
+                raise FieldError(("state", host), f"'{host}' is not listed under priority")
+            if self.nopreempt and initial_state == "MASTER":
+                # In this case vrrp.c clears nopreempt, and logs a warning.
                 raise FieldError(("state", host), "nopreempt needs the state BACKUP on every host")
         if self.advert_ns != self.advert_int:
-            written, taken = format_duration(self.advert_int), format_duration(self.advert_ns)
+            written, effective = format_duration(self.advert_int), format_duration(self.advert_ns)
             warn_once(
-                f"advert-int {written}: VRRP version 2 has whole seconds, so keepalived takes "
-                f"{taken}"
+                f"advert-int {written}: VRRP version 2 has whole seconds, so keepalived uses "
+                f"{effective}"
             )
         return self
 
     @property
     def hosts(self) -> list[str]:
-        """The hosts that may have the address."""
+        """The hosts that can hold the address."""
         return list(self.priority)
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
@@ -124,19 +126,21 @@ class VrrpInstanceSpec(StrictModel):
             )
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless what its scripts check runs on each of its hosts."""
-        addresses = {name: one.hosts for name, one in design.keepalived.items()}
-        for number, host in enumerate(self.hosts):
-            if other := earlier_block_on(host, number, str(place[-1]), addresses):
-                here: Place = (*place, "priority", host)
-                raise FieldError(here, f"'{host}' has the keepalived '{other}' already")
-        for script, one in self.track_script.items():
-            run = {
+        """Raise FieldError unless the programs that its scripts check run on all of its hosts."""
+        addresses = {name: spec.hosts for name, spec in design.keepalived.items()}
+        for index, host in enumerate(self.hosts):
+            if other := earlier_block_on(host, index, str(place[-1]), addresses):
+                host_place: Place = (*place, "priority", host)
+                raise FieldError(host_place, f"'{host}' already runs the keepalived '{other}'")
+        for script, script_spec in self.track_script.items():
+            running_on = {
                 program.host
                 for program in design.programs()
-                if program.group == one.of and program.place[0] != "keepalived"
+                if program.group == script_spec.of and program.place[0] != "keepalived"
                 if not program.watches
             }
-            if lacking := [host for host in self.hosts if host not in run]:
-                of = (*place, "track-script", script, "of")
-                raise FieldError(of, f"nothing called '{one.of}' runs on {listed(lacking)}")
+            if missing := [host for host in self.hosts if host not in running_on]:
+                script_place = (*place, "track-script", script, "of")
+                raise FieldError(
+                    script_place, f"nothing called '{script_spec.of}' runs on {listed(missing)}"
+                )

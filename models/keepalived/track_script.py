@@ -1,6 +1,6 @@
-"""A script that keepalived runs again and again, and what its results have come to.
+"""A keepalived track script: a periodic check with ``rise`` and ``fall`` hysteresis.
 
-Source: keepalived 2.2.7, ``vrrp_script_thread`` of ``vrrp_scheduler.c``, and ``vrrp_track.c``.
+Source: keepalived 2.2.7, ``vrrp_script_thread`` in ``vrrp_scheduler.c``, and ``vrrp_track.c``.
 """
 
 from __future__ import annotations
@@ -19,15 +19,16 @@ from sengu.sim.ticker import Ticker
 class TrackScript(Entity):
     """A health check script of keepalived.
 
-    ``good``: what counts. ``against``: how many results in a row have said otherwise.
+    ``is_passing`` is its current state, and ``streak`` counts the consecutive results that
+    contradict that state.
     """
 
     process: Final[Process]
     spec: Final[TrackScriptSpec]
     result: Final[Callable[[], bool | None]]
     rank: Final[int]
-    good: bool = state(True)
-    against: int = state(0)
+    is_passing: bool = state(True)
+    streak: int = state(0)
 
     def __init__(
         self,
@@ -37,38 +38,40 @@ class TrackScript(Entity):
         spec: TrackScriptSpec,
         result: Callable[[], bool | None],
     ) -> None:
-        """``result``: whether a run that begins now succeeds; None: it gets no answer."""
+        """Create the script. ``result`` returns whether a run succeeds, or None on timeout."""
         super().__init__(kernel, path)
         self.process = process
         self.spec = spec
         self.result = result
         self.rank = kernel.claim_rank(f"{path}/timeout")
-        self.good = bool(result())
+        self.is_passing = bool(result())
         grid = Regular(kernel.stream(path, "phase").between(0, spec.interval), spec.interval)
-        Ticker(kernel, f"{path}/run", grid, self._matters, self._run)
+        Ticker(kernel, f"{path}/run", grid, self._should_run, self._run)
 
     @property
     def weight(self) -> int:
         """Its current contribution to the priority."""
-        return self.spec.weight if self.good == (self.spec.weight > 0) else 0
+        return self.spec.weight if self.is_passing == (self.spec.weight > 0) else 0
 
-    def _matters(self) -> bool:
-        return self.process.running and (bool(self.result()) != self.good or self.against > 0)
+    def _should_run(self) -> bool:
+        return self.process.running and (bool(self.result()) != self.is_passing or self.streak > 0)
 
     def _run(self) -> None:
-        found = self.result()
-        if found is None:
+        succeeded = self.result()
+        if succeeded is None:
             wait_ns = self.spec.timeout or self.spec.interval
-            self.kernel.call_at(self.kernel.now + wait_ns, self.rank, lambda: self._ended(False))
+            self.kernel.call_at(
+                self.kernel.now + wait_ns, self.rank, lambda: self._on_result(False)
+            )
         else:
-            self._ended(found)
+            self._on_result(succeeded)
 
-    def _ended(self, found: bool) -> None:
+    def _on_result(self, succeeded: bool) -> None:
         if not self.process.running:
             return
-        if found == self.good:
-            self.against = 0
+        if succeeded == self.is_passing:
+            self.streak = 0
             return
-        self.against += 1
-        if self.against >= (self.spec.fall if self.good else self.spec.rise):
-            self.good, self.against = not self.good, 0
+        self.streak += 1
+        if self.streak >= (self.spec.fall if self.is_passing else self.spec.rise):
+            self.is_passing, self.streak = not self.is_passing, 0

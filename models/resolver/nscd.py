@@ -1,9 +1,9 @@
-"""nscd, glibc's cache of lookups on a host: here it only makes "not found" last for 20 s.
+"""nscd, glibc's lookup cache. Only its negative caching has an effect here.
 
-Source: nscd.conf(5). Positive answers are never old: those of the hosts file are flushed when the
-file changes, and those of Consul have TTL 0. "Not found" is kept for 20 s. A lookup that failed and
-may be tried again is not kept (an assumption; the manual speaks of items not found only). Lookups
-are taken to be frequent.
+Source: nscd.conf(5). Positive answers are never stale: those from the hosts file are flushed when
+the file changes, and those from Consul have a TTL of 0. "Not found" is cached for 20 s. Temporary
+failures are assumed not to be cached, because the manual mentions only items that were not found.
+Lookups are assumed to be frequent.
 """
 
 from __future__ import annotations
@@ -21,12 +21,12 @@ NEGATIVE_NS: Final = 20 * NS_PER_S
 
 
 class Nscd(Entity):
-    """One name on one host. ``held``: it answers "not found" without a lookup."""
+    """The cache entry of one name on one host. While ``is_negative``, it answers "not found"."""
 
     resolver: Final[SystemResolver]
     name: Final[str]
     expiry: Final[Ticker]
-    held: bool = state(False)
+    is_negative: bool = state(False)
 
     def __init__(self, resolver: SystemResolver, name: str) -> None:
         kernel = resolver.kernel
@@ -34,32 +34,32 @@ class Nscd(Entity):
         self.resolver = resolver
         self.name = name
         grid = Regular(0, NEGATIVE_NS)
-        self.expiry = Ticker(kernel, f"{self.path}/expiry", grid, self._matters, self._expire)
-        Watch(kernel, f"{self.path}/missing", self._missing, self._keep, initial=False)
+        self.expiry = Ticker(kernel, f"{self.path}/expiry", grid, self._is_stale, self._expire)
+        Watch(kernel, f"{self.path}/missing", self._is_missing, self._cache_miss, initial=False)
         lines = resolver.hosts.addresses
         Watch(kernel, f"{self.path}/flush", lambda: lines(name), self._flush, initial=lines(name))
 
-    def _missing(self) -> bool:
+    def _is_missing(self) -> bool:
         return self.resolver.uncached(self.name).status == "not-found"
 
-    def _keep(self, missing: bool) -> None:
-        if missing and not self.held:
-            self.held = True
+    def _cache_miss(self, missing: bool) -> None:
+        if missing and not self.is_negative:
+            self.is_negative = True
             now = self.kernel.now
             self.expiry.regrid(Regular(now + NEGATIVE_NS, NEGATIVE_NS))
 
-    def _matters(self) -> bool:
-        return self.held and not self._missing()
+    def _is_stale(self) -> bool:
+        return self.is_negative and not self._is_missing()
 
     def _expire(self) -> None:
-        self.held = False
+        self.is_negative = False
 
     def _flush(self, _: object) -> None:
-        """The line of this name in the hosts file has changed, so the cache is flushed."""
-        self.held = self._missing()
+        """Flush the entry, because this name's line in the hosts file has changed."""
+        self.is_negative = self._is_missing()
 
 
-def remember(resolver: SystemResolver, name: str) -> None:
-    """Put nscd before the lookups of ``name`` on a host, once (while the world is built)."""
+def enable_nscd(resolver: SystemResolver, name: str) -> None:
+    """Put nscd in front of the lookups of ``name`` on a host, once, if it is enabled."""
     if resolver.spec.nscd and name not in resolver.nscd:
         resolver.nscd[name] = Nscd(resolver, name)

@@ -1,9 +1,9 @@
-"""The order in which a lookup returns several addresses, and how often each of them comes first.
+"""The order in which a lookup returns several addresses, and how often each comes first.
 
-glibc's getaddrinfo sorts by rule 9 of RFC 3484: the longer an address's common prefix with the
-client's own, the earlier it comes. For IPv4 that counts only for addresses inside the client's
-subnet, and is 0 for all others. Ties keep the order in which they came. Source: glibc 2.17 and
-2.36, ``sysdeps/posix/getaddrinfo.c``; measured with 2.36.
+glibc's getaddrinfo sorts by rule 9 of RFC 3484: an address comes earlier the longer its common
+prefix with the client's address is. For IPv4, the prefix counts only within the client's subnet,
+and is 0 elsewhere. The sort is stable. Source: glibc 2.17 and 2.36,
+``sysdeps/posix/getaddrinfo.c``; measured with 2.36.
 """
 
 from __future__ import annotations
@@ -18,38 +18,38 @@ _ADDRESS_BITS: Final = 32
 
 
 def common_prefix(client: IPv4Interface | None, target: IPv4Interface | None) -> int:
-    """Return how many leading bits count by rule 9 in glibc; None is another subnet's address."""
+    """Return the common prefix length that glibc uses for rule 9. None is in another subnet."""
     if client is None or target is None or target.ip not in client.network:
         return 0
     return _ADDRESS_BITS - (int(client.ip) ^ int(target.ip)).bit_length()
 
 
 def by_rule_9(addresses: Sequence[str], prefixes: Sequence[int]) -> tuple[str, ...]:
-    """Return the addresses, the longest prefix first; stable."""
-    places = sorted(range(len(addresses)), key=lambda place: -prefixes[place])
-    return tuple(addresses[place] for place in places)
+    """Sort addresses by prefix length, longest first, keeping the order of ties."""
+    indices = sorted(range(len(addresses)), key=lambda index: -prefixes[index])
+    return tuple(addresses[index] for index in indices)
 
 
 @lru_cache(maxsize=4096)
 def shares_of_rotated(prefixes: tuple[int, ...]) -> tuple[float, ...]:
-    """Return how often each address is first if the list is rotated by one from query to query.
+    """Return how often each address is first if the list rotates by one with each query.
 
-    ``prefixes`` are in the order of the unrotated list; all equal: no sorting, 1/k each.
+    ``prefixes`` follows the unrotated order. If all are equal, each address gets 1/k.
     """
     count, best = len(prefixes), max(prefixes, default=0)
     firsts = [0] * count
     for offset in range(count):
-        turned = (place % count for place in range(offset, offset + count))
-        firsts[next(place for place in turned if prefixes[place] == best)] += 1
+        rotation = (index % count for index in range(offset, offset + count))
+        firsts[next(index for index in rotation if prefixes[index] == best)] += 1
     return tuple(first / count for first in firsts)
 
 
 @lru_cache(maxsize=4096)
 def shares_of_shuffled(prefixes: tuple[int, ...], limit: int) -> tuple[float, ...]:
-    """Return how often each address is first if ``limit`` of them come in a random order.
+    """Return how often each address is first if an answer has ``limit`` random addresses.
 
-    ``limit`` 0 is all. The first after sorting is of the longest prefix in the answer; among
-    those of one prefix each is as likely.
+    A ``limit`` of 0 means all of them. After sorting, the first address has the longest prefix in
+    the answer; addresses with equal prefixes are equally likely.
     """
     count = len(prefixes)
     drawn = min(limit, count) if limit else count

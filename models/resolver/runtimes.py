@@ -1,14 +1,15 @@
 """DNS caches of language runtimes, which use a stale answer until it expires.
 
-* ``libc``: at each connect. ``pool``: when a connection breaks, which comes to the same.
-* ``go``: the hosts file as it was up to 5 s ago, all its lines; no rule 9 for IPv4 (Go's source,
-  ``net/hosts.go`` and ``net/addrselect.go``).
-* ``jvm``: an answer is kept for 30 s, a failure for 10 s (the documented defaults of
+- ``libc`` looks the name up for each connection. ``pool`` does so when a connection breaks, which
+  is equivalent.
+- ``go`` caches the hosts file for 5 s, uses all its lines, and does not apply rule 9 to IPv4
+  (``net/hosts.go`` and ``net/addrselect.go`` in Go's source).
+- ``jvm`` caches an answer for 30 s and a failure for 10 s (the documented defaults of
   ``networkaddress.cache.ttl`` and ``networkaddress.cache.negative.ttl``).
-* ``nginx``: at start and reload only. All addresses are servers of its round robin, so each has the
-  same share (nginx's documentation of ``upstream``).
+- ``nginx`` resolves only at start and reload. Every address joins its round robin with an equal
+  share (nginx's documentation of ``upstream``).
 
-Programs are taken to look up more often than their answers expire.
+Programs are assumed to look names up more often than their answers expire.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from collections.abc import Callable
 from typing import Final, Literal
 
 from sengu.models.base.hosts.process import Process
-from sengu.models.resolver.nscd import remember
+from sengu.models.resolver.nscd import enable_nscd
 from sengu.models.resolver.system_resolver import NOT_FOUND, NameAnswer, SystemResolver
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.grid import Regular
@@ -33,7 +34,7 @@ JVM_NEGATIVE_NS: Final = 10 * NS_PER_S
 
 
 class CachedName(Entity):
-    """A name as one process knows it; this class asks each time (``libc``, ``pool``)."""
+    """A name as one process resolves it. This base class does not cache (``libc``, ``pool``)."""
 
     process: Final[Process]
     resolver: Final[SystemResolver]
@@ -44,7 +45,7 @@ class CachedName(Entity):
         self.process = process
         self.resolver = resolver
         self.name = name
-        remember(resolver, name)
+        enable_nscd(resolver, name)
 
     @computed
     def answer(self) -> NameAnswer:
@@ -53,105 +54,99 @@ class CachedName(Entity):
 
 
 class GoName(CachedName):
-    """A name as Go's resolver caches it.
-
-    ``file``: what the hosts file said when it was last looked at.
-    """
+    """A name as Go's resolver caches it. ``file`` has its lines as they were last read."""
 
     ticker: Final[Ticker]
     file: tuple[str, ...] = state(())
 
     def __init__(self, process: Process, resolver: SystemResolver, name: str) -> None:
         super().__init__(process, resolver, name, "go")
-        self.file = self._line_now()
-        self.ticker = _ticker(self, GO_HOSTS_NS, self._matters, self._look)
-        _at_start(self, self._started)
+        self.file = self._current_lines()
+        self.ticker = _ticker(self, GO_HOSTS_NS, self._is_stale, self._reread)
+        _on_restart(self, self._on_start)
 
     @property
     def answer(self) -> NameAnswer:
-        """All lines of the file in turn, else what the name server says; nothing is sorted."""
+        """All cached lines of the hosts file, or else the name server's answer, unsorted."""
         return self.resolver.merged(self.name, self.file, sorts=False)
 
-    def _line_now(self) -> tuple[str, ...]:
+    def _current_lines(self) -> tuple[str, ...]:
         return self.resolver.lines_of(self.name)
 
-    def _matters(self) -> bool:
-        return self.process.running and self._line_now() != self.file
+    def _is_stale(self) -> bool:
+        return self.process.running and self._current_lines() != self.file
 
-    def _look(self) -> None:
-        self.file = self._line_now()
+    def _reread(self) -> None:
+        self.file = self._current_lines()
 
-    def _started(self, _: int) -> None:
-        self.file = self._line_now()
+    def _on_start(self, _: int) -> None:
+        self.file = self._current_lines()
         self.ticker.regrid(Regular(self.kernel.now + GO_HOSTS_NS, GO_HOSTS_NS))
 
 
 class JvmName(CachedName):
     """A name as the JVM caches it.
 
-    ``kept``: the answer in InetAddress's cache; its shares are averages over many refreshes.
+    ``cached`` is the answer in InetAddress's cache. Its shares are averages over many refreshes.
     """
 
     ticker: Final[Ticker]
-    kept: NameAnswer = state(NOT_FOUND)
+    cached: NameAnswer = state(NOT_FOUND)
 
     def __init__(self, process: Process, resolver: SystemResolver, name: str) -> None:
         super().__init__(process, resolver, name, "jvm")
-        self.kept = self._fresh()
-        self.ticker = _ticker(self, self._lifetime_ns, self._matters, self._refresh)
-        _at_start(self, self._refresh)
+        self.cached = self._look_up()
+        self.ticker = _ticker(self, self._lifetime_ns, self._is_stale, self._refresh)
+        _on_restart(self, self._refresh)
 
     @property
     def answer(self) -> NameAnswer:
         """The cached answer; a cached failure takes no time."""
-        return self.kept
+        return self.cached
 
     @property
     def _lifetime_ns(self) -> int:
-        return JVM_POSITIVE_NS if self.kept.status == "found" else JVM_NEGATIVE_NS
+        return JVM_POSITIVE_NS if self.cached.status == "found" else JVM_NEGATIVE_NS
 
-    def _fresh(self) -> NameAnswer:
+    def _look_up(self) -> NameAnswer:
         return self.resolver.answer(self.name)._replace(wait_ns=0)
 
-    def _matters(self) -> bool:
-        return self.process.running and self._fresh() != self.kept
+    def _is_stale(self) -> bool:
+        return self.process.running and self._look_up() != self.cached
 
     def _refresh(self, _: int = 0) -> None:
-        self.kept = self._fresh()
+        self.cached = self._look_up()
         self.ticker.regrid(Regular(self.kernel.now + self._lifetime_ns, self._lifetime_ns))
 
 
 class NginxName(CachedName):
-    """A name as nginx caches it.
+    """A name as nginx caches it. ``cached`` is the answer at the last start or reload."""
 
-    ``kept``: what the name meant at the last start or reload.
-    """
-
-    kept: NameAnswer = state(NOT_FOUND)
+    cached: NameAnswer = state(NOT_FOUND)
 
     def __init__(self, process: Process, resolver: SystemResolver, name: str) -> None:
         super().__init__(process, resolver, name, "nginx")
         self.reload()
-        _at_start(self, lambda _: self.reload())
+        _on_restart(self, lambda _: self.reload())
 
     @property
     def answer(self) -> NameAnswer:
         """The answer in the loaded configuration."""
-        return self.kept
+        return self.cached
 
     def reload(self) -> None:
-        """Look the name up again, as start and ``nginx -s reload`` do."""
-        found = self.resolver.answer(self.name)
-        count = len(found.addresses)
-        self.kept = found._replace(shares=(1.0 / count,) * count if count else (), wait_ns=0)
+        """Look the name up again, as a start or ``nginx -s reload`` does."""
+        answer = self.resolver.answer(self.name)
+        count = len(answer.addresses)
+        self.cached = answer._replace(shares=(1.0 / count,) * count if count else (), wait_ns=0)
 
 
 def cached_name(
     process: Process, resolver: SystemResolver, name: str, runtime: Runtime
 ) -> CachedName:
-    """Return ``name`` as ``process`` knows it, which runs on the resolver's host.
+    """Return the cache of ``name`` for a process on the resolver's host.
 
-    Called once for each (process, name, runtime), while the world is built.
+    Call it once for each process, name and runtime, while the world is built.
     """
     match runtime:
         case "go":
@@ -166,19 +161,19 @@ def cached_name(
 def _ticker(
     entity: CachedName, period_ns: int, guard: Callable[[], bool], act: Callable[[], None]
 ) -> Ticker:
-    """Look up every ``period_ns``, from a random phase: the program ran before the run began."""
+    """Return a ticker with a random phase, because the program was running before the run."""
     kernel = entity.kernel
     phase_ns = kernel.now + kernel.stream(entity.path, "phase").between(0, period_ns)
     return Ticker(kernel, f"{entity.path}/expiry", Regular(phase_ns, period_ns), guard, act)
 
 
-def _at_start(entity: CachedName, call: Callable[[int], object]) -> None:
-    """Have ``call`` called when the process starts again, with empty memory."""
+def _on_restart(entity: CachedName, callback: Callable[[int], object]) -> None:
+    """Call ``callback`` whenever the process restarts with empty memory."""
     process = entity.process
     Watch(
         entity.kernel,
         f"{entity.path}/start",
         lambda: process.incarnation,
-        call,
+        callback,
         initial=process.incarnation,
     )

@@ -1,6 +1,6 @@
-"""Options of the C library's resolver, under the names of its own files.
+"""Options of the C library's resolver, and the hand-written hosts file.
 
-Defaults are glibc's: ``RES_TIMEOUT`` and ``RES_DFLRETRY`` in ``resolv/resolv.h``, host.conf(5).
+Defaults are glibc's: ``RES_TIMEOUT`` and ``RES_DFLRETRY`` in ``resolv/resolv.h``, and host.conf(5).
 """
 
 from __future__ import annotations
@@ -18,27 +18,28 @@ if TYPE_CHECKING:
 
 
 class ResolverSpec(StrictModel):
-    """The look-ups of the C library on the hosts. Defaults are glibc's."""
+    """Name lookups by the C library on each host. Defaults are glibc's."""
 
     kind: ClassVar[str] = "resolver"
     hosts: Literal["files dns", "dns"] = "files dns"
-    """nsswitch.conf: read the hosts file first, or ask dnsmasq alone."""
+    """nsswitch.conf: read the hosts file first, or query only dnsmasq."""
     multi: YesNo = False
-    """host.conf: take all lines of a name in the hosts file, not only the first. Debian 12 and the
-    RHEL family turn it on. The first line still gets all requests, unless `getaddrinfo` finds a
-    nearer address or the caller has `tries-next-address`."""
+    """host.conf: return all lines of a name in the hosts file, not only the first. Debian 12 and
+    the RHEL family enable it. The first line still gets all requests, unless `getaddrinfo` prefers
+    a nearer address or the caller has `tries-next-address`.
+    """
     call: Literal["getaddrinfo", "gethostbyname"] = "getaddrinfo"
-    """What programs call. `getaddrinfo` sorts the addresses that it has found, by RFC 3484."""
+    """The function that programs call. `getaddrinfo` sorts the addresses by RFC 3484."""
     timeout: PositiveDuration = from_seconds(5)
-    """resolv.conf: how long one query waits for an answer."""
+    """resolv.conf: the timeout of one query."""
     attempts: int = Field(default=2, ge=1)
-    """resolv.conf: how often it asks."""
+    """resolv.conf: the number of attempts."""
     nscd: YesNo = False
-    """Run nscd, which keeps "not found" for 20 s."""
+    """Run nscd, which caches "not found" for 20 s."""
 
     @property
     def silence_ns(self) -> int:
-        """How long a lookup takes to fail when the one nameserver says nothing."""
+        """The time that a lookup takes to fail if the only name server does not respond."""
         return self.timeout * self.attempts
 
 

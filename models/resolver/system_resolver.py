@@ -1,8 +1,8 @@
-"""The system's resolver on one host: the hosts file first, then the name server on the host.
+"""The system resolver of one host: the hosts file first, then the local name server.
 
-Model card: ``docs/models/resolver.md``. Source: glibc 2.12 to 2.36. If the hosts file has a name,
-dnsmasq and Consul are never asked for it. resolv.conf names 127.0.0.1. Where a boot has overwritten
-it (kenjiskywalker.org, 2015-02-07), the cloud's own servers are asked instead, which know neither
+Model card: ``docs/models/resolver.md``. Source: glibc 2.12 to 2.36. A name that is in the hosts
+file never reaches dnsmasq or Consul. resolv.conf points to 127.0.0.1. If a boot has overwritten it
+(kenjiskywalker.org, 2015-02-07), queries go to the cloud provider's servers, which know neither
 ``.consul`` nor the short names.
 """
 
@@ -30,10 +30,10 @@ if TYPE_CHECKING:
 
 
 class NameAnswer(NamedTuple):
-    """The result of a lookup; ``try-again`` is EAI_AGAIN, ``not-found`` EAI_NONAME.
+    """The result of a lookup; ``try-again`` is EAI_AGAIN and ``not-found`` is EAI_NONAME.
 
-    ``addresses`` are names of hosts, all of them; ``shares`` the probability of each to be the
-    first of a new lookup; ``wait_ns`` how long a lookup takes that fails.
+    ``addresses`` lists all hosts by name, and ``shares`` the probability that each comes first.
+    ``wait_ns`` is the duration of a failed lookup.
     """
 
     status: Literal["found", "not-found", "try-again"]
@@ -52,23 +52,23 @@ class DnsReply(Protocol):
 
     @property
     def status(self) -> Literal["noerror", "empty", "nxdomain", "servfail", "refused", "timeout"]:
-        """The DNS status; ``refused`` and ``timeout``: no answer, at once and never."""
+        """The DNS status. There is no reply with ``refused`` (known at once) or ``timeout``."""
 
     @property
     def addresses(self) -> tuple[str, ...]:
-        """Names of hosts."""
+        """The addresses, as host names."""
 
     @property
     def order(self) -> Literal["rotated", "shuffled"]:
-        """Rotated by one from query to query, or drawn anew for each."""
+        """Whether the order rotates by one with each query, or is random."""
 
     @property
     def limit(self) -> int:
-        """How many addresses one answer holds at most; 0: all."""
+        """The maximum number of addresses in one answer; 0 for no limit."""
 
 
 class SystemResolver(Entity):
-    """The C library on one host. ``dns`` is None on a host without a name server of its own."""
+    """The C library's resolver on one host. ``dns`` is None if it has no local name server."""
 
     host: Final[Host]
     spec: Final[ResolverSpec]
@@ -91,32 +91,32 @@ class SystemResolver(Entity):
         self.spec = spec
         self.hosts = hosts
         self.dns = dns
-        own = address_of(host.name)
-        # Addresses are a design's, and stay.
-        self.prefix_to = cache(lambda target: common_prefix(own, address_of(target)))
+        own_address = address_of(host.name)
+        # Addresses are fixed by the design.
+        self.prefix_to = cache(lambda target: common_prefix(own_address, address_of(target)))
         # Filled while the world is built; the values are observable.
         self.nscd = {}
 
     @property
     def resolv_conf_lost(self) -> int:
-        """How many faults have overwritten resolv.conf: above 0, the cloud's servers are asked."""
+        """The number of active faults that have overwritten resolv.conf."""
         return self.host.resolv_conf_lost
 
-    # What is answered now --------------------------------------------------------------------
+    # Lookups -----------------------------------------------------------------------------------
 
     def answer(self, name: str) -> NameAnswer:
-        """Return what a lookup brings at this moment. Pure, and readable in guards."""
+        """Return the current result of a lookup. It has no side effects, so guards may call it."""
         cache = self.nscd.get(name)
-        return NOT_FOUND if cache is not None and cache.held else self.uncached(name)
+        return NOT_FOUND if cache is not None and cache.is_negative else self.uncached(name)
 
     def uncached(self, name: str) -> NameAnswer:
-        """Return what a lookup without nscd brings."""
+        """Return the result of a lookup that bypasses nscd."""
         return self.merged(name, self._from_file(name), sorts=self._sorts)
 
     def merged(self, name: str, from_file: tuple[str, ...], *, sorts: bool) -> NameAnswer:
-        """Return ``from_file`` if it holds anything, else what the name server says.
+        """Return ``from_file`` unless it is empty, and otherwise the name server's answer.
 
-        ``sorts``: the addresses are sorted by rule 9.
+        If ``sorts``, the addresses are sorted by rule 9.
         """
         if from_file:
             ordered = self._sorted(from_file) if sorts else from_file
@@ -137,19 +137,19 @@ class SystemResolver(Entity):
         silent = reply.status == "timeout"
         return NameAnswer("try-again", wait_ns=self.spec.silence_ns if silent else 0)
 
-    # Parts -----------------------------------------------------------------------------------
+    # Hosts file and sorting --------------------------------------------------------------------
 
     @property
     def _sorts(self) -> bool:
         return self.spec.call == "getaddrinfo"
 
     def lines_of(self, name: str) -> tuple[str, ...]:
-        """Return the addresses on all lines of the hosts file; none where nobody reads it."""
+        """Return the addresses on all lines of the hosts file; none if nsswitch.conf skips it."""
         return () if self.spec.hosts == "dns" else self.hosts.addresses(name)
 
     def _from_file(self, name: str) -> tuple[str, ...]:
-        found = self.lines_of(name)
-        return found if self.spec.multi else found[:1]
+        lines = self.lines_of(name)
+        return lines if self.spec.multi else lines[:1]
 
     def _prefixes(self, addresses: tuple[str, ...]) -> tuple[int, ...]:
         return tuple(map(self.prefix_to, addresses))

@@ -23,7 +23,7 @@ from sengu.models.base.stores.fronts import Addresses, BuildContext, StaticAddre
 from sengu.models.base.stores.routing_proxies import RoutingProxies, RoutingProxy
 from sengu.models.base.stores.store import Store
 from sengu.models.endpoint.endpoints import Endpoints
-from sengu.models.haproxy.proxies import Proxies, connects_through, passed_on
+from sengu.models.haproxy.proxies import Proxies, backend_resolver, store_resolver
 from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, computed
 
@@ -142,7 +142,7 @@ class Directory:
             return self._virtual_ip_resolver(store, use, process, use.haproxy)
         if use.haproxy is not None:
             section = self.proxies.near(use.haproxy, process.host.name)
-            return connects_through(section, store, End(process, self.network), use)
+            return store_resolver(section, store, End(process, self.network), use)
         if proxy := self._routing_proxy(store, use, process):
             return proxy.leads(End(process, self.network), use)
         if use.resolver == "fixed":
@@ -221,7 +221,7 @@ class Directory:
             ):
                 return self._virtual_ip_resolver(store, use, process, listen)
             section = self.proxies.near(listen, process.host.name)
-            return connects_through(section, store, End(process, self.network), use)
+            return store_resolver(section, store, End(process, self.network), use)
 
         def find() -> Resolution:
             listening = tuple(server for server in store.servers.values() if server.listening)
@@ -245,7 +245,7 @@ class Directory:
         entry = self.address(use).seen_from(process.host.name)
         client = End(process, self.network)
         resolvers = {
-            section.process.host: connects_through(section, store, client, use)
+            section.process.host: store_resolver(section, store, client, use)
             for section in (self.proxies.sections[listen] if listen else ())
         }
 
@@ -305,7 +305,7 @@ class Directory:
         if call.resolver in get_args(Mover):
             return self._virtual_ip_backends(callee, call, process)
         if call.haproxy is not None:
-            return passed_on(
+            return backend_resolver(
                 self.proxies.near(call.haproxy, process.host.name), self.applications[callee]
             )
         name = self.name_of(callee, call.resolver, call.lookup)
@@ -330,7 +330,7 @@ class Directory:
         entry = self.address(call).seen_from(process.host.name)
         instances = self.applications[callee]
         resolvers = {
-            section.process.host: passed_on(section, instances)
+            section.process.host: backend_resolver(section, instances)
             for section in (self.proxies.sections[call.haproxy] if call.haproxy else ())
         }
 

@@ -1,1 +1,1 @@
-"""A whole design: the blocks of all systems, and what must fit together."""
+"""The schema of a whole design, and the consistency checks between its blocks."""

@@ -1,8 +1,4 @@
-"""The blocks of a design file: the systems' own options, and where each runs.
-
-Each block that runs programs tells by ``programs`` which run where. It is called with the block's
-name in the file and the hosts of the design.
-"""
+"""The blocks of a design that describe its infrastructure: hosts and the network."""
 
 from __future__ import annotations
 
@@ -41,7 +37,7 @@ Address = Annotated[
     PlainSerializer(str, return_type=str, when_used="json"),
     WithJsonSchema({"type": "string", "examples": ["192.0.2.11/24"]}),
 ]
-"""An IPv4 address with the length of its subnet's prefix."""
+"""An IPv4 address with its prefix length."""
 
 
 class HostSpec(StrictModel):
@@ -50,41 +46,47 @@ class HostSpec(StrictModel):
     kind: ClassVar[str] = "host"
     short_form: ClassVar[tuple[str, ...] | None] = ("site",)
     site: Name
-    """The network segment that it is on. Hosts of one site reach each other without a router; two
-    subnets are two sites. No site has the name of a host."""
+    """The network segment of the host. Hosts of one site reach each other without a router, so two
+    subnets are two sites. A site cannot have the name of a host.
+    """
     fsync: Duration = from_seconds(0.25e-3)
-    """How long its disk takes for one fsync, 1 min at most. The default was measured on the disk of
-    `tests/fidelity/data/redis-real`."""
+    """The duration of one fsync, at most 1 min. The default was measured on the disk used for
+    `tests/fidelity/data/redis-real`.
+    """
     boot: DistributionField
-    """Time from power on to the start of each of its processes, drawn for each process."""
+    """The time from power-on until a process starts, drawn separately for each process."""
     address: Address | None = None
-    """Its IP address and subnet. It matters only to the order in which getaddrinfo sorts several
-    answers; a host without one is in nobody's subnet."""
+    """The IP address and subnet. It affects only the order in which getaddrinfo sorts several
+    answers. A host without an address shares no subnet.
+    """
     busy: YesNo = False
-    """Whether other work loads its disk: faults can strike the `busy-hosts`."""
+    """Whether other work loads its disk. Faults can target these hosts as `busy-hosts`."""
     pod: YesNo = False
-    """Whether it is a pod of Kubernetes, on a node of its own: operators drain that, and log in by
-    `kubectl exec`."""
+    """Whether it is a Kubernetes pod on a node of its own. Operators then drain the node, and log
+    in with `kubectl exec`.
+    """
     hands_over: Literal["plain", "safely"] | None = None
-    """How a master in this pod is handed over before a drain evicts it, by its operator or the
-    `preStop` hook of its chart; `safely`: writes are stopped first. Default: it is just stopped"""
+    """How the pod's operator or `preStop` hook switches a master over before a drain evicts it.
+    `safely` stops writes first. Default: the master is stopped without a switchover
+    """
     also: tuple[Name, ...] = Field(default=(), examples=[["pg1"]])
-    """Its other names. `sengu inject` takes them, too."""
+    """Aliases of the host, which `sengu inject` accepts too."""
 
 
 class NetworkSpec(StrictModel):
-    """The paths between hosts."""
+    """The links between hosts."""
 
     kind: ClassVar[str] = "network"
     within_site: Duration
-    """One-way delay between two hosts of one site, 1 s at most."""
+    """The one-way latency between two hosts of one site, at most 1 s."""
     between_sites: Duration | None = None
-    """One-way delay between hosts of different sites, 1 s at most; required with two or more
-    sites."""
+    """The one-way latency between sites, at most 1 s. Required with two or more sites."""
     sites: Literal["zones", "rooms", "regions", "offices"] | None = None
-    """What the sites are: zones of one cloud region, server rooms of your own, regions with a WAN
-    between them, or offices on an ordinary line. It tells which profile fits. Default: what their
-    names tell, or the delay between them"""
+    """The kind of sites: zones of one cloud region, on-premises server rooms, regions connected by
+    a WAN, or offices on ordinary lines. It selects a suitable profile. Default: inferred from their
+    names or their latency
+    """
     tcp_syn_linear_timeouts: Literal[0, 4] = 4
-    """Linux's sysctl for repeated attempts to connect: 4 since kernel 6.5, and 0 for older kernels,
-    which double the wait from the first attempt on."""
+    """The Linux sysctl for SYN retransmissions: 4 since kernel 6.5. Use 0 for older kernels, which
+    back off exponentially from the first attempt.
+    """

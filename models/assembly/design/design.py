@@ -1,4 +1,4 @@
-"""A whole design file, and what it says of itself."""
+"""The schema of a design file, with queries about its contents."""
 
 from __future__ import annotations
 
@@ -41,9 +41,9 @@ from sengu.models.vip_manager.spec import VipManagerSpec
 
 
 class DesignSpec(StrictModel):
-    """The whole file: machines, data stores, who watches them, and the applications that use them.
+    """A design: hosts, data stores, failover software, and the applications that use them.
 
-    Data stores and applications have different names, so that a name means one thing.
+    Data stores and applications must have different names.
     """
 
     kind: ClassVar[str] = "design"
@@ -51,13 +51,13 @@ class DesignSpec(StrictModel):
         "sentinels": "sentinel",
         "apps": "applications",
         "people": "operator",
-        "mha": "MHA is not simulated; orchestrator comes nearest",
+        "mha": "MHA is not simulated; the closest is orchestrator",
         "innodb-cluster": "group-replication",
-        "mariadb": "write galera, or mysql for a master with slaves",
+        "mariadb": "write galera, or mysql for a master with replicas",
         "pxc": "galera",
         "percona-xtradb-cluster": "galera",
         "postgres": "postgresql",
-        "valkey": "Valkey is not simulated; redis comes nearest",
+        "valkey": "Valkey is not simulated; the closest is redis",
     }
     unknown_key_hint: ClassVar[str] = (
         "the supported systems are redis, sentinel, redis-cluster, mysql, mysqlfailover, "
@@ -65,72 +65,74 @@ class DesignSpec(StrictModel):
         "kubernetes, consul, haproxy, mysql-router, proxysql, keepalived, endpoint and vip-manager"
     )
     title: str
-    """One line; `sengu list` shows it."""
+    """A one-line title, shown by `sengu list`."""
     description: str = ""
-    """What a reader should know about the design."""
+    """Notes for readers of the design."""
     provenance: ProvenanceSpec | None = None
     """What was read and what was guessed, if the design was drafted from configuration files."""
     hosts: dict[Name, HostSpec] = Field(min_length=1, examples=[{"a": "east", "b": "west"}])
     """The machines."""
     network: NetworkSpec
-    """The paths between the hosts."""
+    """The links between the hosts."""
     redis: dict[Name, RedisGroupSpec] = Field(default={})
-    """Data stores in Redis, each a master and its replicas."""
+    """Redis data stores, each a master and its replicas."""
     sentinel: dict[Name, SentinelSpec] = Field(default={})
-    """The Redis Sentinels that watch a store, under the name of that store."""
+    """The Redis Sentinels that monitor a store, keyed by the name of that store."""
     redis_cluster: dict[Name, RedisClusterSpec] = Field(default={})
-    """Data stores in shards, each a Redis master and its replicas, which watch each other."""
+    """Redis Cluster data stores. Each shard is a master and its replicas."""
     mysql: dict[Name, MySqlSpec] = Field(default={})
-    """Data stores in MySQL, each a master and its slaves."""
+    """MySQL data stores, each a master and its replicas."""
     mysqlfailover: dict[Name, MonitorSpec] = Field(default={})
     """Monitors that replace a failed MySQL master."""
     orchestrator: dict[Name, OrchestratorSpec] = Field(default={})
-    """The Orchestrators that replace a failed MySQL source, under the name of that store."""
+    """The Orchestrators that replace a failed MySQL source, keyed by the name of that store."""
     group_replication: dict[Name, GroupReplicationSpec] = Field(default={})
-    """Data stores in MySQL 8, each a group that chooses its primary, as an InnoDB Cluster."""
+    """MySQL 8 Group Replication (InnoDB Cluster) data stores, which elect their own primary."""
     galera: dict[Name, GaleraSpec] = Field(default={})
-    """Data stores in MariaDB or MySQL, each a Galera cluster in which all nodes take writes."""
+    """Galera clusters of MariaDB or MySQL, in which every node accepts writes."""
     postgresql: dict[Name, PostgresqlSpec] = Field(default={})
-    """Data stores in PostgreSQL, each a primary and its replicas."""
+    """PostgreSQL data stores, each a primary and its replicas."""
     patroni: dict[Name, PatroniSpec] = Field(default={})
-    """The Patronis that run a PostgreSQL store, under the name of that store; needs `etcd`,
-    `kubernetes` or `consul`."""
+    """The Patroni clusters that manage a PostgreSQL store, keyed by the name of that store. Needs
+    `etcd`, `kubernetes` or `consul`.
+    """
     cloudnative_pg: dict[Name, CloudNativePgSpec] = Field(default={})
-    """The clusters of the operator CloudNativePG, under the name of their PostgreSQL store; needs
-    `kubernetes`."""
+    """The CloudNativePG clusters, keyed by the name of their PostgreSQL store. Needs `kubernetes`.
+    """
     etcd: EtcdSpec | None = None
-    """One etcd cluster, in which Patroni keeps who leads."""
+    """One etcd cluster, which stores Patroni's leader key."""
     kubernetes: KubernetesSpec | None = None
-    """One Kubernetes cluster, in whose API Patroni or CloudNativePG keeps who leads."""
+    """One Kubernetes cluster, whose API stores the leader of Patroni or CloudNativePG."""
     consul: ConsulSpec | None = None
     """One Consul cluster, with an agent on every host."""
     names: NamesSpec | None = None
-    """How names get from Consul to the programs; needs `consul`."""
+    """The distribution of Consul's names by consul-template and dnsmasq. Needs `consul`."""
     hosts_file: HostsFileSpec | None = None
     """Hand-written lines of `/etc/hosts`."""
     haproxy: dict[Name, HaproxySpec] = Field(default={})
-    """HAProxy between the applications and what they use."""
+    """HAProxy between the applications and their dependencies."""
     mysql_router: dict[Name, MySqlRouterSpec] = Field(default={})
-    """MySQL Router between the applications and a group, under the name of that group."""
+    """MySQL Router between the applications and a group, keyed by the name of that group."""
     proxysql: dict[Name, ProxySqlSpec] = Field(default={})
-    """ProxySQL between the applications and MySQL or Galera, under the name of that store."""
+    """ProxySQL between the applications and MySQL or Galera, keyed by the name of that store."""
     keepalived: dict[Name, VrrpInstanceSpec] = Field(default={})
-    """Addresses that keepalived moves between hosts."""
+    """Virtual IPs that keepalived moves between hosts."""
     endpoint: dict[Name, EndpointSpec] = Field(default={})
-    """The address of a data store that others keep, under the name of that store: a name in DNS, a
-    Service of Kubernetes, or that of a managed database."""
+    """The managed address of a data store, keyed by the name of that store: a DNS name, a
+    Kubernetes Service, or the endpoint of a managed database.
+    """
     vip_manager: dict[Name, VipManagerSpec] = Field(default={})
-    """Addresses that vip-manager keeps with the leader of a Patroni cluster."""
+    """Virtual IPs that vip-manager assigns to the leader of a Patroni cluster."""
     applications: dict[Name, ApplicationGroupSpec] = Field(
         min_length=1, examples=[{"web": ["a", "b"]}]
     )
-    """What the users use: an outage is an outage of these."""
+    """The applications that users depend on. Downtime is measured here."""
     address: dict[Name, AddressSpec] = Field(default={})
-    """Addresses that scripts of your own move."""
+    """Virtual IPs that your own scripts move."""
     scripts: Scripts = Field(default={})
-    """Programs of your own. Their code is given with `--script`."""
+    """Your own programs. Pass their code with `--script`."""
     operator: OperatorSpec | None = None
-    """What operators do by hand; without it, they are called when users are down."""
+    """Manual operations. Without this block, operators are paged when users are down."""
 
     @property
     def assumed_hosts(self) -> frozenset[str]:
@@ -139,7 +141,7 @@ class DesignSpec(StrictModel):
 
     @property
     def swapped(self) -> tuple[str, ...]:
-        """The data stores whose master and replica operators swap at planned dates."""
+        """The data stores whose master and replica are swapped on a schedule."""
         planned = self.operator.swaps if self.operator is not None else None
         return planned.stores if planned is not None else ()
 
@@ -154,15 +156,19 @@ class DesignSpec(StrictModel):
         return self.groups_of(lambda system: system.stores_data)
 
     def parts_of(self, name: str) -> tuple[str, ...]:
-        """Return the data stores that applications use by this name: one, or all its shards."""
-        blocks = (one for _, of, one in self.blocks() if of == name and hasattr(one, "in_shards"))
-        return next((tuple(one.in_shards(name)) for one in blocks), (name,))
+        """Return the data stores that applications use under this name: one, or all its shards."""
+        blocks = (
+            block
+            for _, block_name, block in self.blocks()
+            if block_name == name and hasattr(block, "in_shards")
+        )
+        return next((tuple(block.in_shards(name)) for block in blocks), (name,))
 
     @property
     def used_stores(self) -> tuple[str, ...]:
-        """The names of the data stores as applications use them: a cluster as one."""
-        shards = {one for name in self.redis_cluster for one in self.parts_of(name)}
-        return (*(one for one in self.stores if one not in shards), *self.redis_cluster)
+        """The names of the data stores as applications use them, with a cluster counted once."""
+        shards = {shard for name in self.redis_cluster for shard in self.parts_of(name)}
+        return (*(store for store in self.stores if store not in shards), *self.redis_cluster)
 
     def stores_in(self, block: str) -> list[str]:
         """Return the data stores of a block."""
@@ -176,37 +182,39 @@ class DesignSpec(StrictModel):
 
     @property
     def stated(self) -> tuple[str, ...]:
-        """The times that it states of what is not simulated, in words."""
-        told = (one.in_words(name) for name, one in self.endpoint.items())
-        return tuple(one for one in told if one)
+        """Descriptions of the times that the design states instead of simulating them."""
+        descriptions = (endpoint.in_words(name) for name, endpoint in self.endpoint.items())
+        return tuple(text for text in descriptions if text)
 
     def programs(self) -> Iterator[PlacedProgram]:
-        """Yield each program with its host, block by block; its place is its path in the file."""
+        """Yield each program with its host and its path in the file, block by block."""
         return iter(_programs_of(self))
 
     def blocks(self) -> Iterator[tuple[tuple[str | int, ...], str, Any]]:
-        """Return the path to each block in the file, its name if it has one, and the block."""
+        """Yield the path of each block in the file, its name if it has one, and the block."""
         for key in type(self).model_fields:
             block = getattr(self, key)
             if isinstance(block, dict):
-                yield from (((key, name), name, one) for name, one in block.items())
+                yield from (((key, name), name, entry) for name, entry in block.items())
             else:
                 yield (key,), "", block
 
     def hosts_of(self, block: object, name: str) -> Iterable[str]:
-        """Return where a block may run: on all hosts, or on those of the group that it serves."""
+        """Return the hosts on which a block may run: all, or those of the group that it serves."""
         groups = (getattr(self, key).get(name) for key in getattr(block, "runs_beside", ()))
-        group = next((one for one in groups if one is not None), None)
+        group = next((candidate for candidate in groups if candidate is not None), None)
         return self.hosts if group is None else group.hosts
 
-    def groups_of(self, wanted: Callable[[System], object]) -> tuple[str, ...]:
-        """Return the names of the groups whose servers are of a wanted system, as in the file."""
-        return tuple(dict.fromkeys(one.group for one in self.programs() if wanted(one.system)))
+    def groups_of(self, predicate: Callable[[System], object]) -> tuple[str, ...]:
+        """Return the groups whose system satisfies ``predicate``, in the order of the file."""
+        return tuple(
+            dict.fromkeys(program.group for program in self.programs() if predicate(program.system))
+        )
 
     def processes_of(self, *systems: System) -> tuple[str, ...]:
-        """Return the processes of some systems, such as ``redis@a01``, sorted."""
-        found = (one for one in self.programs() if one.system in systems)
-        return tuple(sorted(f"{one.process}@{one.host}" for one in found))
+        """Return the sorted processes of the given systems, such as ``redis@a01``."""
+        programs = (program for program in self.programs() if program.system in systems)
+        return tuple(sorted(f"{program.process}@{program.host}" for program in programs))
 
     def has_hosts_entry(self, name: str) -> bool:
         """Return whether the hand-written hosts file has a line for this name."""
@@ -218,26 +226,26 @@ class DesignSpec(StrictModel):
         return next((service for service, spec in services.items() if spec.of == name), None)
 
     @model_validator(mode="after")
-    def _fits_together(self) -> DesignSpec:
+    def _validate_consistency(self) -> DesignSpec:
         check_design(self)
         return self
 
 
 @cache_per_design
 def _programs_of(design: DesignSpec) -> tuple[PlacedProgram, ...]:
-    found = []
-    for above, group, block in design.blocks():
+    programs = []
+    for path, group, block in design.blocks():
         if hasattr(block, "programs"):
-            name = group or str(above[0])
+            name = group or str(path[0])
             for program in block.programs(name, design.hosts_of(block, name)):
-                own = program.group or group
-                found.append(program._replace(place=(*above, *program.place), group=own))
+                owner = program.group or group
+                programs.append(program._replace(place=(*path, *program.place), group=owner))
     for name in design.proxysql.keys() & design.galera.keys():  # the proxy chooses the writer
         writer = design.proxysql[name].writer_order(design.galera[name].members)[0]
-        found = [
+        programs = [
             program._replace(copies="" if program.host == writer else writer)
             if program.place[:3] == ("galera", name, "members")
             else program
-            for program in found
+            for program in programs
         ]
-    return tuple(found)
+    return tuple(programs)

@@ -11,23 +11,23 @@ from sengu.models.base.spec.base import Name, StrictModel
 class ProvenanceSpec(StrictModel):
     """How a design was drafted from configuration files.
 
-    It changes no result. Commands, the review page and the board show it; delete an entry once you
-    have corrected the design.
+    It affects no result. Commands, the review page and the board display it. Delete an entry once
+    you have corrected the design.
     """
 
     kind: ClassVar[str] = "provenance"
     read: tuple[str, ...] = ()
-    """Each program that the files show, with its hosts."""
+    """The programs found in the files, with their hosts."""
     uncertain: tuple[str, ...] = ()
-    """Guesses of the kind of data store, or of the number of its servers."""
+    """Guesses about the kind of data store or the number of its servers."""
     guessed: tuple[str, ...] = ()
     """All other guesses."""
     assumed_hosts: tuple[Name, ...] = ()
     """The hosts that no file names."""
     not_simulated: tuple[str, ...] = ()
-    """Files that were skipped, and options that may matter and are not in the design."""
+    """Skipped files, and options that may matter but are not in the design."""
     doubts: tuple[str, ...] = ()
-    """What the files leave open, and how to settle it."""
+    """Open questions about the files, and how to settle them."""
 
     @property
     def read_as(self) -> str:

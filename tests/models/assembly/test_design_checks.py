@@ -58,7 +58,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
         "has the MySQL Router of 'stock' already",
         ("group-replication.more=[api02]", "mysql-router.more=[web01]"),
     ),
-    ("resolver 'cluster' is for a redis-cluster", (f"{STORES}.sessions={USE}cluster}}",)),
+    ("resolver 'cluster' and a redis-cluster store", (f"{STORES}.sessions={USE}cluster}}",)),
     # Galera.
     ("members: a host is named twice", ("galera.invoices.members=[web02, web02]",)),
     ("'db01' is not a server of the group", ("galera.invoices.weights={db01: 1}",)),
@@ -143,23 +143,23 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ),
     # HAProxy.
     (
-        "'ops01' has the HAProxy 'ops' already",
+        "'ops01' already runs the HAProxy 'ops'",
         ("haproxy.b={hosts: [ops01], timeout-connect: 1s, timeout-server: 1s, listen: [shop-db]}",),
     ),
-    ("nothing is called 'x'; there is", (f"{LISTEN}.x={{of: x}}",)),
+    ("unknown data store or application 'x'; there is", (f"{LISTEN}.x={{of: x}}",)),
     (
-        "asks redis, and 'shop-db' is one of mysql",
+        "needs redis, but 'shop-db' is in the block mysql",
         (f"{LISTEN}.shop-db-writes={{of: shop-db, check: redis-check}}",),
     ),
     (
-        "two are called 'shop-db-writes'",
+        "two listen sections are called 'shop-db-writes'",
         (
             "haproxy.b={hosts: [db01], timeout-connect: 1s, timeout-server: 1s, "
             "listen: {shop-db-writes: shop-db}}",
         ),
     ),
     # Addresses that move.
-    ("'web01' has the keepalived", ("keepalived.b={priority: [web01, db01]}",)),
+    ("'web01' already runs the keepalived", ("keepalived.b={priority: [web01, db01]}",)),
     ("nothing called 'x' runs on", ("keepalived.shop-address.track-script={a: {of: x}}",)),
     ("vip-manager needs a patroni block", ("patroni={}",)),
     ("'api01' already has a vip-manager", ("vip-manager.b=[api01]",)),
@@ -187,14 +187,14 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("unknown data store 'x'; there is", (f"{STORES}.x={USE}fixed}}",)),
     ("resolver 'system' needs a hosts-file entry", ("names=null",)),
     ("resolver 'sentinel' needs a sentinel block", (f"{STORES}.shop-db={USE}sentinel}}",)),
-    ("no HAProxy listens as 'x'", (f"{STORES}.shop-db={USE}fixed, haproxy: x}}",)),
+    ("unknown HAProxy listen section 'x'", (f"{STORES}.shop-db={USE}fixed, haproxy: x}}",)),
     (
-        "leads to 'shop-db', not to 'sessions'",
+        "routes to 'shop-db', not to 'sessions'",
         (f"{STORES}.sessions={USE}fixed, haproxy: shop-db-writes}}",),
     ),
     ("'sessions' has no endpoint", (f"{STORES}.sessions={USE}endpoint}}",)),
     (
-        "say by lookup which keepalived",
+        "set lookup to choose a keepalived address",
         (
             "keepalived.b=[db01, db02]",
             f"{STORES}.shop-db={USE}keepalived}}",
@@ -229,11 +229,11 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("consul has no service of 'shop-db'", (f"{STORES}.shop-db={USE}consul}}",)),
     # People, and times that can be simulated.
     (
-        "on-call is no: nobody would come",
+        "promote-by-hand needs on-call: yes",
         ("operator={alert-after: 1min, on-call: no, promote-by-hand: [sessions]}",),
     ),
     ("unknown data store 'x'; there is", ("operator.swaps.stores=[x]",)),
-    ("'within-site' is", ("network.within-site=1h",)),
+    ("'within-site' must be", ("network.within-site=1h",)),
 )
 """What its writer reads, and the changes that break the sound design."""
 
@@ -271,8 +271,7 @@ def test_each_error_is_tried() -> None:
         for file in (*shared, *MODELS.glob("*/*.py"))
         for check in ast.walk(ast.parse(file.read_text("utf-8")))
         if isinstance(check, ast.FunctionDef)
-        if file in shared
-        or check.name.startswith(("check_references", "_check", "_goes", "_has_an"))
+        if file in shared or check.name.startswith(("check_references", "_check"))
         for node in ast.walk(check)
         if isinstance(node, ast.Raise) and "FieldError" in ast.unparse(node)
     }

@@ -219,5 +219,5 @@ def test_a_check_suits_its_servers() -> None:
     """If this fails, a design is accepted in which HAProxy would never find a server up."""
     section = "haproxy.lb.listen.cart-master"
     assert design_of("keepalived-pair", (f"{section}.check=redis-check", f"{section}.expect=null"))
-    with pytest.raises(SpecError, match="check 'mysql-check' asks mysql"):
+    with pytest.raises(SpecError, match="check 'mysql-check' needs mysql"):
         design_of("keepalived-pair", (f"{section}.check=mysql-check", f"{section}.expect=null"))
