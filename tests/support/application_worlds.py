@@ -1,4 +1,4 @@
-"""Small worlds with one instance of an application and stores that a test turns."""
+"""A small world with one application instance, and stores that the test controls."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ DELAY_NS = 250_000
 
 
 class FakeServer(Server):
-    """A server of which a test says what it answers."""
+    """A server whose replies are set by the test."""
 
     accepts: bool = state(True)
     is_master: bool = state(True)
@@ -46,13 +46,13 @@ class FakeServer(Server):
 
 
 class Names(Entity):
-    """What looking the master up brings."""
+    """The result of looking up the master."""
 
     answer: Resolution = state(Resolution())
 
 
 class PoolWorld:
-    """An instance on ``web``; servers on ``db1``, ``db2``, ...; the name leads to the first."""
+    """An instance on ``web`` and servers on ``db1``, ``db2``, ...; the name points to db1."""
 
     def __init__(
         self,
@@ -79,13 +79,15 @@ class PoolWorld:
             "read-timeout": from_seconds(READ_S),
             "retry-interval": from_seconds(RETRY_S),
         }
-        given = {file_key(key): value for key, value in (options or {}).items()}
-        if "client" in given:
+        overrides = {file_key(key): value for key, value in (options or {}).items()}
+        if "client" in overrides:
             plain = {"resolver": "fixed", "write-rate": RATE_PER_S}
-        spec = StoreUseSpec.model_validate({**plain, **given})
+        spec = StoreUseSpec.model_validate({**plain, **overrides})
         process = self._process("web")
-        whole = ApplicationSpec.model_validate({"instances": {"web": "web"}, "stores": {"s": spec}})
-        self.application = Application(self.kernel, "web", process, whole)
+        application_spec = ApplicationSpec.model_validate(
+            {"instances": {"web": "web"}, "stores": {"s": spec}}
+        )
+        self.application = Application(self.kernel, "web", process, application_spec)
         self.pool = Pool(self.kernel, process, "s", spec, self.network, self._resolve)
         self.application.by_store = ((self.pool,),)
         self.leads_to(self.servers[0])
@@ -109,11 +111,11 @@ class PoolWorld:
         return self.names.answer
 
     def leads_to(self, *servers: Server, shares: tuple[float, ...] = (), **more: object) -> None:
-        """Have the name lead there."""
+        """Make the name resolve to these servers."""
         self.names.answer = Resolution(servers, shares=shares)._replace(**more)  # type: ignore[arg-type]
 
     def at(self, at_s: float, call: Callable[[], object]) -> None:
-        """Have ``call`` called at a time."""
+        """Schedule ``call`` at a time in seconds."""
         rank = self.kernel.claim_rank(f"test/{at_s}")
         self.kernel.call_at(from_seconds(at_s), rank, call)
 
@@ -121,7 +123,7 @@ class PoolWorld:
         self.kernel.run_until(from_seconds(at_s))
 
     def events(self, event: str) -> list[tuple[float, dict[str, object]]]:
-        """The events of that name, as (time s, fields)."""
+        """Return the events with this name, as (time in seconds, fields)."""
         return [
             (to_seconds(record.time_ns), dict(record.fields))
             for record in self.trace.records

@@ -1,4 +1,4 @@
-"""Write a small repository, and ask how it is read."""
+"""Write a small configuration repository, and inspect how sengu reads it."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from sengu.models.assembly.design.design import DesignSpec
 
 
 def programs(deployment: Deployment) -> dict[str, str]:
-    """The hosts of each program that are no guess."""
-    found = summarise(deployment).programs
-    return {name: " ".join(group.known) for name, group in found if group.known}
+    """Return the hosts of each program, excluding guessed ones."""
+    groups = summarise(deployment).programs
+    return {name: " ".join(group.known) for name, group in groups if group.known}
 
 
 def rules(folder: Path) -> set[str]:

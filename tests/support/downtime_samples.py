@@ -12,7 +12,7 @@ from sengu.experiments.results.statistics.interval import Interval
 
 
 def uniforms(label: str, count: int) -> NDArray[np.float64]:
-    """`count` numbers in (0, 1) from a hash: the same on every machine, with no generator."""
+    """Return `count` numbers in (0, 1) from a hash, identical on every machine."""
     digest = hashlib.shake_256(label.encode()).digest(8 * count)
     return (np.frombuffer(digest, dtype="<u8") / 2.0**64) * (1 - 2e-16) + 1e-16
 
@@ -29,6 +29,6 @@ def downtime_samples(
 
 
 def holds(interval: Interval, truth: float) -> bool:
-    """Whether the truth is inside, a missing bound taken as no bound."""
+    """Return whether the interval contains the true value. A missing bound is unbounded."""
     above = interval.low is None or interval.low <= truth
     return above and (interval.high is None or truth <= interval.high)

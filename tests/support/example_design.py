@@ -1,4 +1,4 @@
-"""A small design model with one of everything, on which the reading of specs is tested."""
+"""A small design model with one field of each type, for testing the spec parser."""
 
 from __future__ import annotations
 
@@ -84,4 +84,4 @@ class Design(StrictModel):
 
 
 HEAD = "name: two\nhosts:\n  - name: a01\n"
-"""Three lines that are a valid `Design`; a case goes on from line 4."""
+"""Three lines that form a valid `Design`. Test cases continue at line 4."""

@@ -19,8 +19,8 @@ from sengu.sim.trace import Trace
 DELAY_NS = 50_000
 
 
-class Answering(Entity):
-    """A program that answers health checks as a test says."""
+class FakeBackend(Entity):
+    """A program whose replies to health checks are set by the test."""
 
     process: Final[Process]
     right: bool = state(True)
@@ -57,7 +57,7 @@ class HaproxyWorld:
             self.kernel, dict.fromkeys(names, "dc"), lambda *_: DELAY_NS, lambda *_: Fixed(0.0)
         )
         self.proxy = self._process("haproxy", "proxy")
-        self.ports = {name: Answering(self._process("web", name)) for name in servers}
+        self.ports = {name: FakeBackend(self._process("web", name)) for name in servers}
         timeouts = {"timeout-connect": "4s", "timeout-server": "1min"}
         spec = HaproxySpec.model_validate(
             {"hosts": ("proxy",), **timeouts, "listen": {"s": {"of": "web", **section}}}
@@ -79,12 +79,12 @@ class HaproxyWorld:
         return process
 
     def at(self, at_s: float, call: Callable[[], object]) -> None:
-        """Have ``call`` called at a time."""
+        """Schedule ``call`` at a time in seconds."""
         rank = self.kernel.claim_rank(f"test/{at_s}")
         self.kernel.call_at(from_seconds(at_s), rank, call)
 
     def cut(self, host: str, by: int = 1) -> None:
-        """Drop all packets of a host, or with ``by=-1`` no longer."""
+        """Drop all packets of a host; ``by=-1`` undoes that."""
         for path in self.network.around(host):
             path.dropping += by
 
@@ -93,4 +93,6 @@ class HaproxyWorld:
 
     def marked(self, event: str) -> list[float]:
         """Return when servers were marked ``UP`` or ``DOWN``, s."""
-        return [to_seconds(one.time_ns) for one in self.trace.records if one.event == event]
+        return [
+            to_seconds(record.time_ns) for record in self.trace.records if record.event == event
+        ]

@@ -9,14 +9,17 @@ from typing import Final
 from tests.validation.comparison import Comparison
 
 BEYOND_CHANCE: Final = 1.95
-"""Of the test of Kolmogorov and Smirnov: one in a thousand columns is further apart by chance."""
+"""The Kolmogorov-Smirnov critical value at a significance level of 0.001."""
 
 SHORT_S: Final = 1.0
-"""Clients and health checks look every 0.1 to 2 s, and the machine was busy."""
+"""The tolerance for medians: clients and checks poll every 0.1 to 2 s, on a busy machine."""
 
 
-def is_alike(one: Comparison) -> bool:
-    """Whether chance explains how far apart the two are."""
-    real, model = len(one.real), len(one.simulated)
-    by_chance = BEYOND_CHANCE * sqrt((real + model) / (real * model))
-    return abs(median(one.real) - median(one.simulated)) < SHORT_S or one.distance <= by_chance
+def is_alike(comparison: Comparison) -> bool:
+    """Return whether the measured and simulated samples do not differ significantly."""
+    real, model = len(comparison.real), len(comparison.simulated)
+    critical_distance = BEYOND_CHANCE * sqrt((real + model) / (real * model))
+    return (
+        abs(median(comparison.real) - median(comparison.simulated)) < SHORT_S
+        or comparison.distance <= critical_distance
+    )

@@ -1,7 +1,7 @@
-"""Execute the notebooks; ``python -m tests.support.notebook_execution`` saves their new output.
+"""Execute the notebooks; ``python -m tests.support.notebook_execution`` saves their output.
 
-`jupyter execute` is not used because it has no way to leave out the times of day at which cells
-ran; with these a notebook would change whenever it runs.
+`jupyter execute` cannot omit the execution timestamps of cells, so it would change a notebook on
+every run.
 """
 
 from __future__ import annotations
@@ -18,11 +18,11 @@ from tests.support.paths import ROOT
 NOTEBOOKS: Final = sorted((ROOT / "notebooks").glob("*.ipynb"))
 LIMIT_S: Final = 300
 INLINE: Final = "module://matplotlib_inline.backend_inline"
-"""What a kernel draws with, unless the environment says otherwise, as that of `make` does."""
+"""The default plotting backend of a kernel, which the environment of `make` overrides."""
 
 
 def executed(path: Path) -> Any:
-    """The notebook at ``path`` run from top to bottom, with its new outputs; nothing is written."""
+    """Run a notebook from top to bottom and return it with its new outputs, without saving it."""
     notebook = nbformat.read(path, as_version=4)
     NotebookClient(
         notebook,
@@ -34,12 +34,12 @@ def executed(path: Path) -> Any:
     for cell in notebook.cells:
         cell["metadata"].pop("execution", None)
         if "outputs" in cell:
-            # A line that told how long the cell would take has emptied itself.
-            cell["outputs"] = [one for one in cell["outputs"] if one.get("data") != {}]
+            # Drop progress lines, which have cleared themselves.
+            cell["outputs"] = [output for output in cell["outputs"] if output.get("data") != {}]
     return notebook
 
 
 if __name__ == "__main__":
-    for found in NOTEBOOKS:
-        nbformat.write(executed(found), found)
-        print(found.name)
+    for notebook_path in NOTEBOOKS:
+        nbformat.write(executed(notebook_path), notebook_path)
+        print(notebook_path.name)

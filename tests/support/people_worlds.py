@@ -1,4 +1,4 @@
-"""Whole worlds with people on call, under faults that a test orders."""
+"""Complete worlds with on-call operators, under faults that a test injects."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ PEOPLE = PeopleSpec(
 
 
 class PeopleWorld:
-    """A shipped design with changes, and nothing that goes wrong but ``faults``."""
+    """A shipped design with overrides, in which only ``faults`` occur."""
 
     def __init__(
         self,
@@ -37,9 +37,9 @@ class PeopleWorld:
         replication: int = 0,
         engine: Engine = "fast",
     ) -> None:
-        spec, calm = design_of(design, sets), profile_of("no-faults")
+        spec, fault_free = design_of(design, sets), profile_of("no-faults")
         kernel = Kernel(engine=engine, replication=replication)
-        profile = calm.model_copy(update={"people": PEOPLE if on_call else None})
+        profile = fault_free.model_copy(update={"people": PEOPLE if on_call else None})
         self.world: World = build_world(spec, profile, kernel, traced=True)
         self.recorder = Recorder(self.world)
         for fault in parse_script(spec, faults):
@@ -53,7 +53,7 @@ class PeopleWorld:
         return self.recorder
 
     def log(self, event: str, entity: str = "") -> list[tuple[float, dict[str, object]]]:
-        """The events of that name, as (time s, fields), of entities whose name begins so."""
+        """Return (time in seconds, fields) of the matching events; ``entity`` is a prefix."""
         return [
             (to_seconds(record.time_ns), dict(record.fields))
             for record in self.world.trace.records

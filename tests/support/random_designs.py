@@ -1,8 +1,8 @@
-"""Random designs and profiles: any system, placed anywhere, with any of its options at any value.
+"""Random designs and profiles: any system, in any placement, with any option values.
 
-What stands where is chosen here. The options and their values come from the schema that editors
-get, so a new option is tried as soon as it is there. Everything is drawn from one ``Random``:
-Hypothesis gives one that makes a design small before it shows it.
+Placement is chosen here. Options and their values come from the JSON schema, so a new option is
+tested as soon as it exists. Everything is drawn from one ``Random``, which lets Hypothesis shrink a
+failing design.
 """
 
 from __future__ import annotations
@@ -40,17 +40,17 @@ _PLACED: Final = frozenset(
         *("haproxy", "backup", "reads", "resolver", "client", "address", "site", "runtime"),
     }
 )
-"""Keys that say where something stands or what belongs together: they are chosen here."""
+"""The keys for placement and references, which are chosen here instead of from the schema."""
 
 
 def drawn(seed: int) -> tuple[Block, Block]:
-    """The documents of a design and of a profile."""
+    """Return the documents of a random design and a random profile."""
     random = Random(seed)
     return random_design(random), random_profile(random)
 
 
 def random_design(random: Random) -> Block:
-    """The document of a design, which may still be refused with a reason."""
+    """Return the document of a random design. Validation may still reject it."""
     sites = random.choice([["east"], ["east", "west"], ["east", "west", "office"]])
     hosts = [f"h{number}" for number in range(1, random.randint(2, 7) + 1)]
     design: Block = {
@@ -86,20 +86,20 @@ def random_design(random: Random) -> Block:
 
 
 def random_profile(random: Random) -> Block:
-    """The document of a profile under which something breaks every few days."""
+    """Return the document of a random profile with a fault every few days."""
     faults = {}
-    for name in random.sample(sorted(_STRIKES), random.randint(2, 6)):
+    for name in random.sample(sorted(_TARGETS), random.randint(2, 6)):
         every = {"law": "exponential", "mean": random.choice(["2d", "10d"])}
-        fault = {"fault": name, "on": random.choice(_STRIKES[name]), "every": every, "source": "-"}
+        fault = {"fault": name, "on": random.choice(_TARGETS[name]), "every": every, "source": "-"}
         if FAULT_KINDS[name].duration != "at once":
             lasts = ["5s", "1min", {"law": "lognormal", "median": "5min", "log-sd": 1.5}]
             fault["lasts"] = random.choice(lasts)
-        faults[name] = fault | _WITH.get(name, {})
+        faults[name] = fault | _FAULT_OPTIONS.get(name, {})
     people = {"acknowledge": "4min", "fix": "1h", "restart": "3min", "manual-failover": "30min"}
     return {"title": "storms", "faults": faults, "people": {"crew": 1, **people, "source": "-"}}
 
 
-_STRIKES: Final[Mapping[str, tuple[str, ...]]] = {
+_TARGETS: Final[Mapping[str, tuple[str, ...]]] = {
     "kill": (
         "stores",
         "patroni",
@@ -121,7 +121,7 @@ _STRIKES: Final[Mapping[str, tuple[str, ...]]] = {
     "delay": ("hosts", "site-paths"),
     "logins": ("stores",),
 }
-_WITH: Final[Mapping[str, Block]] = {
+_FAULT_OPTIONS: Final[Mapping[str, Block]] = {
     "slow": {"factor": 10, "fsync": "300ms"},
     "loss": {"p-loss": 0.3},
     "delay": {"delay": "300ms"},
@@ -129,38 +129,38 @@ _WITH: Final[Mapping[str, Block]] = {
 
 
 def _options(random: Random, spec: str) -> Block:
-    """Some options of a block, by the name of its class."""
-    return _drawn(random, _SCHEMA["$defs"][spec])
+    """Draw some options for the block with this class name."""
+    return _draw_options(random, _SCHEMA["$defs"][spec])
 
 
-def _drawn(random: Random, schema: Block) -> Block:
-    found = {}
+def _draw_options(random: Random, schema: Block) -> Block:
+    options = {}
     needed = schema.get("required", ())
-    for key, one in schema.get("properties", {}).items():
+    for key, field in schema.get("properties", {}).items():
         if key not in _PLACED and (key in needed or random.random() < _SHARE_OF_OPTIONS):
-            values = _values(random, one)
+            values = _values(random, field)
             if values:
-                found[key] = random.choice(values)
-    return found
+                options[key] = random.choice(values)
+    return options
 
 
 def _values(random: Random, schema: Block) -> list[Any]:
-    """What an option may be; nothing for one that is not understood."""
+    """Return candidate values for an option; none if its schema is not supported."""
     if schema.get("title") == "duration":
         default_s = (schema.get("default") or 0) / NS_PER_S
         scaled = [format_duration(round(default_s * n * NS_PER_S)) for n in (0.2, 2, 5)]
         return scaled if default_s else [*_DURATIONS]
     if "enum" in schema:
-        return [one for one in schema["enum"] if not isinstance(one, bool)]
+        return [value for value in schema["enum"] if not isinstance(value, bool)]
     if "anyOf" in schema:
-        return [value for one in schema["anyOf"] for value in _values(random, one)]
+        return [value for variant in schema["anyOf"] for value in _values(random, variant)]
     if "$ref" in schema:
         return [_options(random, schema["$ref"].rpartition("/")[2])]
     if schema.get("type") == "integer":
-        least = schema.get("minimum", schema.get("exclusiveMinimum", -1) + 1)
-        most = schema.get("maximum", 10**9)
+        lower = schema.get("minimum", schema.get("exclusiveMinimum", -1) + 1)
+        upper = schema.get("maximum", 10**9)
         numbers = (0, 1, 2, schema.get("default") or 1, 2 * (schema.get("default") or 1))
-        return [number for number in numbers if least <= number <= most]
+        return [number for number in numbers if lower <= number <= upper]
     return []
 
 
@@ -169,32 +169,32 @@ def _restart(random: Random) -> Block:
     return {"restart": restart} if restart else {}
 
 
-def _some(random: Random, hosts: list[str], most: int) -> list[str]:
-    return random.sample(hosts, random.randint(1, min(most, len(hosts))))
+def _sample_hosts(random: Random, hosts: list[str], limit: int) -> list[str]:
+    return random.sample(hosts, random.randint(1, min(limit, len(hosts))))
 
 
 def _stores(design: Block) -> list[tuple[str, str]]:
-    """Each data store and its block."""
+    """Return each data store with its block."""
     blocks = ("redis", "mysql", "postgresql")
     return [(name, block) for block in blocks for name in design.get(block, {})]
 
 
 def _redis(random: Random, design: Block, hosts: list[str]) -> None:
-    master, *replicas = _some(random, hosts, 3)
+    master, *replicas = _sample_hosts(random, hosts, 3)
     version = {"version": random.choice(["7.0", "2015"])}
     servers = {"master": master, "replicas": replicas, **_restart(random)}
     design["redis"] = {"cache": _options(random, "RedisGroupSpec") | servers | version}
     if random.random() < 0.8:
         number = random.randint(1, 5)
         watch = {"quorum": random.randint(1, number), **_restart(random)}
-        watch["processes"] = {f"s{one}": random.choice(hosts) for one in range(1, number + 1)}
+        watch["processes"] = {f"s{index}": random.choice(hosts) for index in range(1, number + 1)}
         needed = {"down-after-milliseconds": "5s", "failover-timeout": "1min", "parallel-syncs": 1}
         options = needed | _options(random, "SentinelSpec")
         design["sentinel"] = {"cache": options | watch | version}
 
 
 def _redis_cluster(random: Random, design: Block, hosts: list[str]) -> None:
-    """Shards anywhere, also beside each other, and the application that uses them."""
+    """Add a Redis Cluster with freely placed shards, and make the application use it."""
     shards = [random.choices(hosts, k=random.randint(1, 3)) for _ in range(random.randint(1, 5))]
     options = _options(random, "RedisClusterSpec") | {"version": "7.0", **_restart(random)}
     design["redis-cluster"] = {"carts": options | {"shards": shards}}
@@ -203,7 +203,7 @@ def _redis_cluster(random: Random, design: Block, hosts: list[str]) -> None:
 
 
 def _mysql(random: Random, design: Block, hosts: list[str]) -> None:
-    master, *slaves = _some(random, hosts, 3)
+    master, *slaves = _sample_hosts(random, hosts, 3)
     servers = {"master": master, "slaves": slaves, **_restart(random)}
     design["mysql"] = {"orders": _options(random, "MySqlSpec") | servers}
     if slaves and random.random() < 0.6:
@@ -215,13 +215,13 @@ def _mysql(random: Random, design: Block, hosts: list[str]) -> None:
 
 
 def _postgresql(random: Random, design: Block, hosts: list[str]) -> None:
-    primary, *replicas = _some(random, hosts, 4)
+    primary, *replicas = _sample_hosts(random, hosts, 4)
     servers = {"primary": primary, "replicas": replicas}
     design["postgresql"] = {"pg": _options(random, "PostgresqlSpec") | servers}
     if random.random() < 0.85:
         design["patroni"] = {"pg": _options(random, "PatroniSpec") | _restart(random)}
         if random.random() < 0.7:
-            members = _some(random, hosts, 3)
+            members = _sample_hosts(random, hosts, 3)
             options = _options(random, "EtcdSpec")
             design["etcd"] = options | {"members": members, **_restart(random)}
         else:
@@ -229,24 +229,24 @@ def _postgresql(random: Random, design: Block, hosts: list[str]) -> None:
 
 
 def _vip_manager(random: Random, design: Block) -> None:
-    """Beside each server: on a host without one, the address could not follow the leader."""
+    """Add a vip-manager on every server's host, so that the address can follow the leader."""
     servers = [design["postgresql"]["pg"]["primary"], *design["postgresql"]["pg"]["replicas"]]
     kind = random.choice(["patroni", "etcd" if "etcd" in design else "consul"])
-    asks = {"dcs-type": kind}
+    dcs = {"dcs-type": kind}
     if kind != "patroni":
-        asks["trigger-key"] = "/service/pg/leader"
+        dcs["trigger-key"] = "/service/pg/leader"
     if kind == "etcd":
-        asks["dcs-endpoints"] = design["etcd"]["members"]
+        dcs["dcs-endpoints"] = design["etcd"]["members"]
     options = _options(random, "VipManagerSpec") | {
         "version": random.choice(["2.8" if kind == "patroni" else "2.0", "4.2", "5.0"])
     }
-    where = {"hosts": servers}
-    design["vip-manager"] = {"pg-address": options | asks | where | _restart(random)}
+    placement = {"hosts": servers}
+    design["vip-manager"] = {"pg-address": options | dcs | placement | _restart(random)}
 
 
 def _consul(random: Random, hosts: list[str]) -> Block:
     options = _options(random, "ConsulSpec")
-    return options | {"servers": _some(random, hosts, 3), **_restart(random)}
+    return options | {"servers": _sample_hosts(random, hosts, 3), **_restart(random)}
 
 
 def _proxies(random: Random, design: Block, hosts: list[str]) -> None:
@@ -262,11 +262,13 @@ def _proxies(random: Random, design: Block, hosts: list[str]) -> None:
         if name in design.get("patroni", {}) and random.random() < 0.7:
             section |= {"check": "httpchk", "uri": "/primary"}
         listen[f"to-{name}"] = section
-    where = random.sample(hosts, 2)
+    proxy_hosts = random.sample(hosts, 2)
     timeouts = {"timeout-connect": "4s", "timeout-server": random.choice(["1min", "30min"])}
-    design["haproxy"] = {"lb": {"hosts": where, **timeouts, "listen": listen, **_restart(random)}}
+    design["haproxy"] = {
+        "lb": {"hosts": proxy_hosts, **timeouts, "listen": listen, **_restart(random)}
+    }
     if random.random() < 0.5:
-        priority = {host: 101 - number for number, host in enumerate(where)}
+        priority = {host: 101 - number for number, host in enumerate(proxy_hosts)}
         script = {"of": "lb", "interval": "2s", "weight": random.choice([0, 2, -2])}
         design["keepalived"] = {
             "address": _options(random, "VrrpInstanceSpec")
@@ -276,7 +278,7 @@ def _proxies(random: Random, design: Block, hosts: list[str]) -> None:
 
 def _endpoints(random: Random, design: Block) -> None:
     promoted = {*design.get("sentinel", {}), *design.get("patroni", {})}
-    promoted |= {one["of"] for one in design.get("mysqlfailover", {}).values()}
+    promoted |= {monitor["of"] for monitor in design.get("mysqlfailover", {}).values()}
     design["endpoint"] = {}
     for name, block in _stores(design):
         servers = design[block][name]
@@ -305,11 +307,13 @@ def _applications(random: Random, design: Block, hosts: list[str]) -> None:
         else:
             use["resolver"] = random.choice(["fixed", "hosts"])
         uses[name] = use
-    instances = {f"app{number}": host for number, host in enumerate(_some(random, hosts, 3), 1)}
+    instances = {
+        f"app{number}": host for number, host in enumerate(_sample_hosts(random, hosts, 3), 1)
+    }
     app = {"instances": instances, "stores": uses, **_restart(random)}
     design["applications"] = {"app": _options(random, "ApplicationGroupSpec") | app}
 
 
 def as_text(document: Block) -> str:
-    """The document as a file."""
+    """Serialise a document as the text of a file."""
     return json.dumps(document)

@@ -1,4 +1,4 @@
-"""Result tables built from rows that a test states, without simulating."""
+"""Result tables built from rows that a test specifies, without simulating."""
 
 from __future__ import annotations
 
@@ -45,5 +45,5 @@ def run_row(design: str, profile: str, replication: int, down_s: float) -> dict[
 
 
 def tables(*rows: dict[str, object]) -> Tables:
-    nothing = (table_from_rows(name, []) for name in list(TABLES)[1:])
-    return Tables(table_from_rows("runs", rows), *nothing)
+    empty_tables = (table_from_rows(name, []) for name in list(TABLES)[1:])
+    return Tables(table_from_rows("runs", rows), *empty_tables)

@@ -1,4 +1,4 @@
-"""What the small worlds of database servers have in common, and random stories in them."""
+"""The common base of the small database worlds, and random action sequences for them."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from sengu.sim.network import Network
 from sengu.sim.state import Entity, state
 
 COMMON = ("kill", "power", "isolate", "heal", "hang", "proceed", "write", "quiet")
-"""What can be done to a server of any kind."""
+"""The actions that apply to any kind of server."""
 
 Acts = Mapping[str, tuple[object, Callable[[], object]]]
-"""By its name: whether it can be done now, and how."""
+"""For each action by name: whether it is possible now, and the function that performs it."""
 
 Story = list[tuple[str, int, float]]
-"""Acts, each on the server of this number, and the seconds that pass after it."""
+"""A sequence of steps: the action, the index of its server, and the seconds to run afterwards."""
 
 
 class Clients(Entity):
@@ -29,35 +29,35 @@ class Clients(Entity):
 
 
 class ServerWorld:
-    """Servers on hosts of their own, each with clients."""
+    """Servers on separate hosts, each with its own clients."""
 
     kernel: Kernel
     network: Network
     clients: dict[str, Clients]
 
     def run(self, seconds: float) -> None:
-        """Go on for that long."""
+        """Advance the simulation."""
         self.kernel.run_until(self.kernel.now + from_seconds(seconds))
 
     def write(self, name: str, rate_per_s: float) -> None:
-        """Have the clients of one server write at this rate from now on."""
+        """Set the write rate of one server's clients."""
         self.clients[name].rate_per_s = rate_per_s
         self.kernel.settle()
 
     def isolate(self, name: str, by: int = 1) -> None:
-        """Drop everything to and from a host (``by=-1``: heal)."""
+        """Drop all packets to and from a host; ``by=-1`` undoes that."""
         for path in self.network.around(name):
             path.dropping += by
 
 
 def stories(acts: Sequence[str]) -> st.SearchStrategy[Story]:
-    """Return stories of up to 25 acts on three servers."""
+    """Return a strategy for sequences of up to 25 actions on three servers."""
     step = st.tuples(st.sampled_from(acts), st.integers(0, 2), st.floats(0.0, 90.0))
     return st.lists(step, max_size=25)
 
 
 def common_acts(world: ServerWorld, name: str, process: Process) -> Acts:
-    """Return what can be done to the process, the host and the clients of a server."""
+    """Return the actions on the process, the host and the clients of a server."""
     host = process.host
 
     def power_cycle() -> None:

@@ -1,4 +1,4 @@
-"""Shipped designs and profiles, each read once: reading one takes as long as a trial of it."""
+"""Cached shipped designs and profiles. Loading one takes as long as a trial."""
 
 from __future__ import annotations
 
@@ -15,17 +15,18 @@ AS_MEASURED: Final = (
     "sentinel.foo.restart=null",
     "applications.app.restart=null",
 )
-"""What makes ``sentinel-2-hosts`` and ``sentinel-3-hosts`` the clusters that were measured: nothing
-is on disk, and nothing starts a program again (``tests/fidelity/data/redis-real``)."""
+"""Overrides that make ``sentinel-2-hosts`` and ``sentinel-3-hosts`` match the measured clusters,
+which had no persistence and no supervisor (``tests/fidelity/data/redis-real``).
+"""
 
 
 @cache
 def design_of(name: str, sets: tuple[str, ...] = ()) -> DesignSpec:
-    """The design with these values changed."""
+    """Return a shipped design with overrides."""
     return load_design(name, sets)[1]
 
 
 @cache
 def profile_of(name: str) -> ProfileSpec:
-    """The profile as it is."""
+    """Return a shipped profile."""
     return load_profile(name)[1]

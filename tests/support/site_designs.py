@@ -1,4 +1,4 @@
-"""Two designs that somebody would choose between: two rooms with a witness, and three rooms."""
+"""Two designs to compare: two server rooms with a witness, and three rooms."""
 
 from sengu.experiments.api.designs import parse_design
 

@@ -17,24 +17,24 @@ FILES = tuple(TABLES)
 
 
 def study(*, years: int = 4, seed: int = 3) -> Study:
-    """Two designs for four days, which take some 20 ms each."""
-    under = load_profile("cloud-2015")
+    """Return a study of two designs over four days; each run takes about 20 ms."""
+    profile = load_profile("cloud-2015")
     names = ("deck-redis", "sentinel-3-hosts")
-    points = tuple(StudyPoint(*load_design(name), *under) for name in names)
+    points = tuple(StudyPoint(*load_design(name), *profile) for name in names)
     return Study(points, years, seed, 4 * DAY_NS)
 
 
 def tables_of(directory: Path) -> dict[str, bytes]:
-    """The bytes of the Parquet files."""
+    """Return the bytes of each Parquet file."""
     return {name: (directory / f"{name}.parquet").read_bytes() for name in FILES}
 
 
 class Enough(KeyboardInterrupt):
-    """Somebody pressed Ctrl-C."""
+    """A simulated Ctrl-C."""
 
 
 def interrupted(directory: Path, after_runs: int, *, chunk_runs: int = 1) -> None:
-    """Begin the study and interrupt it when that many runs have finished."""
+    """Start the study, and interrupt it after this many runs."""
     done = 0
 
     def count(runs: int) -> None:

@@ -1,4 +1,4 @@
-"""Tables that a test has made, as the files of a study."""
+"""Store a test's tables as the files of a study."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from sengu.experiments.results.tables import Tables, conform
 
 
 def write_tables(directory: Path | str, tables: Tables) -> None:
-    """Write each table; raises ResultsError before the first if one does not fit its schema."""
+    """Write all tables. Raises ResultsError before writing if any violates its schema."""
     place = Path(directory)
     checked = {name: conform(name, getattr(tables, name)) for name in TABLES}
     place.mkdir(parents=True, exist_ok=True)
@@ -24,10 +24,10 @@ def write_tables(directory: Path | str, tables: Tables) -> None:
 
 
 def summarise(tables: Tables) -> list[DesignSummary]:
-    """The summaries that a study with these rows has, in which those of a point stand together."""
+    """Return the summaries of a study with these rows, after grouping the rows by point."""
 
     def ordered(table: pd.DataFrame) -> pd.DataFrame:
-        points = [one for _, one in table.groupby(["design", "profile"], sort=False)]
+        points = [rows for _, rows in table.groupby(["design", "profile"], sort=False)]
         return pd.concat(points) if points else table
 
     with TemporaryDirectory() as place:

@@ -1,4 +1,4 @@
-"""Environments away from the checkout, in which sengu is installed, and its main job done there."""
+"""Virtual environments outside the checkout, and a smoke test of sengu installed in one."""
 
 from __future__ import annotations
 
@@ -29,47 +29,47 @@ if __name__ == "__main__":
 
 
 class Environment:
-    """A virtual environment in ``place``, with nothing in it, not even pip."""
+    """An empty virtual environment in ``place``, without even pip."""
 
     def __init__(self, place: Path, python: str = sys.executable) -> None:
         self.place = place
         run(python, "-m", "venv", "--without-pip", str(place))
         self.python = next(place.glob("*/python"), place / "Scripts" / "python.exe")
-        told = run(self.python, "-c", "import sysconfig; print(sysconfig.get_path('purelib'))")
-        self.packages = Path(told.strip())
+        output = run(self.python, "-c", "import sysconfig; print(sysconfig.get_path('purelib'))")
+        self.packages = Path(output.strip())
 
-    def install(self, *what: str | Path) -> None:
-        """Have pip install these, from the package registry that it is set up for."""
-        run(*PIP, "--python", self.python, "install", "--quiet", "--no-compile", *what)
+    def install(self, *requirements: str | Path) -> None:
+        """Install packages with pip, from its configured index."""
+        run(*PIP, "--python", self.python, "install", "--quiet", "--no-compile", *requirements)
 
     def link_needs(self) -> None:
-        """What sengu declares to need, and what that needs, out of the environment of the tests.
+        """Symlink sengu's declared dependencies, recursively, from the test environment.
 
-        It is as if it had been installed, in no time; what is not declared is not there.
+        This is an instant substitute for installing them. Undeclared packages stay missing.
         """
         todo, linked = ["sengu"], {"sengu"}
         while todo:
-            needs = [Requirement(text) for text in distribution(todo.pop()).requires or ()]
-            for need in needs:
-                wanted = need.marker is None or need.marker.evaluate({"extra": ""})
-                if wanted and need.name not in linked:
-                    self._link(need.name)
-                    linked.add(need.name)
-                    todo.append(need.name)
+            requirements = [Requirement(text) for text in distribution(todo.pop()).requires or ()]
+            for requirement in requirements:
+                applies = requirement.marker is None or requirement.marker.evaluate({"extra": ""})
+                if applies and requirement.name not in linked:
+                    self._link(requirement.name)
+                    linked.add(requirement.name)
+                    todo.append(requirement.name)
 
     def _link(self, name: str) -> None:
-        found = distribution(name)
-        for top in {file.parts[0] for file in found.files or ()} - {"..", "__pycache__"}:
+        package = distribution(name)
+        for top in {file.parts[0] for file in package.files or ()} - {"..", "__pycache__"}:
             if not (self.packages / top).exists():
-                (self.packages / top).symlink_to(str(found.locate_file(top)))
+                (self.packages / top).symlink_to(str(package.locate_file(top)))
 
     def sengu(self, *words: str, folder: Path) -> str:
-        """What the installed command prints in a folder."""
+        """Run the installed command in a directory, and return its output."""
         return run(self.python.with_name("sengu"), *words, folder=folder)
 
 
 def built(source: str | Path, place: Path) -> Path:
-    """The wheel that pip makes of a checkout, an sdist or a URL, in a folder of its own."""
+    """Build a wheel from a checkout, an sdist or a URL, in a directory of its own."""
     folder = place / "wheel"
     run(*PIP, "wheel", "--quiet", "--no-deps", "--wheel-dir", folder, source)
     (wheel,) = folder.glob("*.whl")
@@ -77,26 +77,26 @@ def built(source: str | Path, place: Path) -> Path:
 
 
 def run(*words: str | Path, folder: Path | None = None) -> str:
-    """What a program prints; the test fails with all that it said if its exit code is not 0."""
-    # Compiled modules are kept even where the caller forbids it: there are many short processes.
-    ours = {"PYTHONPATH", "PYTHONDONTWRITEBYTECODE"}
-    plain = {name: value for name, value in os.environ.items() if name not in ours}
-    done = subprocess.run(
+    """Run a program and return its output. A non-zero exit code fails the test."""
+    # Always cache bytecode: there are many short-lived processes.
+    excluded = {"PYTHONPATH", "PYTHONDONTWRITEBYTECODE"}
+    environment = {name: value for name, value in os.environ.items() if name not in excluded}
+    result = subprocess.run(
         [str(word) for word in words],
         cwd=folder,
-        env=plain,
+        env=environment,
         capture_output=True,
         text=True,
         check=False,
     )
-    assert done.returncode == 0, f"{' '.join(map(str, words))}\n{done.stdout}\n{done.stderr}"
-    return done.stdout
+    assert result.returncode == 0, f"{' '.join(map(str, words))}\n{result.stdout}\n{result.stderr}"
+    return result.stdout
 
 
 def do_main_job(environment: Environment, folder: Path) -> None:
-    """Run, look at a fault, plot, review and use sengu from Python, as somebody who installed it.
+    """Run, inject, plot, review and import sengu, as a user who has installed it.
 
-    The folder is a user's, with modules of the same names as sengu's own folders.
+    The user's directory has modules with the same names as sengu's top-level directories.
     """
     for name in ("experiments", "models", "sim"):
         (folder / name).mkdir(parents=True)
@@ -112,7 +112,7 @@ def do_main_job(environment: Environment, folder: Path) -> None:
     sengu("inject", "deck-redis", *cut, "--timeline", "cut.png")
     sengu("plot", "waterfall", "results", "--out", "waterfall.png")
     sengu("review", *study, "--out", "review.html")
-    for made in ("cut.png", "waterfall.png", "review.html"):
-        assert (folder / made).stat().st_size > 10_000, made
-    told = f"years: 2 version: {VERSION}\n"
-    assert run(environment.python, "program.py", folder=folder) == told
+    for output in ("cut.png", "waterfall.png", "review.html"):
+        assert (folder / output).stat().st_size > 10_000, output
+    expected = f"years: 2 version: {VERSION}\n"
+    assert run(environment.python, "program.py", folder=folder) == expected

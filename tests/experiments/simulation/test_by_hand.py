@@ -1,4 +1,4 @@
-"""What people do by hand: promote, restore, rejoin, move Sentinels, give names back."""
+"""Manual operations: promoting, restoring, rejoining, moving Sentinels and correcting names."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def masters(world: PeopleWorld, store: str) -> list[str]:
     return [server.address for server in world.world.stores[store].accepting]
 
 
-def at_hand(*faults: str, until_s: float, sets: tuple[str, ...] = ()) -> PeopleWorld:
+def run_manual_design(*faults: str, until_s: float, sets: tuple[str, ...] = ()) -> PeopleWorld:
     world = PeopleWorld("deck-full-manual", RESTORE, *sets, faults=faults)
     world.run_until(until_s)
     return world
@@ -34,9 +34,9 @@ def at_hand(*faults: str, until_s: float, sets: tuple[str, ...] = ()) -> PeopleW
     ("store", "old", "new"),
     [("foo", "redis@a01", "redis@a02"), ("foo-db", "mysql@db01", "mysql@db02")],
 )
-def test_people_promote_after_alert_page_and_look(store: str, old: str, new: str) -> None:
-    """If this fails, the arm without automation is not page + acknowledge + failover by hand."""
-    world = at_hand(f"down {old} at 100s", until_s=700.0)
+def test_operators_promote_after_alert_and_page(store: str, old: str, new: str) -> None:
+    """If this fails, a manual failover does not take alert + acknowledge + failover time."""
+    world = run_manual_design(f"down {old} at 100s", until_s=700.0)
     ((at_s, fields),) = world.log("promotes")
     assert at_s == pytest.approx(100.0 + CALLED_S)
     assert fields["server"] == new
@@ -45,42 +45,44 @@ def test_people_promote_after_alert_page_and_look(store: str, old: str, new: str
 
 
 def test_a_master_that_has_come_back_is_left_alone() -> None:
-    """If this fails, people fail over from a master that serves again."""
-    world = at_hand("down redis@a01 at 100s for 200s", until_s=900.0)
+    """If this fails, operators fail over from a master that has recovered."""
+    world = run_manual_design("down redis@a01 at 100s for 200s", until_s=900.0)
     assert [fields["job"] for _, fields in world.log("page")] == ["promote/foo"]
     assert not world.log("promotes")
     assert masters(world, "foo") == ["redis@a01"]
 
 
 def test_a_short_outage_pages_nobody() -> None:
-    """If this fails, a restart within alert-after costs a page."""
-    world = at_hand("down redis@a01 at 100s for 100s", until_s=900.0)
+    """If this fails, a restart within alert-after pages the operator."""
+    world = run_manual_design("down redis@a01 at 100s for 100s", until_s=900.0)
     assert not world.log("page") and not world.log("promotes")
 
 
-def test_a_stand_by_that_is_gone_is_promoted_when_it_is_back() -> None:
-    """If this fails, people promote what does not run, or never look again."""
-    world = at_hand("down redis@a01 at 100s", "down redis@a02 at 250s for 1000s", until_s=3000.0)
+def test_a_dead_replica_is_promoted_when_it_returns() -> None:
+    """If this fails, operators promote a dead replica, or never retry."""
+    world = run_manual_design(
+        "down redis@a01 at 100s", "down redis@a02 at 250s for 1000s", until_s=3000.0
+    )
     ((at_s, fields),) = world.log("promotes")
     assert fields["server"] == "redis@a02"
-    # Back at 1250 s; alerted, and called once more.
+    # It returns at 1250 s; then the alert fires and the operator is paged again.
     assert at_s == pytest.approx(1250.0 + CALLED_S)
 
 
-def test_a_stand_by_that_does_not_work_is_not_promoted_twice() -> None:
-    """If this fails, people stop, or go on promoting, after a promotion that did not help."""
-    world = at_hand(
+def test_a_broken_replica_is_not_promoted_twice() -> None:
+    """If this fails, operators stop, or keep promoting, after a promotion that did not help."""
+    world = run_manual_design(
         "latent mysql@db02 at 10s for 9990s",
         "down mysql@db01 at 100s for 2000s",
         until_s=3000.0,
     )
     assert [fields["server"] for _, fields in world.log("promotes")] == ["mysql@db02"]
-    # The old master has come back as one, and serves.
+    # The old master has returned as a master, and serves.
     assert masters(world, "foo-db") == ["mysql@db01"]
 
 
 def test_with_automation_nobody_promotes_by_hand() -> None:
-    """If this fails, people and Sentinels both replace a master."""
+    """If this fails, operators and Sentinels both replace a master."""
     world = PeopleWorld("deck-full", faults=("down redis@a01 at 100s",))
     world.run_until(900.0)
     assert not world.log("promotes")
@@ -90,8 +92,8 @@ def test_with_automation_nobody_promotes_by_hand() -> None:
 # ------------------------------------------------------------------ restoring
 
 
-def test_people_keep_the_master_that_serves() -> None:
-    """If this fails, they wipe it, and have it follow one that was promoted and does not work."""
+def test_operators_keep_the_serving_master() -> None:
+    """If this fails, operators wipe it, and make it follow a promoted server that is broken."""
     world = PeopleWorld(
         "deck-mysql",
         RESTORE,
@@ -108,8 +110,8 @@ def test_people_keep_the_master_that_serves() -> None:
     assert world.world.service.second in ("good", "unprotected")
 
 
-def test_the_old_mysql_master_is_made_a_slave_and_named() -> None:
-    """If this fails, a design loses its redundancy for ever with its first DB failover (3.2g)."""
+def test_the_old_mysql_master_becomes_a_named_replica() -> None:
+    """If this fails, a design permanently loses its redundancy at its first database failover."""
     world = PeopleWorld(
         "deck-mysql",
         RESTORE,
@@ -136,7 +138,7 @@ def test_the_old_mysql_master_is_made_a_slave_and_named() -> None:
 
 
 def test_after_restoring_the_next_failure_is_survived() -> None:
-    """If this fails, a restored design ends with "No candidate found" at its second failure."""
+    """If this fails, a restored design fails with "No candidate found" at its second failure."""
     world = PeopleWorld(
         "deck-mysql",
         RESTORE,
@@ -153,7 +155,7 @@ def test_after_restoring_the_next_failure_is_survived() -> None:
 
 
 def test_without_restoring_the_second_failure_is_not_survived() -> None:
-    """If this fails, somebody restores a design in which nobody does."""
+    """If this fails, redundancy is restored in a design that does not provide for it."""
     world = PeopleWorld(
         "deck-mysql",
         "operator.restore-redundancy=null",
@@ -175,8 +177,8 @@ def test_a_monitor_that_is_gone_is_started_again() -> None:
     assert tool.process.alive and tool.phase == "calm" and tool.mode == "auto"
 
 
-def test_what_goes_astray_meanwhile_does_not_begin_the_wait_anew() -> None:
-    """If this fails, a second thing out of order puts off the repair of the first."""
+def test_a_second_problem_does_not_restart_the_wait() -> None:
+    """If this fails, a second problem postpones the repair of the first."""
     world = PeopleWorld(
         "deck-mysql",
         RESTORE,
@@ -190,8 +192,8 @@ def test_what_goes_astray_meanwhile_does_not_begin_the_wait_anew() -> None:
     assert restored[1]["what"] == "mysql@db01 monitor@admin01"
 
 
-def test_a_stray_behind_a_cut_is_restored_when_the_cut_has_healed() -> None:
-    """If this fails, a server is cloned over a link that carries nothing."""
+def test_a_partitioned_server_is_restored_after_the_partition() -> None:
+    """If this fails, a server is cloned across a partition."""
     world = PeopleWorld(
         "deck-mysql",
         RESTORE,
@@ -206,17 +208,17 @@ def test_a_stray_behind_a_cut_is_restored_when_the_cut_has_healed() -> None:
 
 
 def test_a_returned_redis_master_without_sentinels_is_made_a_replica() -> None:
-    """If this fails, a by-hand Redis pair has two masters for good."""
-    world = at_hand("down redis@a01 at 100s for 900s", until_s=1000.0 + CALLED_S - 10.0)
+    """If this fails, a manually managed Redis pair keeps two masters forever."""
+    world = run_manual_design("down redis@a01 at 100s for 900s", until_s=1000.0 + CALLED_S - 10.0)
     assert masters(world, "foo") == ["redis@a01", "redis@a02"]
-    # Back at 1000 s; then the alert, the page, and as long as a failover by hand.
+    # It returns at 1000 s; then come the alert, the page, and the time of a manual failover.
     world.run_until(1000.0 + CALLED_S + 10.0)
     assert masters(world, "foo") == ["redis@a02"]
     assert world.world.managers["foo"].protected
 
 
 def test_two_mysql_masters_are_paged_and_the_one_with_the_clients_stays() -> None:
-    """If this fails, people wipe the server to which everybody writes, or are never called."""
+    """If this fails, operators wipe the server that clients write to, or are never paged."""
     world = PeopleWorld(
         "deck-mysql", RESTORE, NO_RECOVERY, faults=("cut admin01-db01 at 100s for 45s refuse",)
     )
@@ -236,8 +238,8 @@ def test_two_mysql_masters_are_paged_and_the_one_with_the_clients_stays() -> Non
 
 
 def test_the_only_master_left_is_never_made_a_replica_of_a_dead_one() -> None:
-    """If this fails, people who restore order take the last master out of service."""
-    world = at_hand(
+    """If this fails, operators who restore redundancy take the last master out of service."""
+    world = run_manual_design(
         "down redis@a01 at 100s for 900s",
         f"down redis@a02 at {1000 + RESTORE_S / 2:g}s for 4h",
         until_s=1500.0 + RESTORE_S,
@@ -246,8 +248,8 @@ def test_the_only_master_left_is_never_made_a_replica_of_a_dead_one() -> None:
     assert not world.log("restores")
 
 
-def test_a_slave_whose_threads_have_given_up_is_astray() -> None:
-    """If this fails, a slave with a broken thread leaves the design unprotected for ever."""
+def test_a_replica_with_stopped_threads_is_restored() -> None:
+    """If this fails, a replica with a broken thread leaves the design unprotected forever."""
     world = PeopleWorld("deck-mysql", RESTORE)
     world.run_until(100.0)
     slave = world.world.stores["foo-db"].servers["mysql@db02"]
@@ -261,8 +263,8 @@ def test_a_slave_whose_threads_have_given_up_is_astray() -> None:
 # ------------------------------------------------------------------ names
 
 
-def test_a_name_that_no_leader_took_is_given_back_by_whoever_is_paged() -> None:
-    """If this fails, a hook without a Consul leader costs the name for ever (3.2h)."""
+def test_operators_correct_a_name_that_consul_missed() -> None:
+    """If this fails, a hook that runs without a Consul leader loses the name forever."""
     servers = ("admin01", "consul01", "consul02")
     lost = tuple(f"down consul@{host} at 90s for 600s" for host in servers)
     world = PeopleWorld(
@@ -279,8 +281,8 @@ def test_a_name_that_no_leader_took_is_given_back_by_whoever_is_paged() -> None:
     assert world.world.service.success_share == 1.0
 
 
-def test_hands_never_draw() -> None:
-    """If this fails, what a watch reads is drawn anew at each look, and engines differ."""
+def test_runbook_queries_draw_no_random_numbers() -> None:
+    """If this fails, a watch draws random numbers each time it is read, and the engines differ."""
     world = PeopleWorld("deck-mysql")
     manager = world.world.managers["foo-db"]
     hands = MySqlRunbook(manager.store, manager, world.world.clusters)
@@ -293,7 +295,7 @@ def test_hands_never_draw() -> None:
 
 
 def test_each_group_has_its_sentinels_moved() -> None:
-    """If this fails, the counts of one group are moved for the failover of another."""
+    """If this fails, the Sentinels of one group are moved for the failover of another."""
     world = PeopleWorld(
         "deck-full",
         "operator.move-sentinels.after=10min",
@@ -307,19 +309,23 @@ def test_each_group_has_its_sentinels_moved() -> None:
     for name, master_host in (("foo", "a02"), ("bar", "b02")):
         group = world.world.managers[name].group
         assert group is not None
-        hosts = [one.process.host.name for one in group.members if one.process.running]
+        hosts = [
+            sentinel.process.host.name for sentinel in group.members if sentinel.process.running
+        ]
         assert len(hosts) == 3
         assert hosts.count(master_host) == 1
-        assert {len(one.peers) for one in group.members if one.process.running} == {2}
+        assert {len(sentinel.peers) for sentinel in group.members if sentinel.process.running} == {
+            2
+        }
 
 
 # ------------------------------------------------------------------ recovery debt
 
 
 def test_debt_runs_from_the_end_of_an_outage_to_full_redundancy() -> None:
-    """If this fails, recovery debt is owed without an outage, or during it."""
+    """If this fails, recovery debt accrues without an outage, or during one."""
     debt = RecoveryDebt(Kernel())
-    told: list[tuple[SecondClass, bool]] = [
+    steps: list[tuple[SecondClass, bool]] = [
         ("unprotected", False),
         ("good", False),
         ("down", False),
@@ -331,13 +337,13 @@ def test_debt_runs_from_the_end_of_an_outage_to_full_redundancy() -> None:
         ("good", False),
         ("unprotected", False),
     ]
-    for second, owed in told:
+    for second, owed in steps:
         debt.turn(second)
         assert debt.owed is owed
 
 
-def test_recovery_debt_is_the_time_until_the_slave_is_back() -> None:
-    """If this fails, the table's recovery debt is not what people leave open."""
+def test_recovery_debt_lasts_until_the_replica_is_back() -> None:
+    """If this fails, the reported recovery debt is not the time until operators restore it."""
     world = PeopleWorld(
         "deck-mysql",
         RESTORE,
@@ -359,41 +365,41 @@ def test_recovery_debt_is_the_time_until_the_slave_is_back() -> None:
     ("faults", "true", "false"),
     [
         (("down mysql@db01 at 100s",), 1, 0),
-        # The monitor's host loses its way to the master, which goes on serving (Q7).
+        # The monitor is partitioned from the master, which keeps serving.
         (("cut admin01-db01 at 100s for 120s refuse",), 0, 1),
     ],
 )
 def test_a_mysql_failover_is_false_if_the_old_master_could_serve(
     faults: tuple[str, ...], true: int, false: int
 ) -> None:
-    """If this fails, false failovers of MySQL are counted as true, or the other way round."""
+    """If this fails, false failovers of MySQL are counted as true, or the reverse."""
     world = PeopleWorld("deck-mysql", faults=faults)
     world.run_until(1000.0)
     counted = world.close().failovers
     assert (counted.true, counted.false) == (true, false)
 
 
-def test_whoever_settles_on_one_master_stops_once_there_is_one() -> None:
-    """If this fails, people who look into a split brain are missing where it has left others stuck.
+def test_operators_stop_once_the_split_brain_is_over() -> None:
+    """If this fails, an operator stays busy with a split brain that has already resolved itself.
 
-    The sites are cut; Sentinels demote the old master some 10 s after they are joined again, long
-    before a failover by hand would be done.
+    The sites are partitioned. Sentinels demote the old master about 10 s after the partition heals,
+    long before a manual failover would finish.
     """
     world = PeopleWorld("deck-redis", faults=("cut east-west at 100s for 250s",))
     world.run_until(600.0)
-    ((left_s, _),) = [one for one in world.log("found-well") if one[1]["job"] == "rejoin/foo"]
-    (demoted_s, _), *_ = [one for one in world.log("role") if one[1]["role"] == "slave"]
+    ((left_s, _),) = [entry for entry in world.log("found-well") if entry[1]["job"] == "rejoin/foo"]
+    (demoted_s, _), *_ = [entry for entry in world.log("role") if entry[1]["role"] == "slave"]
     assert left_s == demoted_s
-    assert not [one for one in world.log("fixed") if one[1]["job"] == "rejoin/foo"]
+    assert not [entry for entry in world.log("fixed") if entry[1]["job"] == "rejoin/foo"]
 
 
-# ------------------------------------------------------------------ a design that says nothing
+# ------------------------------------------------------------------ default operators
 
 UNATTENDED = ("redis.foo.restart=null", "sentinel.foo.restart=null")
 
 
-def test_somebody_comes_though_the_design_names_nobody() -> None:
-    """If this fails, a dead program lies there for months while users are down."""
+def test_operators_are_on_call_by_default() -> None:
+    """If this fails, a dead program stays dead for months while users are down."""
     dead = ("kill s2@b at 60s", "kill s3@c at 61s", "kill redis@a at 100s")
     world = PeopleWorld("sentinel-3-hosts", *UNATTENDED, faults=dead)
     world.run_until(2000.0)
@@ -402,15 +408,15 @@ def test_somebody_comes_though_the_design_names_nobody() -> None:
     assert world.world.service.second in ("good", "unprotected")
 
 
-def test_an_unneeded_program_lies_dead_until_users_are_down() -> None:
-    """If this fails, people are paged for a stand-by that nobody misses."""
+def test_an_unneeded_program_stays_dead_until_users_are_down() -> None:
+    """If this fails, operators are paged for a replica whose loss affects no user."""
     world = PeopleWorld("sentinel-3-hosts", *UNATTENDED, faults=("kill s2@b at 60s",))
     world.run_until(20_000.0)
     assert not world.log("page")
 
 
-def test_a_system_that_is_left_alone_says_so() -> None:
-    """If this fails, nobody can ask what happens without people."""
+def test_on_call_can_be_disabled() -> None:
+    """If this fails, an unattended system cannot be simulated."""
     world = PeopleWorld(
         "sentinel-3-hosts",
         *UNATTENDED,
@@ -423,7 +429,7 @@ def test_a_system_that_is_left_alone_says_so() -> None:
     assert world.world.service.second == "down"
 
 
-def test_people_write_the_new_master_into_the_settings() -> None:
+def test_operators_configure_the_new_master() -> None:
     """If this fails, an application with a fixed address is down for the rest of the year."""
     world = PeopleWorld("sentinel-3-hosts", faults=("down redis@a at 60s for 300s",))
     world.run_until(2000.0)
@@ -433,7 +439,7 @@ def test_people_write_the_new_master_into_the_settings() -> None:
 
 
 def test_two_masters_without_their_patroni_are_settled() -> None:
-    """If this fails, a Patroni that nothing restarts leaves a split brain for months."""
+    """If this fails, a Patroni without a supervisor leaves a split brain for months."""
     world = PeopleWorld(
         "patroni-3-hosts", "patroni.pg.restart=null", faults=("kill patroni@a at 60s",)
     )
@@ -442,27 +448,27 @@ def test_two_masters_without_their_patroni_are_settled() -> None:
     assert len(masters(world, "pg")) == 1
 
 
-def test_people_fail_over_a_paused_cluster() -> None:
-    """If this fails, a primary that dies in maintenance mode is missed for months."""
+def test_operators_fail_over_a_paused_cluster() -> None:
+    """If this fails, a primary that dies in maintenance mode is not replaced for months."""
     world = PeopleWorld("patroni-3-hosts", "patroni.pg.pause=yes", faults=("down a at 60s",))
     world.run_until(3000.0)
     assert len(masters(world, "pg")) == 1
-    # Of a paused cluster, no cycle changes anything: none is simulated.
+    # No cycle of a paused cluster changes anything, so none is simulated.
     before = world.world.kernel.events
     world.run_until(100_000.0)
     assert world.world.kernel.events - before < 100
 
 
-def test_people_start_the_only_server_of_a_paused_cluster() -> None:
-    """If this fails, a short loss of power takes a database in maintenance mode down for months."""
+def test_operators_start_the_only_server_of_a_paused_cluster() -> None:
+    """If this fails, a short power cut takes a database in maintenance mode down for months."""
     alone = ("patroni.pg.pause=yes", "postgresql.pg.replicas=[]")
     world = PeopleWorld("patroni-3-hosts", *alone, faults=("down a at 60s for 1min",))
     world.run_until(1000.0)
     assert masters(world, "pg") == ["postgresql@a"]
 
 
-def test_people_start_what_its_supervisor_has_given_up() -> None:
-    """If this fails, a program that crashes at once costs a year of restarts, or stays dead."""
+def test_operators_start_a_program_that_hit_its_start_limit() -> None:
+    """If this fails, a crash loop causes a year of restarts, or the program stays dead."""
     kills = tuple(f"kill haproxy@web1 at {60 + number}s" for number in range(6))
     world = PeopleWorld("patroni-haproxy", "haproxy.local.restart=100ms", faults=kills)
     world.run_until(70.0)
@@ -473,7 +479,7 @@ def test_people_start_what_its_supervisor_has_given_up() -> None:
     assert world.world.processes["haproxy@web1"].running
 
 
-def test_people_copy_the_standby_that_a_primary_waits_for() -> None:
+def test_operators_rebuild_a_required_synchronous_replica() -> None:
     """If this fails, strict synchronous mode is down for months after one failover."""
     strict = "patroni.pg={synchronous-mode: yes, synchronous-mode-strict: yes}"
     two = "postgresql.pg.replicas=[b]"
@@ -484,8 +490,8 @@ def test_people_copy_the_standby_that_a_primary_waits_for() -> None:
     assert masters(world, "pg") == ["postgresql@b"]
 
 
-def test_people_are_called_once_for_one_trouble() -> None:
-    """If this fails, one night without etcd is 40 pages, and 40 repairs."""
+def test_operators_are_paged_once_per_problem() -> None:
+    """If this fails, one night without etcd causes 40 pages and 40 repairs."""
     faults = "down etcd@b at 60s for 6h", "down etcd@c at 60s for 6h"
     world = PeopleWorld("patroni-3-hosts", faults=faults)
     world.run_until(8 * 3600.0)
@@ -496,8 +502,8 @@ def test_people_are_called_once_for_one_trouble() -> None:
     assert world.world.service.second == "good"
 
 
-def test_people_restart_a_vip_manager_that_missed_the_leader() -> None:
-    """If this fails, users are down for months, and those who are called mend something else."""
+def test_operators_restart_a_stale_vip_manager() -> None:
+    """If this fails, users are down for months while operators repair something else."""
     world = PeopleWorld(
         "patroni-vip-manager",
         "vip-manager.pg-address.dcs-endpoints=[c]",

@@ -1,4 +1,4 @@
-"""A program that tries for days costs little, and goes on as soon as it can."""
+"""A program that retries for days is cheap to simulate, and recovers as soon as it can."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ PEDANTIC = (
 )
 
 
-def tried(design: str, *faults: str, lasts_s: float, options=(), seed=1) -> Trial:
-    """What comes of faults that last so long."""
+def run_faults(design: str, *faults: str, lasts_s: float, options=(), seed=1) -> Trial:
+    """Run a trial with faults of the given duration."""
     spec = design_of(design, options)
     script = parse_script(spec, tuple(f"{fault} {lasts_s}s" for fault in faults))
     return run_trial(TrialConfig(spec, script, from_seconds(lasts_s + 600), seed=seed))
@@ -52,19 +52,19 @@ def tried(design: str, *faults: str, lasts_s: float, options=(), seed=1) -> Tria
     ],
 )
 def test_days_cost_as_much_as_an_hour(design, faults, options) -> None:
-    """If this fails, one lost program makes a year cost a thousand others."""
+    """If this fails, one lost program makes a year a thousand times slower to simulate."""
     hour, days = (
-        tried(design, *faults, lasts_s=lasts_s, options=options).world.kernel.events
+        run_faults(design, *faults, lasts_s=lasts_s, options=options).world.kernel.events
         for lasts_s in (HOUR_S, 10 * DAY_S)
     )
     assert days < 3 * hour
 
 
 def test_service_is_back_as_soon_as_after_a_short_failure() -> None:
-    """If this fails, attempts that are passed over delay what the next one would have found."""
+    """If this fails, skipping attempts delays the one that would have succeeded."""
     short, long = (
         sorted(
-            tried("patroni-3-hosts", *CUT_OFF, lasts_s=lasts_s, seed=seed)
+            run_faults("patroni-3-hosts", *CUT_OFF, lasts_s=lasts_s, seed=seed)
             .recorder.seconds("down") - lasts_s
             for seed in range(9)
         )
@@ -75,7 +75,7 @@ def test_service_is_back_as_soon_as_after_a_short_failure() -> None:
 
 
 def test_a_failure_after_a_long_calm_ends_like_an_early_one() -> None:
-    """If this fails, what went well for months counts as one long attempt."""
+    """If this fails, months without a failure count as one long attempt."""
     spec = design_of("patroni-3-hosts")
     script = parse_script(spec, ("down b at 100d for 400s", "down c at 100d for 400s"))
     trial = run_trial(TrialConfig(spec, script, from_seconds(101 * DAY_S)))

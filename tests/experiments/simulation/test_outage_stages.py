@@ -1,4 +1,4 @@
-"""Where a second without service is put: each stage of an outage, brought about by its cause."""
+"""Attribution of downtime to stages: each stage of an outage, triggered by its cause."""
 
 from __future__ import annotations
 
@@ -19,39 +19,41 @@ from tests.support.shipped_specs import AS_MEASURED, design_of
 
 
 def trial(design: str, *faults: str, until_s: int = 600) -> Trial:
-    """The design under a script, from its start."""
+    """Run a design under a fault script."""
     spec = design_of(design, AS_MEASURED if design.startswith("sentinel-") else ())
     return run_trial(TrialConfig(spec, parse_script(spec, faults), until_s * NS_PER_S, 0, 1))
 
 
-def stages(done: Trial) -> dict[str, float]:
-    """Seconds down by stage, which must be all seconds down."""
-    held = {stage: ns for stage, ns in done.recorder.stages.totals_ns.items() if stage is not None}
-    assert sum(held.values()) == done.recorder.classes.totals_ns.get("down", 0)
-    return {stage: to_seconds(ns) for stage, ns in held.items()}
+def stages(finished: Trial) -> dict[str, float]:
+    """Return the downtime by stage, and check that it adds up to the total."""
+    totals_ns = {
+        stage: ns for stage, ns in finished.recorder.stages.totals_ns.items() if stage is not None
+    }
+    assert sum(totals_ns.values()) == finished.recorder.classes.totals_ns.get("down", 0)
+    return {stage: to_seconds(ns) for stage, ns in totals_ns.items()}
 
 
 def test_a_failover_goes_through_its_stages() -> None:
-    """Minutes of a Consul check interval would be put down to Sentinel, or the other way round."""
-    found = stages(trial("deck-redis", "kill redis@a01 at 60s"))
-    assert list(found) == ["detect", "agree", "elect", "promote", "publish"]
-    # down-after-milliseconds 5 s and the PING before; the rest is fractions of a second.
-    assert 4.0 < found["detect"] < 6.3
-    assert max(found["agree"], found["elect"], found["promote"]) < 1.2
+    """If this fails, Consul's check interval is attributed to Sentinel, or the reverse."""
+    seconds = stages(trial("deck-redis", "kill redis@a01 at 60s"))
+    assert list(seconds) == ["detect", "agree", "elect", "promote", "publish"]
+    # down-after-milliseconds of 5 s, plus the preceding PING; the rest is under a second.
+    assert 4.0 < seconds["detect"] < 6.3
+    assert max(seconds["agree"], seconds["elect"], seconds["promote"]) < 1.2
     # The check of the name runs every 30 s.
-    assert found["publish"] < 31.0
+    assert seconds["publish"] < 31.0
 
 
-def test_a_failover_that_nobody_needed_is_a_false_alarm() -> None:
-    """The cost of misfiring would look like the cost of failures."""
-    found = stages(trial("deck-redis", "cut east-west at 60s for 45s"))
-    assert set(found) == {"path", "false-alarm", "stuck"}
-    assert 5.0 < found["path"] < 7.5
-    assert found["false-alarm"] + found["stuck"] > 60.0
+def test_a_needless_failover_is_a_false_alarm() -> None:
+    """If this fails, the cost of a false failover looks like the cost of a failure."""
+    seconds = stages(trial("deck-redis", "cut east-west at 60s for 45s"))
+    assert set(seconds) == {"path", "false-alarm", "stuck"}
+    assert 5.0 < seconds["path"] < 7.5
+    assert seconds["false-alarm"] + seconds["stuck"] > 60.0
 
 
 def test_clients_that_stay_on_the_demoted_master_are_stuck() -> None:
-    """Minutes that one client option removes would be put down to the failover."""
+    """If this fails, minutes that one client option removes are attributed to the failover."""
     cut = "cut east-west at 60s for 45s"
     assert stages(trial("deck-redis", cut))["stuck"] > 60.0
     spec = design_of("deck-redis", ("applications.app.stores.foo.leaves-on-read-only=yes",))
@@ -59,42 +61,42 @@ def test_clients_that_stay_on_the_demoted_master_are_stuck() -> None:
     assert "stuck" not in stages(leaving)
 
 
-def test_without_a_stand_by_nothing_is_waited_for_but_its_return() -> None:
-    """A design without a spare would be blamed for detecting slowly."""
-    found = stages(trial("sentinel-2-hosts", "down b at 60s for 5min", "kill redis@a at 80s"))
-    # From the kill until b is up again, which takes its boot of 10 s.
-    assert found["no-spare"] == pytest.approx(300.0 - 20.0 + 30.0, abs=25.0)
+def test_without_a_replica_the_stage_is_no_spare() -> None:
+    """If this fails, a design without a replica is blamed for slow detection."""
+    seconds = stages(trial("sentinel-2-hosts", "down b at 60s for 5min", "kill redis@a at 80s"))
+    # From the kill until b has booted, which takes 10 s.
+    assert seconds["no-spare"] == pytest.approx(300.0 - 20.0 + 30.0, abs=25.0)
 
 
-def test_without_a_majority_it_takes_a_person() -> None:
-    """Sentinels that cannot be elected would seem to be about to."""
+def test_without_a_majority_an_operator_is_needed() -> None:
+    """If this fails, Sentinels without a majority appear to be about to elect a leader."""
     down = ("kill s2@b at 60s", "kill s3@c at 60s", "kill redis@a at 80s")
     assert stages(trial("sentinel-3-hosts", *down)) == {"repair": 520.0}
 
 
-def test_instances_that_are_dead_are_their_own_reason() -> None:
-    """An application without instances would be put down to its store."""
+def test_dead_instances_are_the_cause_themselves() -> None:
+    """If this fails, the loss of all instances is attributed to their store."""
     down = ("down a01 at 60s for 5min", "down a02 at 60s for 5min")
     # Both web hosts boot for 2 min.
     assert stages(trial("deck-redis", *down, until_s=500))["backend"] >= 420.0
 
 
 def test_a_short_cut_is_the_path_and_then_the_clients() -> None:
-    """A cut too short for a failover would be told as the beginning of one."""
-    found = stages(trial("deck-redis", "isolate a01 at 60s for 2s"))
-    assert found["path"] == pytest.approx(2.0)
-    assert set(found) == {"path", "reconnect"}
+    """If this fails, a partition too short for a failover is reported as the start of one."""
+    seconds = stages(trial("deck-redis", "isolate a01 at 60s for 2s"))
+    assert seconds["path"] == pytest.approx(2.0)
+    assert set(seconds) == {"path", "reconnect"}
 
 
 def test_a_monitor_that_retries_is_agreeing() -> None:
-    """The nine seconds of mysqlfailover's pings would be called detection."""
-    found = stages(trial("deck-mysql", "kill mysql@db01 at 60s"))
-    assert found["agree"] == pytest.approx(9.0, abs=0.2)
-    assert {"detect", "agree", "promote", "publish"} <= set(found)
+    """If this fails, the nine seconds of mysqlfailover's pings count as detection."""
+    seconds = stages(trial("deck-mysql", "kill mysql@db01 at 60s"))
+    assert seconds["agree"] == pytest.approx(9.0, abs=0.2)
+    assert {"detect", "agree", "promote", "publish"} <= set(seconds)
 
 
 def test_a_planned_swap_is_planned() -> None:
-    """The price of exercising a failover would be found among the failures."""
+    """If this fails, the cost of a planned swap is counted among the failures."""
     swaps = "operator.swaps={every: 10min, stores: [foo-db], takes: 30s}"
     _, design = load_design("deck-mysql", [swaps])
     order = RunOrder("swaps", design, "calm", no_faults(), horizon_ns=1500 * NS_PER_S)

@@ -1,4 +1,4 @@
-"""Orderly stops and switchovers: what they cost, and that they are no crash."""
+"""Clean stops and switchovers: their cost, and how they differ from a crash."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.support.shipped_specs import design_of
 
 HANDED_OVER = [
     pytest.param("patroni-3-hosts", "pg", (), 1.5, 4.0, 0, id="patroni"),
-    # The old master takes writes until a Sentinel makes it a replica, and they are lost.
+    # The old master accepts writes until a Sentinel demotes it, and these writes are lost.
     pytest.param("deck-redis", "foo", (), 0.0, 2.0, 1_000, id="sentinel"),
     pytest.param("deck-mysql", "foo-db", (), 1.0, 4.0, 0, id="mysql-by-hand"),
     pytest.param(
@@ -28,7 +28,7 @@ HANDED_OVER = [
 
 
 def no_master_s(world: PeopleWorld, store: str, until_s: int) -> float:
-    """How long no server of the store accepts writes, to a tenth of a second."""
+    """Return the time for which no server of the store accepts writes, to 0.1 s."""
     gap = 0
     for tenth in range(600, until_s * 10):
         world.run_until(tenth / 10)
@@ -40,7 +40,7 @@ def no_master_s(world: PeopleWorld, store: str, until_s: int) -> float:
 def test_a_switchover_hands_a_store_over(
     design: str, store: str, sets: tuple[str, ...], low_s: float, high_s: float, lost: int
 ) -> None:
-    """If this fails, a planned switchover is a failure, does nothing, or hides what it costs."""
+    """If this fails, a planned switchover counts as a failure, does nothing, or seems free."""
     world = PeopleWorld(design, *sets, faults=(f"switchover {store} at 60s",), on_call=False)
     (old,) = world.world.stores[store].accepting
     assert low_s <= no_master_s(world, store, 150) <= high_s
@@ -54,7 +54,7 @@ def test_a_switchover_hands_a_store_over(
 
 
 def test_a_reboot_costs_less_than_a_power_failure() -> None:
-    """If this fails, people who plan a reboot are told the price of a crash."""
+    """If this fails, a planned reboot is charged the cost of a crash."""
     down_s = {}
     for word in ("reboot", "shutdown", "down"):
         world = PeopleWorld("patroni-3-hosts", faults=(f"{word} a at 60s for 30s",), on_call=False)
@@ -65,7 +65,7 @@ def test_a_reboot_costs_less_than_a_power_failure() -> None:
 
 
 def test_a_reboot_during_a_reboot_adds_nothing() -> None:
-    """The host would be switched on twice, and count as lost for ever."""
+    """If this fails, the host is powered on twice, and counts as lost forever."""
     design = {"hosts": ["d", "w"], "postgresql": {"db": ["d"]}, "applications": {"web": ["w"]}}
     once = sengu.inject(design, "reboot d at 60s", until="10min")
     twice = sengu.inject(design, ["reboot d at 60s", "reboot d at 60.1s"], until="10min")
@@ -74,7 +74,7 @@ def test_a_reboot_during_a_reboot_adds_nothing() -> None:
 
 @pytest.mark.parametrize("first", ["shutdown d at 60s for 30s", "reboot d at 60s"])
 def test_a_shutdown_during_a_shutdown_lasts_until_its_own_end(first: str) -> None:
-    """The host would be switched on twice, or come back while it should be off."""
+    """If this fails, the host is powered on twice, or returns while it should be off."""
     design = {"hosts": ["d", "w"], "postgresql": {"db": ["d"]}, "applications": {"web": ["w"]}}
     second = "shutdown d at 60.1s for 200s"
     alone, both = (
@@ -85,7 +85,7 @@ def test_a_shutdown_during_a_shutdown_lasts_until_its_own_end(first: str) -> Non
 
 
 def test_a_reboot_lasts_as_long_as_the_host_boots() -> None:
-    """If this fails, a host that reboots stays away for good, or answers while it boots."""
+    """If this fails, a rebooting host never returns, or responds while it boots."""
     world = PeopleWorld("patroni-3-hosts", "hosts.c.boot=50s", faults=("reboot c at 60s",))
     host, patroni = world.world.hosts["c"], world.world.processes["patroni@c"]
     world.run_until(109.0)
@@ -95,16 +95,16 @@ def test_a_reboot_lasts_as_long_as_the_host_boots() -> None:
     assert world.world.board.active == 0
 
 
-def test_old_answers_lead_to_the_right_word() -> None:
-    """If this fails, `swap` and `stop` send people to what does not exist, or to a crash."""
+def test_a_wrong_verb_suggests_the_right_one() -> None:
+    """If this fails, the errors for `swap` and `stop` suggest nothing useful, or a crash."""
     design = design_of("patroni-3-hosts")
-    for text, told in {
+    for text, message in {
         "swap pg at 60s": "for a single switchover, write switchover pg",
         "stop a at 60s": "shutdown for a host",
         "failover pg at 60s": "switchover for a planned one",
         "switchover a at 60s": "'a' is a host, not a data store",
     }.items():
-        with pytest.raises(ValueError, match=told):
+        with pytest.raises(ValueError, match=message):
             parse_script(design, (text,))
 
 
@@ -114,7 +114,7 @@ def profile(fault: str) -> ProfileSpec:
 
 
 def test_a_profile_can_plan() -> None:
-    """If this fails, a year cannot have reboots and switchovers, or accepts half of one."""
+    """If this fails, a profile cannot have reboots and switchovers, or accepts invalid ones."""
     for fault in (
         "fault: reboot, on: hosts",
         "fault: shutdown, on: hosts, lasts: 5min",
@@ -131,22 +131,22 @@ planned:
 """
 
 
-def a_year(tmp_path: Path, care: str, counts: str = "yes") -> sengu.Results:
+def run_year(tmp_path: Path, care: str, counts: str = "yes") -> sengu.Results:
     profile = sengu.parse_profile(PATCH_DAY % (care, counts), name="patches")
     return sengu.run("patroni-haproxy", profile, years=1, workers=1, out=tmp_path / care)
 
 
 @pytest.mark.slow
-def test_patch_days_of_a_year_are_told_apart(tmp_path: Path) -> None:
-    """If this fails, a year has no patch days, or nobody sees what they cost, and with care."""
-    careful, careless = a_year(tmp_path, "yes"), a_year(tmp_path, "no", "no")
+def test_patch_days_are_reported_separately(tmp_path: Path) -> None:
+    """If this fails, a year has no patch days, or the cost of each strategy is not reported."""
+    careful, careless = run_year(tmp_path, "yes"), run_year(tmp_path, "no", "no")
     incidents = careful.tables.incidents
     assert {*incidents["cause"]} == {"patch-day"}
     assert len(incidents) == 12
     assert incidents["start_s"].min() == 30 * 86_400 + 3 * 3600
     down_s = incidents["downtime_s"].sum()
     assert 60 < down_s < careless.tables.incidents["downtime_s"].sum() / 2
-    (counted,), (left_out,) = (one.promise(0.999999) for one in (careful, careless))
+    (counted,), (left_out,) = (results.promise(0.999999) for results in (careful, careless))
     assert counted.months.seen == 12 and "Planned work (patch-day) counts." in counted.text
     assert left_out.months.seen == 0 and "Planned work (patch-day) is left out." in left_out.text
     (summary,) = careful.summary().designs
@@ -157,27 +157,27 @@ def test_patch_days_of_a_year_are_told_apart(tmp_path: Path) -> None:
 
 
 def test_a_patch_day_is_shrunk_to_the_reboots_that_count(tmp_path: Path) -> None:
-    """If this fails, an outage by planned work has no cause, or all that was ever worked on."""
+    """If this fails, an outage from planned work has no cause, or blames all earlier work."""
     text = PATCH_DAY % ("no", "yes") + "  kernel: {every: 31d, on: [web1], source: chosen}\n"
     profile = sengu.parse_profile(text, name="patches")
     days = sengu.run(
         "patroni-haproxy", profile, years=1, horizon="65d", workers=1, out=tmp_path / "days"
     )
-    found = days.shrink()
-    assert {one.cause for one in found.faults} == {"patch-day"}
-    assert {one.kind for one in found.faults} == {"reboot"}
-    # The hosts of HAProxy alone, and the reboots of the month before, stop nobody.
-    assert {one.target for one in found.faults} <= {"a", "b", "c"}
-    assert 0.5 <= found.kept_share < 1.1
-    assert len(found.faults) < found.considered
+    shrunk = days.shrink()
+    assert {fault.cause for fault in shrunk.faults} == {"patch-day"}
+    assert {fault.kind for fault in shrunk.faults} == {"reboot"}
+    # Neither the HAProxy hosts alone nor the previous month's reboots cause downtime.
+    assert {fault.target for fault in shrunk.faults} <= {"a", "b", "c"}
+    assert 0.5 <= shrunk.kept_share < 1.1
+    assert len(shrunk.faults) < shrunk.considered
 
 
-def test_planned_work_comes_once_a_day_at_most() -> None:
-    """If this fails, a profile plans rounds that never end, or at 25 o'clock."""
-    for words, told in {
+def test_planned_work_occurs_at_most_daily() -> None:
+    """If this fails, a profile can schedule rounds that never end, or at 25 o'clock."""
+    for words, message in {
         "every: 1h": "must be at least 1d",
         "every: 30d, at: 25h": "less than 24h",
     }.items():
         text = f"title: t\nplanned:\n  patch-day: {{{words}, source: chosen}}\n"
-        with pytest.raises(SpecError, match=told):
+        with pytest.raises(SpecError, match=message):
             parse_spec(text, "patches.yaml", ProfileSpec)

@@ -1,4 +1,4 @@
-"""Ordinary operations: rolling updates, preStop hooks, and a clean stop of all servers."""
+"""Routine operations: rolling updates, preStop hooks, and a clean stop of all servers."""
 
 from __future__ import annotations
 
@@ -59,25 +59,25 @@ def test_a_switchover_without_the_lease_waits_for_the_old_primary() -> None:
 
 
 def test_the_operator_of_patroni_switches_over_in_an_update() -> None:
-    """The primary's pod would be deleted first, as by a plain StatefulSet."""
+    """If this fails, the primary's pod is deleted first, as by a plain StatefulSet."""
     assert 0 < down_s(ZALANDO, "rolling-update pg at 60s") < 8
 
 
 @pytest.mark.parametrize("fault", ["evict r0 at 60s", "rolling-update cache at 60s"])
 def test_a_prestop_hook_runs_at_every_deletion(fault: str) -> None:
-    """`kubectl delete pod` cost a whole down-after-milliseconds, and a drain seconds."""
+    """If this fails, `kubectl delete pod` costs a whole down-after-milliseconds."""
     assert down_s(HOOKED, fault) < 8
     assert down_s(HOOKED, fault, "hosts.r0.hands-over=null") > 25
 
 
 def test_only_pods_have_a_rolling_update() -> None:
-    """On other hosts it would evict what is no pod."""
+    """If this fails, a rolling update evicts hosts that are not pods."""
     with pytest.raises(ValueError, match="sengu plan"):
         sengu.inject("sentinel-3-hosts", "rolling-update foo at 60s")
 
 
 def test_a_clean_stop_of_all_nodes_is_in_the_table_of_faults() -> None:
-    """Galera does not form again by itself, which no crash of one node shows."""
+    """Galera does not re-form by itself, which no crash of a single node reveals."""
     spec = sengu.Design.of("galera-haproxy").spec
     stops = [mode for mode in possible_faults(spec, REPAIRED_NS) if mode.name == "stop-all db"]
     (outcome,) = survey_faults(spec, stops, trials=1, seed=0, workers=1)
@@ -85,7 +85,7 @@ def test_a_clean_stop_of_all_nodes_is_in_the_table_of_faults() -> None:
 
 
 def test_all_pods_start_only_when_the_last_has_stopped() -> None:
-    """The replicas were back while the primary still waited for its clients."""
+    """If this fails, the replicas return while the primary still waits for its clients."""
     trials = sengu.inject(
         "cloudnative-pg", "stop-all orders at 60s for 10s", trials=6, until="10min"
     )
@@ -95,7 +95,7 @@ def test_all_pods_start_only_when_the_last_has_stopped() -> None:
 
 
 def test_all_shards_of_a_cluster_stop_together() -> None:
-    """A Redis Cluster would have no such row, or one for each shard."""
+    """If this fails, a Redis Cluster has no such row, or one for each shard."""
     design = {
         "hosts": [*"abck"],
         "redis-cluster": {"cache": [["a"], ["b"], ["c"]]},
@@ -107,7 +107,7 @@ def test_all_shards_of_a_cluster_stop_together() -> None:
 
 
 def test_a_trial_lasts_until_its_update_is_done() -> None:
-    """It ended among the replicas, and reported no outage."""
+    """If this fails, the trial ends before the primary's turn, and reports no outage."""
     assert sengu.inject("cloudnative-pg", "rolling-update orders at 60s").rows[0]["down_s"] > 120
 
 
@@ -118,7 +118,7 @@ def test_a_supervised_update_leaves_the_primary_alone() -> None:
 
 
 def test_the_budget_of_a_single_instance_blocks_its_drain() -> None:
-    """It was evicted at once. For a reboot, the runbook lifts the budget."""
+    """If this fails, it is evicted at once. For a reboot, the runbook lifts the budget."""
     alone = "postgresql.orders.replicas=[]"
     drained = sengu.inject("cloudnative-pg", "drain node-a at 60s", settings=[alone])
     assert drained.rows[0]["down_s"] == 0
@@ -126,7 +126,7 @@ def test_the_budget_of_a_single_instance_blocks_its_drain() -> None:
 
 
 def test_the_budget_lets_one_replica_go_at_a_time() -> None:
-    """Two drains at once evicted both, and synchronous commits waited for minutes."""
+    """If this fails, two drains evict both replicas, and synchronous commits block for minutes."""
     drains = [f"drain node-{host} at 60s for 5min" for host in "bc"]
     synchronous = ["cloudnative-pg.orders.synchronous={number: 1}"]
     assert sengu.inject("cloudnative-pg", drains, settings=synchronous).rows[0]["down_s"] < 1

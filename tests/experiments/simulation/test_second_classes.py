@@ -1,4 +1,4 @@
-"""The class of a second in worlds with several stores, names and applications that call."""
+"""The availability class of a second, with several stores, names and calling applications."""
 
 from __future__ import annotations
 
@@ -37,20 +37,20 @@ def second(design: str, *faults: str, at_s: float = 100.0, sets: tuple[str, ...]
     ],
 )
 def test_the_loss_of_one_part_has_its_class(design: str, fault: str, expected: str) -> None:
-    """If this fails, a lost part is not seen, or counts as an outage."""
+    """If this fails, a lost component is not noticed, or counts as an outage."""
     assert second(design, at_s=9.0) == "good"
     assert second(design, fault) == expected
 
 
-def test_people_protect_a_store_without_automation() -> None:
-    """If this fails, a by-hand design is unprotected all its life, or an unwatched one never."""
+def test_operators_protect_a_store_without_automation() -> None:
+    """If this fails, a manual design is always unprotected, or an unattended one never is."""
     assert second("deck-full-manual") == "good"
-    nobody = "operator.promote-by-hand=[foo, bar]"
-    assert second("deck-full-manual", sets=(nobody,)) == "unprotected"
+    unattended = "operator.promote-by-hand=[foo, bar]"
+    assert second("deck-full-manual", sets=(unattended,)) == "unprotected"
 
 
 def test_two_mysql_masters_are_a_split_brain_and_harmful_only_if_written() -> None:
-    """If this fails, the harmful split brain is not told from the harmless one."""
+    """If this fails, a split brain with writes is not distinguished from one without."""
     world = PeopleWorld(
         "deck-mysql", NO_PEOPLE, "mysql.foo-db.crash-recovery=1s",
         faults=("down mysql@db01 at 100s for 10min",),
@@ -63,10 +63,10 @@ def test_two_mysql_masters_are_a_split_brain_and_harmful_only_if_written() -> No
     assert recorder.written.totals_ns.get(True, 0) == 0
 
 
-def test_users_who_are_not_served_during_a_split_brain_are_counted_beside_it() -> None:
-    """If this fails, a design that splits hides its outages: the class tells the worse thing only.
+def test_unserved_time_during_a_split_brain_is_counted_separately() -> None:
+    """If this fails, a split brain hides an outage, because only the worse class is recorded.
 
-    Two masters from the old one's return at 700 s; meanwhile no instance answers for 20 s.
+    There are two masters from the old one's return at 700 s, and no instance answers for 20 s.
     """
     world = PeopleWorld(
         *("deck-mysql", NO_PEOPLE, "mysql.foo-db.crash-recovery=1s"),
@@ -86,17 +86,17 @@ def test_users_who_are_not_served_during_a_split_brain_are_counted_beside_it() -
 
 
 def test_a_false_mysql_failover_is_written_on_both_sides() -> None:
-    """If this fails, pools that stay with a master that nobody fences cost nothing (row 13)."""
+    """If this fails, pools that stay on an unfenced old master lose nothing."""
     world = PeopleWorld("deck-mysql", NO_PEOPLE, faults=("cut admin01-db01 at 100s refuse",))
     world.run_until(400.0)
     assert world.world.service.second == "split-brain"
-    # Nothing has broken their connections: all write to the old master, and lose it all.
+    # Nothing has closed their connections: all write to the old master, and lose those writes.
     assert not world.world.service.split_written
     assert world.world.stores["foo-db"].lost > 1000.0
 
 
 def test_one_of_several_names_counts() -> None:
-    """If this fails, the names of a mixed world are reduced to that of one store."""
+    """If this fails, only the name of one store is considered."""
     world = PeopleWorld("deck-full", faults=("hang mysql@db01 at 10s",))
     world.run_until(20.0)
     assert world.world.service.names == {"right", "wrong"}
@@ -104,13 +104,13 @@ def test_one_of_several_names_counts() -> None:
 
 
 def test_half_of_the_instances_without_their_store_is_down_below_95_percent() -> None:
-    """If this fails, down-below is not read, or shares of two applications are mixed up."""
+    """If this fails, down-below is ignored, or the shares of two applications are mixed up."""
     faults = ("cut a02-db01 at 50s",)
     for below, expected in (("0.95", "down"), ("0.4", "degraded")):
         sets = tuple(f"applications.{name}.down-below={below}" for name in ("foo-app", "bar-app"))
         world = PeopleWorld("deck-full", *sets, faults=faults)
         world.run_until(100.0)
-        shares = [one.success_share for one in world.world.applications["foo-app"]]
+        shares = [instance.success_share for instance in world.world.applications["foo-app"]]
         assert sorted(shares) == [0.0, 1.0], shares
         assert world.world.service.second == expected
         assert world.world.service.success_share == pytest.approx(0.75)

@@ -1,4 +1,4 @@
-"""A machine that stands still for some milliseconds, as in a live migration."""
+"""A machine that pauses for a few milliseconds, as in a live migration."""
 
 from __future__ import annotations
 
@@ -25,15 +25,17 @@ faults:
         ("50ms", "200ms", True),
     ],
 )
-def test_who_feels_a_short_standstill(down_after: str, felt_from: str, is_felt: bool) -> None:
-    """A year would spend its time on what disturbs nobody, or miss what ends a short time-out."""
+def test_a_short_pause_is_simulated_only_if_it_can_matter(
+    down_after: str, felt_from: str, is_felt: bool
+) -> None:
+    """If this fails, harmless pauses are simulated, or those that trip a short timeout are not."""
     path = "sentinel.foo.down-after-milliseconds"
     design = sengu.design("sentinel-3-hosts").set(path, down_after)
     profile = sengu.parse_profile(PROFILE.format(felt_from=felt_from)).spec
     order = RunOrder("design", design.spec, "profile", profile, horizon_ns=YEAR_NS // 8)
     run = simulate(order, traced=True)
-    paused = [one for one in run.trace if one.event == "paused"]
-    struck = [one for one in run.trace if one.event == "fault-begin"]
+    paused = [record for record in run.trace if record.event == "paused"]
+    faults = [record for record in run.trace if record.event == "fault-begin"]
     assert bool(paused) is is_felt
-    assert len(struck) >= 3
+    assert len(faults) >= 3
     assert (run.run["downtime_s"] > 0) is is_felt

@@ -1,4 +1,4 @@
-"""Planned switchovers: what one costs, what it finds, how it goes wrong."""
+"""Planned swaps: their cost, the faults that they reveal, and how they go wrong."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ STORES = [
 ]
 BY_HAND = STORES[1:]
 PAIR = {"patroni-3-hosts": ("postgresql.pg.replicas=[b]",)}
-"""What leaves a design with one stand-by, so that there is no other."""
+"""Overrides that leave a design with a single replica."""
 PUBLISHED_S = 33.0
-"""The check's interval of 30 s, the failover of about a second, and the retry interval."""
+"""The check interval of 30 s, a failover of about a second, and the retry interval."""
 
 
 def swaps(store: str, *, p_wrong: float = 0.0, every_s: float = EVERY_S) -> str:
@@ -28,7 +28,7 @@ def swaps(store: str, *, p_wrong: float = 0.0, every_s: float = EVERY_S) -> str:
     )
 
 
-def a_world(design: str, store: str, *faults: str, p_wrong: float = 0.0) -> PeopleWorld:
+def make_world(design: str, store: str, *faults: str, p_wrong: float = 0.0) -> PeopleWorld:
     return PeopleWorld(design, swaps(store, p_wrong=p_wrong), *PAIR.get(design, ()), faults=faults)
 
 
@@ -40,8 +40,8 @@ def masters(world: PeopleWorld, store: str) -> list[str]:
 def test_a_clean_swap_costs_what_it_takes_and_loses_nothing(
     design: str, store: str, old: str, new: str
 ) -> None:
-    """If this fails, a swap costs more than its gap, acknowledged writes, or a split brain."""
-    world = a_world(design, store)
+    """If this fails, a swap costs more than its pause, loses writes, or causes a split brain."""
+    world = make_world(design, store)
     world.run_until(EVERY_S - 1.0)
     assert masters(world, store) == [old]
     world.run_until(EVERY_S + TAKES_S / 2)
@@ -54,7 +54,7 @@ def test_a_clean_swap_costs_what_it_takes_and_loses_nothing(
     assert recorder.writes_lost == 0.0
     assert recorder.seconds("split-brain") == 0.0
     assert world.world.service.success_share == 1.0
-    # The new master's host has two Sentinels until one is moved; the others are as before.
+    # The new master's host has two Sentinels until one is moved; the others are unchanged.
     assert world.world.managers[store].protected is (design != "deck-redis")
     acts = sum(operator.acts for operator in world.world.operators)
     assert acts == 1 and not world.log("page")
@@ -62,8 +62,8 @@ def test_a_clean_swap_costs_what_it_takes_and_loses_nothing(
 
 @pytest.mark.parametrize(("design", "store", "old", "new"), STORES)
 def test_the_next_swap_swaps_back(design: str, store: str, old: str, new: str) -> None:
-    """If this fails, the second swap finds nobody, or the same server for ever."""
-    world = a_world(design, store)
+    """If this fails, the second swap finds no candidate, or always the same server."""
+    world = make_world(design, store)
     for turn in range(1, 6):
         world.run_until(turn * EVERY_S + 1800.0)
         assert masters(world, store) == [new if turn % 2 else old]
@@ -78,14 +78,14 @@ def test_a_database_without_patroni_is_swapped_by_hand() -> None:
     world.run_until(EVERY_S + 300.0)
     assert masters(world, "pg") == ["postgresql@b"]
     in_step = world.world.stores["pg"].servers["postgresql@b"].streaming
-    assert {one.address for one in in_step} == {"postgresql@a", "postgresql@c"}
+    assert {server.address for server in in_step} == {"postgresql@a", "postgresql@c"}
     recorder = world.close()
     assert TAKES_S < recorder.seconds("down") < TAKES_S + 2.0
     assert recorder.seconds("split-brain") == recorder.writes_lost == 0.0
 
 
-def test_a_slave_that_lags_is_not_promoted() -> None:
-    """If this fails, swaps lose writes of which the slave is behind, and nobody looks."""
+def test_a_lagging_replica_is_not_promoted() -> None:
+    """If this fails, a swap promotes a lagging replica and loses writes."""
     lag = "mysql.foo-db.io-thread-lag={law: uniform, low: 0s, high: 75s}"
     now = "mysql.foo-db.sql-thread-lag=0s"
     turns = 200
@@ -93,17 +93,17 @@ def test_a_slave_that_lags_is_not_promoted() -> None:
     world.run_until(600.0 * turns + 300.0)
     done, given_up = len(world.log("swap-done")), len(world.log("swap-given-up"))
     assert done + given_up == turns
-    # 15 of 75 s are more than the minute that the slave has.
+    # 15 of 75 s have passed, so it needs more than the minute that it is given.
     assert given_up / turns == pytest.approx(0.2, abs=3 * (0.2 * 0.8 / turns) ** 0.5)
     assert world.close().writes_lost == 0.0
 
 
 @pytest.mark.parametrize(("design", "store", "old", "new"), STORES)
-def test_a_swap_is_skipped_when_the_stand_by_is_not_in_step(
+def test_a_swap_is_skipped_if_the_replica_is_not_in_sync(
     design: str, store: str, old: str, new: str
 ) -> None:
-    """If this fails, people stop writes for a swap that cannot succeed."""
-    world = a_world(design, store, f"down {new} at {EVERY_S - 10:g}s for 5min")
+    """If this fails, operators stop writes for a swap that cannot succeed."""
+    world = make_world(design, store, f"down {new} at {EVERY_S - 10:g}s for 5min")
     world.run_until(EVERY_S + 1800.0)
     assert len(world.log("swap-skipped")) == 1
     assert not world.log("swap-begins")
@@ -113,11 +113,11 @@ def test_a_swap_is_skipped_when_the_stand_by_is_not_in_step(
 
 
 @pytest.mark.parametrize(("design", "store", "old", "new"), STORES)
-def test_a_swap_is_given_up_when_the_stand_by_is_lost_meanwhile(
+def test_a_swap_is_abandoned_if_the_replica_is_lost(
     design: str, store: str, old: str, new: str
 ) -> None:
-    """If this fails, a stand-by that was lost during the swap is promoted, or writes stay off."""
-    world = a_world(design, store, f"down {new} at {EVERY_S + 30:g}s for 5min")
+    """If this fails, a replica that was lost during the swap is promoted, or writes stay off."""
+    world = make_world(design, store, f"down {new} at {EVERY_S + 30:g}s for 5min")
     world.run_until(EVERY_S + 1800.0)
     assert len(world.log("swap-given-up")) == 1
     assert masters(world, store) == [old]
@@ -126,9 +126,9 @@ def test_a_swap_is_given_up_when_the_stand_by_is_lost_meanwhile(
     assert recorder.writes_lost == 0.0
 
 
-def test_who_has_been_promoted_meanwhile_keeps_it() -> None:
-    """If this fails, people swap a second time after Sentinel has failed over in the middle."""
-    world = a_world("deck-redis", "foo", f"down redis@a01 at {EVERY_S + 20:g}s for 20s")
+def test_a_failover_during_a_swap_is_not_undone() -> None:
+    """If this fails, operators swap again after Sentinel has failed over during the swap."""
+    world = make_world("deck-redis", "foo", f"down redis@a01 at {EVERY_S + 20:g}s for 20s")
     world.run_until(EVERY_S + 1800.0)
     assert len(world.log("swap-given-up")) == 1
     assert not world.log("swap-done")
@@ -137,11 +137,11 @@ def test_who_has_been_promoted_meanwhile_keeps_it() -> None:
 
 
 @pytest.mark.parametrize(("design", "store", "old", "new"), STORES)
-def test_a_swap_that_goes_wrong_is_mended_by_whoever_is_called(
+def test_the_on_call_operator_repairs_a_failed_swap(
     design: str, store: str, old: str, new: str
 ) -> None:
-    """If this fails, a missed step costs nothing, or for ever."""
-    world = a_world(design, store, p_wrong=1.0)
+    """If this fails, a missed step costs nothing, or is never repaired."""
+    world = make_world(design, store, p_wrong=1.0)
     mended_s = EVERY_S + TAKES_S + ACKNOWLEDGE_S + RESTART_S
     world.run_until(mended_s - 1.0)
     assert masters(world, store) == []
@@ -154,8 +154,8 @@ def test_a_swap_that_goes_wrong_is_mended_by_whoever_is_called(
     assert world.log("page")[0][1]["job"] == f"swaps/{store}/1"
 
 
-def test_a_swap_goes_wrong_as_often_as_it_is_said_to() -> None:
-    """If this fails, the price of human error is not the stated one."""
+def test_swaps_go_wrong_at_the_configured_rate() -> None:
+    """If this fails, the rate of human error is not the configured one."""
     world = PeopleWorld("deck-mysql", swaps("foo-db", p_wrong=0.25, every_s=1200.0))
     world.run_until(1200.0 * 200)
     wrong, done = len(world.log("swap-goes-wrong")), len(world.log("swap-begins"))
@@ -164,11 +164,11 @@ def test_a_swap_goes_wrong_as_often_as_it_is_said_to() -> None:
 
 
 @pytest.mark.parametrize(("design", "store", "old", "new"), STORES)
-def test_a_stand_by_that_does_not_work_is_found_and_left_again(
+def test_a_swap_reveals_a_broken_replica_and_rolls_back(
     design: str, store: str, old: str, new: str
 ) -> None:
-    """If this fails, a swap finds no latent fault, or costs as long as its repair."""
-    world = a_world(design, store, f"latent {new} at 10s for 4h")
+    """If this fails, a swap reveals no latent fault, or lasts as long as its repair."""
+    world = make_world(design, store, f"latent {new} at 10s for 4h")
     world.run_until(EVERY_S + 1800.0)
     assert len(world.log("swap-back")) == 1
     assert masters(world, store) == [old]
@@ -177,7 +177,7 @@ def test_a_stand_by_that_does_not_work_is_found_and_left_again(
     recorder = world.close()
     assert 2 * TAKES_S <= recorder.seconds("down") < 2 * (TAKES_S + PUBLISHED_S)
     assert recorder.writes_lost == 0.0
-    # Known not to work: nobody swaps to it until it has been repaired.
+    # It is known to be broken, so no swap uses it until it has been repaired.
     world.run_until(2 * EVERY_S + 1800.0)
     assert len(world.log("swap-skipped")) == 1
     assert masters(world, store) == [old]
@@ -186,11 +186,11 @@ def test_a_stand_by_that_does_not_work_is_found_and_left_again(
 
 
 def test_sentinels_that_refuse_leave_no_fence_behind() -> None:
-    """If this fails, a SENTINEL FAILOVER that nobody heard stops writes for ever."""
+    """If this fails, a SENTINEL FAILOVER that was never received stops writes forever."""
     hangs = (
         f"hang {name} at {EVERY_S + 30:g}s for 5min" for name in ("s1@a01", "s2@a02", "s3@a02")
     )
-    world = a_world("deck-redis", "foo", *hangs)
+    world = make_world("deck-redis", "foo", *hangs)
     world.run_until(EVERY_S + 1800.0)
     assert masters(world, "foo") == ["redis@a01"]
     recorder = world.close()
@@ -198,9 +198,9 @@ def test_sentinels_that_refuse_leave_no_fence_behind() -> None:
     assert recorder.writes_lost == 0.0
 
 
-def test_writes_go_on_at_a_master_that_the_file_starts_read_only() -> None:
-    """If this fails, giving a swap up leaves read_only as my.cnf has it."""
-    world = a_world("deck-mysql", "foo-db", f"down mysql@db02 at {EVERY_S + 30:g}s")
+def test_writes_resume_on_a_master_that_starts_read_only() -> None:
+    """If this fails, abandoning a swap leaves read_only as it is in my.cnf."""
+    world = make_world("deck-mysql", "foo-db", f"down mysql@db02 at {EVERY_S + 30:g}s")
     master = world.world.stores["foo-db"].servers["mysql@db01"]
     world.run_until(EVERY_S + 200.0)
     assert not master.read_only
@@ -208,31 +208,31 @@ def test_writes_go_on_at_a_master_that_the_file_starts_read_only() -> None:
 
 @pytest.mark.parametrize("p_wrong", [0.0, 1.0])
 @pytest.mark.parametrize("design", ["deck-full", "deck-full-manual"])
-def test_nobody_is_paged_for_what_is_planned(design: str, p_wrong: float) -> None:
-    """If this fails, a swap longer than alert-after wakes everybody, and they queue for it."""
-    what = f"stores: [foo, foo-db], takes: 10min, p-goes-wrong: {p_wrong}"
-    world = PeopleWorld(design, f"operator.swaps={{every: 2h, {what}}}")
+def test_a_planned_swap_causes_no_page(design: str, p_wrong: float) -> None:
+    """If this fails, a swap longer than alert-after pages the operators."""
+    options = f"stores: [foo, foo-db], takes: 10min, p-goes-wrong: {p_wrong}"
+    world = PeopleWorld(design, f"operator.swaps={{every: 2h, {options}}}")
     world.run_until(4 * EVERY_S - 10.0)
     jobs = [page["job"] for _, page in world.log("page")]
     assert sorted(map(str, jobs)) == (["swaps/foo-db/1", "swaps/foo/1"] if p_wrong else [])
 
 
-def test_after_a_swap_people_are_called_as_before() -> None:
-    """If this fails, the first swap is the last time that anybody is paged."""
+def test_operators_are_still_paged_after_a_swap() -> None:
+    """If this fails, operators are never paged again after the first swap."""
     later_s = 1.5 * EVERY_S + 600
     faults = (f"down redis@a02 at {later_s:g}s", f"down mysql@db02 at {later_s:g}s")
     text = swaps("foo").replace("[foo]", "[foo, foo-db]")
     world = PeopleWorld("deck-full-manual", text, faults=faults)
     world.run_until(later_s + 1200.0)
-    assert sorted(str(what["server"]) for _, what in world.log("promotes")) == [
+    assert sorted(str(fields["server"]) for _, fields in world.log("promotes")) == [
         "mysql@db01",
         "redis@a01",
     ]
 
 
 def test_automation_still_works_after_a_swap() -> None:
-    """If this fails, a swap leaves the stand-by read-only, and the next failover serves nobody."""
-    world = a_world("deck-mysql", "foo-db", f"down mysql@db02 at {EVERY_S + 1800:g}s")
+    """If this fails, a swap leaves the replica read-only, and the next failover cannot serve."""
+    world = make_world("deck-mysql", "foo-db", f"down mysql@db02 at {EVERY_S + 1800:g}s")
     world.run_until(EVERY_S + 1900.0)
     assert world.log("failover-complete")
     assert masters(world, "foo-db") == ["mysql@db01"]
@@ -249,15 +249,19 @@ def test_the_sentinels_counts_are_moved_after_a_swap() -> None:
         world.run_until(turn * EVERY_S + 1800.0)
         group = world.world.managers["foo"].group
         assert group is not None
-        living = [one.process.host.name for one in group.members if one.process.running]
+        living = [
+            sentinel.process.host.name for sentinel in group.members if sentinel.process.running
+        ]
         assert len(living) == 3
         assert living.count(host) == 1
-        assert {len(one.peers) for one in group.members if one.process.running} == {2}
+        assert {len(sentinel.peers) for sentinel in group.members if sentinel.process.running} == {
+            2
+        }
     assert len(world.log("sentinel-moved")) == 3
 
 
 def test_all_stores_of_the_whole_system_can_be_swapped() -> None:
-    """If this fails, swaps of several stores at one moment disturb each other."""
+    """If this fails, simultaneous swaps of several stores interfere with each other."""
     every = "operator.swaps={every: 1h, stores: [foo, bar, foo-db], takes: 30s}"
     for design in ("deck-full", "deck-full-manual"):
         world = PeopleWorld(design, every)
@@ -276,12 +280,12 @@ def test_all_stores_of_the_whole_system_can_be_swapped() -> None:
 
 @pytest.mark.parametrize("engine", ["naive", "audit"])
 def test_engines_agree_about_swaps(engine: Engine) -> None:
-    """If this fails, a swap comes out differently if nobody sleeps."""
+    """If this fails, the outcome of a swap depends on the engine."""
 
-    def story(how: Engine) -> list[str]:
+    def story(engine_name: Engine) -> list[str]:
         text = "operator.swaps={every: 5min, stores: [foo-db], takes: 20s, p-goes-wrong: 0.3}"
         faults = ("latent mysql@db02 at 10s for 20min", "kill mysql@db01 at 1000s")
-        world = PeopleWorld("deck-mysql", text, faults=faults, engine=how)
+        world = PeopleWorld("deck-mysql", text, faults=faults, engine=engine_name)
         world.run_until(2400.0)
         return world.story()
 

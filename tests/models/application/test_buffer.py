@@ -1,4 +1,4 @@
-"""Requests that wait instead of failing: the sums against requests counted one at a time."""
+"""Buffered requests: the closed-form totals, compared with a simulation of each request."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from sengu.sim.clock import from_seconds
 from tests.support.application_worlds import PoolWorld
 
 RATE_PER_S = 200.0
-"""High, so that a request more or less is little."""
+"""A high rate, so that an error of one request is negligible."""
 
 
 class Count(NamedTuple):
@@ -23,8 +23,8 @@ class Count(NamedTuple):
     first_failure_s: float
 
 
-def one_at_a_time(outage_s: float, size: int, timeout_s: float) -> Count:
-    """What becomes of each request of an outage that begins at 0."""
+def simulate_requests(outage_s: float, size: int, timeout_s: float) -> Count:
+    """Simulate each request of an outage that starts at time 0."""
     waiting: deque[float] = deque()
     at_once = late = 0
     waited_s, first_s = 0.0, float("inf")
@@ -47,9 +47,9 @@ def one_at_a_time(outage_s: float, size: int, timeout_s: float) -> Count:
     return Count(len(waiting), at_once, late, waited_s, first_s)
 
 
-def a_world(size: int, timeout_s: float) -> tuple[PoolWorld, Buffer]:
-    held = {"size": size, "timeout": from_seconds(timeout_s)}
-    world = PoolWorld(options={"write_rate": RATE_PER_S, "buffer": held})
+def make_world(size: int, timeout_s: float) -> tuple[PoolWorld, Buffer]:
+    buffer_spec = {"size": size, "timeout": from_seconds(timeout_s)}
+    world = PoolWorld(options={"write_rate": RATE_PER_S, "buffer": buffer_spec})
     assert world.pool.buffer is not None
     return world, world.pool.buffer
 
@@ -68,14 +68,12 @@ CASES = [
 
 
 @pytest.mark.parametrize(("outage_s", "size", "timeout_s"), CASES)
-def test_the_sums_are_those_of_single_requests(
-    outage_s: float, size: int, timeout_s: float
-) -> None:
-    """If this fails, requests are said to be saved that failed, or the other way round."""
-    world, buffer = a_world(size, timeout_s)
+def test_totals_match_individual_requests(outage_s: float, size: int, timeout_s: float) -> None:
+    """If this fails, failed requests are counted as saved, or the reverse."""
+    world, buffer = make_world(size, timeout_s)
     outage(world, 10.0, outage_s)
     world.run_until(100.0)
-    counted = one_at_a_time(outage_s, size, timeout_s)
+    counted = simulate_requests(outage_s, size, timeout_s)
     turns = outage_s // timeout_s + 1
     assert buffer.saved == pytest.approx(counted.saved, abs=turns + 1)
     assert buffer.failed_late == pytest.approx(counted.failed_late, abs=turns + 1)
@@ -86,13 +84,11 @@ def test_the_sums_are_those_of_single_requests(
 
 
 @pytest.mark.parametrize(("size", "timeout_s"), [(200, 5.0), (100_000, 5.0)])
-def test_nobody_fails_before_the_buffer_is_full_or_patience_ends(
-    size: int, timeout_s: float
-) -> None:
-    """If this fails, the first error of an outage comes at another moment than a client's would."""
-    world, buffer = a_world(size, timeout_s)
+def test_no_request_fails_before_overflow_or_timeout(size: int, timeout_s: float) -> None:
+    """If this fails, the first error of an outage occurs at the wrong time."""
+    world, buffer = make_world(size, timeout_s)
     outage(world, 10.0, 20.0)
-    first_s = one_at_a_time(20.0, size, timeout_s).first_failure_s
+    first_s = simulate_requests(20.0, size, timeout_s).first_failure_s
     world.run_until(10.0 + first_s - 0.1)
     assert buffer.holds and world.pool.serves
     assert world.application.success_share == 1.0 and world.application.holds_back
@@ -104,8 +100,8 @@ def test_nobody_fails_before_the_buffer_is_full_or_patience_ends(
 
 
 def test_each_outage_begins_with_an_empty_buffer() -> None:
-    """If this fails, an outage pays for the one before it."""
-    world, buffer = a_world(1000, 5.0)
+    """If this fails, an outage is charged with requests of the previous one."""
+    world, buffer = make_world(1000, 5.0)
     outage(world, 10.0, 2.0)
     outage(world, 12.5, 2.0)
     world.run_until(14.0)
@@ -116,9 +112,9 @@ def test_each_outage_begins_with_an_empty_buffer() -> None:
     assert buffer.waited_s == pytest.approx(2 * RATE_PER_S * 2.0**2 / 2)
 
 
-def test_a_dead_instance_drops_whoever_waits() -> None:
-    """If this fails, requests are saved that no process remembers."""
-    world, buffer = a_world(1000, 5.0)
+def test_a_dead_instance_drops_waiting_requests() -> None:
+    """If this fails, requests that died with their process are counted as saved."""
+    world, buffer = make_world(1000, 5.0)
     world.at(10.0, lambda: setattr(world.servers[0], "accepts", False))
     world.at(12.0, world.application.process.kill)
     world.at(12.5, lambda: setattr(world.servers[0], "accepts", True))
@@ -126,15 +122,15 @@ def test_a_dead_instance_drops_whoever_waits() -> None:
     world.run_until(12.25)
     assert not world.application.holds_back
     world.run_until(40.0)
-    # 400 that had waited are gone; those that come before the first connection wait again.
+    # The 400 waiting requests are lost. New ones wait until the first connection is open.
     assert buffer.failed_late == pytest.approx(400)
     assert 0 <= buffer.saved <= RATE_PER_S * 1.0
     assert world.application.success_share == 1.0
 
 
-def test_an_instance_that_hangs_has_saved_nobody() -> None:
-    """If this fails, a pause of the instance in an outage counts those that wait as answered."""
-    world, buffer = a_world(100_000, 60.0)
+def test_a_hung_instance_saves_no_requests() -> None:
+    """If this fails, pausing the instance during an outage counts waiting requests as answered."""
+    world, buffer = make_world(100_000, 60.0)
     outage(world, 10.0, 20.0)
     world.at(15.0, world.application.process.hang)
     world.at(18.0, world.application.process.proceed)
@@ -147,23 +143,23 @@ def test_an_instance_that_hangs_has_saved_nobody() -> None:
     assert buffer.saved == pytest.approx(20.0 * RATE_PER_S)
 
 
-def test_an_outage_that_has_not_ended_is_in_the_sums() -> None:
+def test_an_open_outage_is_included_in_the_totals() -> None:
     """If this fails, an outage that lasts to the end of the run costs no request."""
-    world, buffer = a_world(1000, 5.0)
+    world, buffer = make_world(1000, 5.0)
     world.at(10.0, lambda: setattr(world.servers[0], "accepts", False))
     world.run_until(100.0)
-    counted = one_at_a_time(90.0, 1000, 5.0)
+    counted = simulate_requests(90.0, 1000, 5.0)
     assert buffer.saved == 0.0
     assert buffer.failed_late == pytest.approx(counted.failed_late, abs=90 / 5 + 2)
     assert buffer.waited_s == pytest.approx(counted.waited_s, rel=0.01)
 
 
 def test_engines_agree_about_a_buffer() -> None:
-    """If this fails, what waits depends on the engine."""
+    """If this fails, the buffer's totals depend on the engine."""
 
     def sums(engine: str) -> tuple[float, float, float]:
-        held = {"size": 30, "timeout": from_seconds(3.0)}
-        world = PoolWorld(engine=engine, options={"buffer": held})  # type: ignore[arg-type]
+        buffer_spec = {"size": 30, "timeout": from_seconds(3.0)}
+        world = PoolWorld(engine=engine, options={"buffer": buffer_spec})  # type: ignore[arg-type]
         outage(world, 10.0, 2.0)
         outage(world, 15.0, 8.1)
         world.at(20.0, world.application.process.hang)

@@ -1,4 +1,4 @@
-"""Calls between applications: where requests go, what overloads whom, what succeeds."""
+"""Calls between applications: load distribution, overload and success rates."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ from tests.support.application_worlds import PoolWorld
 LOAD_PER_S = 80.0
 
 
-class Book(Entity):
-    """What looking the callee up brings."""
+class Lookup(Entity):
+    """The result of looking up the called application."""
 
-    found: tuple[Addressed, ...] = state(())
+    backends: tuple[Addressed, ...] = state(())
 
 
 class CallWorld:
-    """``front`` calls three instances of ``back``, each on a host of its own."""
+    """``front`` calls three instances of ``back``, each on its own host."""
 
     def __init__(self, *, capacity: float | None = None, tries_next: bool = False) -> None:
         self.kernel = Kernel()
@@ -39,10 +39,17 @@ class CallWorld:
         spec = ApplicationSpec(instances={"x": "one"}, traffic="internal", capacity=capacity)
         self.front = self._instance("front", ApplicationSpec(instances={"front": "front"}))
         self.backs = [self._instance(name, spec) for name in names[1:]]
-        self.book = Book(self.kernel, "book")
-        how = CallSpec(resolver="consul", request_rate=LOAD_PER_S, tries_next_address=tries_next)
+        self.lookup = Lookup(self.kernel, "book")
+        call_spec = CallSpec(
+            resolver="consul", request_rate=LOAD_PER_S, tries_next_address=tries_next
+        )
         self.call = Call(
-            self.kernel, self.front.process, "back", how, self.network, lambda: self.book.found
+            self.kernel,
+            self.front.process,
+            "back",
+            call_spec,
+            self.network,
+            lambda: self.lookup.backends,
         )
         self.front.calls = (self.call,)
         for back in self.backs:
@@ -58,7 +65,7 @@ class CallWorld:
 
     def spread(self, *shares: float) -> None:
         pairs = zip(self.backs, shares, strict=False)
-        self.book.found = tuple(Addressed(back, share) for back, share in pairs)
+        self.lookup.backends = tuple(Addressed(back, share) for back, share in pairs)
 
     @property
     def loads(self) -> list[float]:
@@ -66,7 +73,7 @@ class CallWorld:
 
 
 def test_the_load_follows_the_shares_of_the_answer() -> None:
-    """If this fails, the hosts path (100, 0, 0) and the DNS path (thirds) load alike."""
+    """If this fails, the hosts file (100, 0, 0) and DNS (equal thirds) produce the same load."""
     world = CallWorld()
     world.spread(1.0, 0.0, 0.0)
     assert world.loads == [LOAD_PER_S, 0.0, 0.0]
@@ -75,15 +82,15 @@ def test_the_load_follows_the_shares_of_the_answer() -> None:
     assert world.front.success_share == 1.0
 
 
-def test_nobody_listed_is_nobody_served() -> None:
-    """If this fails, an empty name still carries requests."""
+def test_an_empty_answer_serves_nothing() -> None:
+    """If this fails, a name without addresses still carries requests."""
     world = CallWorld()
     assert world.loads == [0.0, 0.0, 0.0]
     assert world.front.success_share == 0.0
 
 
 def test_a_caller_that_is_down_sends_nothing() -> None:
-    """If this fails, a dead front overloads the backends."""
+    """If this fails, a dead caller overloads the backends."""
     world = CallWorld()
     world.spread(1.0, 0.0, 0.0)
     world.front.process.kill()
@@ -91,7 +98,7 @@ def test_a_caller_that_is_down_sends_nothing() -> None:
 
 
 def test_requests_to_a_dead_first_line_fail_until_it_is_removed() -> None:
-    """If this fails, 100 % of the new connections do not fail without a fallback."""
+    """If this fails, some requests to a dead first line succeed without a fallback."""
     world = CallWorld()
     world.spread(1.0, 0.0, 0.0)
     world.backs[0].process.kill()
@@ -99,8 +106,8 @@ def test_requests_to_a_dead_first_line_fail_until_it_is_removed() -> None:
     assert world.front.success_share == 0.0
 
 
-def test_who_tries_the_next_address_gets_through() -> None:
-    """If this fails, a client with a fallback is as badly off as one without."""
+def test_trying_the_next_address_avoids_a_dead_backend() -> None:
+    """If this fails, a client with a fallback fails like one without."""
     world = CallWorld(tries_next=True)
     world.spread(1.0, 0.0, 0.0)
     world.backs[0].process.kill()
@@ -124,8 +131,8 @@ def test_a_cut_path_carries_no_requests() -> None:
     assert world.front.success_share == pytest.approx(0.5)
 
 
-def test_a_hung_backend_gets_no_answers_out() -> None:
-    """If this fails, an instance that stands still serves."""
+def test_a_hung_backend_does_not_answer() -> None:
+    """If this fails, a hung instance serves requests."""
     world = CallWorld()
     world.spread(1.0)
     world.backs[0].process.hang()
@@ -134,7 +141,7 @@ def test_a_hung_backend_gets_no_answers_out() -> None:
 
 
 def test_an_instance_with_too_many_requests_answers_some_and_fails_its_check() -> None:
-    """If this fails, overload neither costs requests nor is seen by the check."""
+    """If this fails, overload neither fails requests nor fails the health check."""
     world = CallWorld(capacity=60.0)
     world.spread(1.0, 0.0, 0.0)
     first = world.backs[0]
@@ -147,7 +154,7 @@ def test_an_instance_with_too_many_requests_answers_some_and_fails_its_check() -
 
 
 def test_exactly_its_capacity_does_not_overload() -> None:
-    """If this fails, thirds that add up to the capacity but for the last bit overload it."""
+    """If this fails, a rounding error in the shares overloads an instance that is at capacity."""
     world = CallWorld(capacity=LOAD_PER_S / 3)
     world.spread(1 / 3, 1 / 3, 1 / 3)
     assert not any(back.overloaded for back in world.backs)
@@ -155,7 +162,7 @@ def test_exactly_its_capacity_does_not_overload() -> None:
 
 
 def test_several_callers_add_up() -> None:
-    """If this fails, each caller has the capacity of a backend for itself."""
+    """If this fails, each caller gets the full capacity of a backend."""
     world = CallWorld(capacity=100.0)
     world.spread(1.0)
     world.backs[0].callers = (world.call, world.call)
@@ -164,14 +171,14 @@ def test_several_callers_add_up() -> None:
 
 
 def test_the_health_of_a_dead_backend_is_critical() -> None:
-    """If this fails, a refused check is taken for one that hangs."""
+    """If this fails, a refused health check is mistaken for a hung one."""
     world = CallWorld()
     world.backs[0].process.kill()
     assert world.backs[0].health() == "critical"
 
 
 def test_a_backend_without_its_store_fails_its_callers() -> None:
-    """If this fails, requests succeed that the called application answers with an error."""
+    """If this fails, requests succeed although the called application returns an error."""
     world = CallWorld()
     world.spread(1.0)
     store = PoolWorld()
@@ -183,13 +190,13 @@ def test_a_backend_without_its_store_fails_its_callers() -> None:
     assert world.front.success_for(()) == 0.0
 
 
-def test_applications_that_call_each_other_ask_in_a_ring_once() -> None:
+def test_a_call_cycle_is_followed_once() -> None:
     """If this fails, two applications that call each other cannot be built."""
     world = CallWorld()
     world.spread(1.0)
-    back, how = world.backs[0], world.call.spec
+    back, call_spec = world.backs[0], world.call.spec
     to_front = (Addressed(world.front, 1.0),)
-    call = Call(world.kernel, back.process, "front", how, world.network, lambda: to_front)
+    call = Call(world.kernel, back.process, "front", call_spec, world.network, lambda: to_front)
     back.calls = (call,)
     world.kernel.settle()
     assert world.front.success_share == back.success_share == 1.0

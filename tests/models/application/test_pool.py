@@ -1,4 +1,4 @@
-"""Pools of connections: when a name is looked up, what breaks a connection, what keeps it."""
+"""Connection pools: when names are looked up, and what does or does not break a connection."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ def connected(world: PoolWorld) -> list[tuple[float, str]]:
     return [(at_s, str(fields["server"])) for at_s, fields in world.events("connected")]
 
 
-def lost(world: PoolWorld) -> list[tuple[float, str]]:
+def disconnections(world: PoolWorld) -> list[tuple[float, str]]:
     return [(at_s, str(fields["reason"])) for at_s, fields in world.events("disconnected")]
 
 
 def test_a_name_is_looked_up_only_without_a_connection() -> None:
-    """If this fails, a pool follows a name at once, and no demoted master is ever written to."""
+    """If this fails, a pool follows a name at once, and never writes to a demoted master."""
     world = PoolWorld()
     before = world.lookups
     world.at(1.0, lambda: world.leads_to(world.servers[1]))
@@ -34,30 +34,30 @@ def test_a_name_is_looked_up_only_without_a_connection() -> None:
     assert world.lookups == before
     world.at(30.5, world.servers[0].process.kill)
     world.run_until(40.0)
-    assert lost(world) == [(30.5, "closed")]
+    assert disconnections(world) == [(30.5, "closed")]
     assert [server for _, server in connected(world)] == ["program@db2"]
 
 
-@pytest.mark.parametrize("what", ["readonly", "demoted"])
-def test_an_error_reply_keeps_the_connection(what: str) -> None:
+@pytest.mark.parametrize("condition", ["readonly", "demoted"])
+def test_an_error_reply_keeps_the_connection(condition: str) -> None:
     """If this fails, READONLY makes a pool find the new master by itself."""
     world = PoolWorld()
     world.leads_to(world.servers[1])
 
     def turn() -> None:
         world.servers[0].accepts = False
-        world.servers[0].is_master = what != "demoted"
+        world.servers[0].is_master = condition != "demoted"
 
     world.at(1.0, turn)
     world.run_until(600.0)
     assert world.pool.server is world.servers[0]
     assert world.pool.attempts_at is world.servers[0]
     assert world.pool.writes_to is None and not world.pool.serves
-    assert not lost(world)
+    assert not disconnections(world)
 
 
-def test_a_write_that_nobody_answers_costs_the_connection() -> None:
-    """If this fails, a primary without its group keeps its clients for as long as that lasts."""
+def test_an_unanswered_write_drops_the_connection() -> None:
+    """If this fails, a primary without quorum keeps its clients for as long as that lasts."""
     world = PoolWorld()
     world.leads_to(world.servers[1])
 
@@ -66,12 +66,12 @@ def test_a_write_that_nobody_answers_costs_the_connection() -> None:
 
     world.at(1.0, hold)
     world.run_until(20.0)
-    assert [reason for _, reason in lost(world)] == ["timeout"]
+    assert [reason for _, reason in disconnections(world)] == ["timeout"]
     assert world.pool.writes_to is world.servers[1]
 
 
 def test_dropped_clients_connect_again_after_the_retry_interval() -> None:
-    """If this fails, CLIENT KILL does not end a pool's stay with a demoted master."""
+    """If this fails, CLIENT KILL does not move a pool off a demoted master."""
     world = PoolWorld()
 
     def kill_clients() -> None:
@@ -79,58 +79,58 @@ def test_dropped_clients_connect_again_after_the_retry_interval() -> None:
 
     world.at(10.0, kill_clients)
     world.run_until(20.0)
-    assert lost(world) == [(10.0, "closed")]
+    assert disconnections(world) == [(10.0, "closed")]
     assert connected(world) == [(pytest.approx(10.0 + RETRY_S), "program@db1")]
 
 
 def test_a_refusal_is_known_at_once_and_tried_again_each_interval() -> None:
-    """If this fails, a dead process on a live host costs a client a time-out."""
+    """If this fails, a dead process on a live host costs a client a timeout."""
     world = PoolWorld()
     process = world.servers[0].process
     world.at(10.0, process.kill)
     world.at(15.25, process.start)
     world.run_until(30.0)
-    assert lost(world) == [(10.0, "closed")]
-    # Attempts at 11, 12, ..., the first of which after 15.25 succeeds.
+    assert disconnections(world) == [(10.0, "closed")]
+    # Attempts are made at 11, 12, ...; the first after 15.25 succeeds.
     assert connected(world) == [(pytest.approx(16.0, abs=FEW_NS), "program@db1")]
 
 
 def test_silence_costs_the_read_timeout_and_then_connect_timeouts() -> None:
-    """If this fails, a dead host is noticed as fast as a dead process (two different failures)."""
+    """If this fails, a dead host is noticed as quickly as a dead process."""
     world = PoolWorld()
     world.at(10.0, world.hosts["db1"].pause)
     world.at(31.5, world.hosts["db1"].resume)
     world.run_until(60.0)
     noticed_s = 10.0 + READ_S
-    assert lost(world) == [(pytest.approx(noticed_s), "timeout")]
+    assert disconnections(world) == [(pytest.approx(noticed_s), "timeout")]
     # Attempts of 3 s each, a second apart: from 15, 19, 23, 27, 31; the second SYN gets through.
     assert connected(world) == [(pytest.approx(32.016, abs=FEW_NS), "program@db1")]
 
 
 def test_a_short_silence_keeps_the_connection() -> None:
-    """If this fails, a pause shorter than the read time-out costs a reconnection."""
+    """If this fails, a pause shorter than the read timeout causes a reconnection."""
     world = PoolWorld()
     process = world.servers[0].process
     world.at(10.0, process.hang)
     world.at(10.0 + READ_S - 0.1, process.proceed)
     world.run_until(60.0)
-    assert not lost(world)
+    assert not disconnections(world)
     assert world.pool.writes_to is world.servers[0]
 
 
 def test_a_hung_process_is_connected_to_and_left_again() -> None:
-    """If this fails, SIGSTOP looks like a dead host: the kernel still accepts connections."""
+    """If this fails, SIGSTOP looks like a dead host, although the kernel accepts connections."""
     world = PoolWorld()
     world.at(10.0, world.servers[0].process.hang)
     world.run_until(30.0)
-    times = [at_s for at_s, _ in lost(world)]
+    times = [at_s for at_s, _ in disconnections(world)]
     assert times == pytest.approx([14.0, 19.0, 24.0, 29.0])
-    assert {reason for _, reason in lost(world)} == {"timeout"}
+    assert {reason for _, reason in disconnections(world)} == {"timeout"}
     assert len(connected(world)) == 3
 
 
 @pytest.mark.parametrize("obstacle", ["recovering", "refuses_logins"])
-def test_a_server_that_says_no_is_not_connected_to(obstacle: str) -> None:
+def test_a_refusing_server_is_not_connected_to(obstacle: str) -> None:
     """If this fails, a mysqld in crash recovery, or with too many connections, serves clients."""
     world = PoolWorld()
     server = world.servers[0]
@@ -147,8 +147,8 @@ def test_a_server_that_says_no_is_not_connected_to(obstacle: str) -> None:
     assert connected(world) == [(pytest.approx(51.0, abs=FEW_NS), "program@db1")]
 
 
-def test_connections_that_stand_survive_too_many_connections() -> None:
-    """If this fails, error 1040 is taken to break connections."""
+def test_open_connections_survive_too_many_connections() -> None:
+    """If this fails, error 1040 breaks established connections."""
     world = PoolWorld()
     world.at(10.0, lambda: setattr(world.servers[0], "refuses_logins", True))
     world.run_until(60.0)
@@ -156,19 +156,19 @@ def test_connections_that_stand_survive_too_many_connections() -> None:
 
 
 def test_a_lookup_that_fails_slowly_takes_its_time() -> None:
-    """If this fails, a silent name server (5 s x 2) costs a client nothing."""
+    """If this fails, an unresponsive name server (2 x 5 s) does not delay a client."""
     world = PoolWorld()
     world.at(9.0, lambda: world.leads_to(wait_ns=from_seconds(10.0)))
     world.at(10.0, world.servers[0].process.kill)
     world.at(10.5, world.servers[0].process.start)
     world.at(15.0, lambda: world.leads_to(world.servers[0]))
     world.run_until(60.0)
-    # The look-up that began at 11 s ends at 21 s, and the next attempt is a second later.
+    # The lookup that started at 11 s ends at 21 s, and the next attempt follows a second later.
     assert connected(world) == [(pytest.approx(22.0, abs=FEW_NS), "program@db1")]
 
 
-def test_an_empty_name_is_asked_for_again_each_interval() -> None:
-    """If this fails, a name that is absent for a while is not found when it is back."""
+def test_an_empty_name_is_retried_each_interval() -> None:
+    """If this fails, a name that was missing for a while is not found when it returns."""
     world = PoolWorld()
     world.at(9.0, world.leads_to)
     world.at(10.0, world.servers[0].process.kill)
@@ -177,8 +177,8 @@ def test_an_empty_name_is_asked_for_again_each_interval() -> None:
     assert connected(world) == [(pytest.approx(21.0, abs=FEW_NS), "program@db2")]
 
 
-def test_who_asks_for_the_role_does_not_stay_with_a_slave() -> None:
-    """If this fails, a client of Sentinel writes to a server that says it is a slave."""
+def test_a_role_check_rejects_a_replica() -> None:
+    """If this fails, a Sentinel client writes to a server that reports being a replica."""
     world = PoolWorld()
     world.leads_to(world.servers[1], checks_role=True)
     world.servers[1].is_master = False
@@ -191,18 +191,18 @@ def test_who_asks_for_the_role_does_not_stay_with_a_slave() -> None:
 
 
 def test_addresses_are_chosen_with_their_probabilities() -> None:
-    """If this fails, several records of one name are not chosen as the resolver gives them."""
+    """If this fails, the records of a name are not chosen with the resolver's probabilities."""
     world = PoolWorld(servers=3)
     shares = (0.5, 0.3, 0.2)
     world.leads_to(*world.servers, shares=shares)
 
-    def turn_away() -> None:
+    def reject_clients() -> None:
         for server in world.servers:
             server.disconnections += 1
 
     turns = 2000
     for turn in range(turns):
-        world.at(10.0 + 2 * turn, turn_away)
+        world.at(10.0 + 2 * turn, reject_clients)
     world.run_until(10.0 + 2 * turns)
     chosen = Counter(server for _, server in connected(world))
     assert sum(chosen.values()) == turns
@@ -216,19 +216,19 @@ def test_without_shares_all_addresses_are_equal() -> None:
     world = PoolWorld(servers=2)
     world.leads_to(*world.servers)
 
-    def turn_away() -> None:
+    def reject_clients() -> None:
         for server in world.servers:
             server.disconnections += 1
 
     for turn in range(1000):
-        world.at(10.0 + 2 * turn, turn_away)
+        world.at(10.0 + 2 * turn, reject_clients)
     world.run_until(2010.0)
     chosen = Counter(server for _, server in connected(world))
     assert chosen["program@db1"] == pytest.approx(500, abs=3 * 250**0.5)
 
 
 def test_a_dead_instance_loses_its_connection_and_finds_the_new_master() -> None:
-    """If this fails, restarting an application does not cure a pool that is stuck."""
+    """If this fails, restarting an application does not free a stuck pool."""
     world = PoolWorld()
     world.servers[0].accepts = False
     world.leads_to(world.servers[1])
@@ -246,10 +246,10 @@ def test_a_dead_instance_loses_its_connection_and_finds_the_new_master() -> None
 
 @pytest.mark.parametrize("engine", ["naive", "audit"])
 def test_engines_agree_about_a_pool(engine: str) -> None:
-    """If this fails, a guard of the pool reads what is no observable state."""
+    """If this fails, a guard of the pool reads state that is not observable."""
 
-    def story(how: str) -> list[str]:
-        world = PoolWorld(servers=3, engine=how)  # type: ignore[arg-type]
+    def trace_of(engine_name: str) -> list[str]:
+        world = PoolWorld(servers=3, engine=engine_name)  # type: ignore[arg-type]
         world.leads_to(*world.servers, shares=(0.2, 0.3, 0.5))
         processes = [server.process for server in world.servers]
         world.at(10.0, processes[0].kill)
@@ -263,12 +263,12 @@ def test_engines_agree_about_a_pool(engine: str) -> None:
         world.run_until(90.0)
         return [str(record) for record in world.trace.records]
 
-    assert story(engine) == story("fast")
-    assert len(story("fast")) > 10
+    assert trace_of(engine) == trace_of("fast")
+    assert len(trace_of("fast")) > 10
 
 
-def test_a_pool_leaves_a_read_only_server_if_it_is_told_to() -> None:
-    """If this fails, a pool stays with a demoted master, or leaves it though it need not."""
+def test_a_pool_leaves_a_read_only_server_if_configured() -> None:
+    """If this fails, a pool stays on a demoted master, or leaves it needlessly."""
     for leaves, expected in ((True, "db2"), (False, "db1")):
         world = PoolWorld(options={"leaves_on_read_only": leaves})
         old, new = world.servers
@@ -284,21 +284,21 @@ def test_a_pool_leaves_a_read_only_server_if_it_is_told_to() -> None:
 
 
 def test_a_pool_replaces_old_connections() -> None:
-    """If this fails, max-lifetime does not end the stay with a demoted master, or too early."""
-    left = []
+    """If this fails, max-lifetime moves a pool off a demoted master too early, or never."""
+    departures = []
     for seed in range(20):
         world = PoolWorld(options={"max_lifetime": from_seconds(100.0)}, seed=seed)
         world.at(50.0, lambda world=world: world.leads_to(world.servers[1]))
         world.run_until(300.0)
         assert world.pool.server is world.servers[1]
-        (moved,) = [one for one in world.trace.records if one.event == "connected"]
-        left.append(to_seconds(moved.time_ns) - 50.0)
-    assert 0.0 < min(left) < 25.0
-    assert 75.0 < max(left) <= 100.0
+        (moved,) = [record for record in world.trace.records if record.event == "connected"]
+        departures.append(to_seconds(moved.time_ns) - 50.0)
+    assert 0.0 < min(departures) < 25.0
+    assert 75.0 < max(departures) <= 100.0
 
 
-def test_a_client_brings_its_timeouts() -> None:
-    """If this fails, the one word for a client means other values than its program has."""
+def test_a_client_supplies_its_timeouts() -> None:
+    """If this fails, `client` applies other defaults than the real library has."""
     plain = {"resolver": "fixed", "write-rate": "5/s"}
     hikari = StoreUseSpec.model_validate({**plain, "client": "hikaricp", "read-timeout": "1s"})
     assert hikari.read_timeout == from_seconds(1.0)
@@ -312,14 +312,14 @@ def test_a_client_brings_its_timeouts() -> None:
 
 @pytest.mark.parametrize("client", CLIENTS)
 def test_every_client_is_complete(client: str) -> None:
-    """If this fails, a design that names a client has to give values of its own, too."""
+    """If this fails, a design that names a client must still set options itself."""
     use = {"resolver": "fixed", "write-rate": "5/s", "client": client}
     spec = StoreUseSpec.model_validate(use)
     assert spec.min_idle <= spec.pool_size
 
 
 def test_a_design_may_name_a_client() -> None:
-    """If this fails, what a client brings is no value that a file could have."""
+    """If this fails, a client's defaults are not valid values for a design file."""
     stores = {"pg": {"write-rate": "0.01/s", "client": "sqlalchemy"}}
     design = {
         "hosts": {"a": {}, "b": {}, "web": {}},
@@ -331,24 +331,24 @@ def test_a_design_may_name_a_client() -> None:
 
 
 def test_only_a_client_of_sentinels_leaves_a_read_only_server() -> None:
-    """If this fails, redis-py seems to leave a replica behind a proxy: it keeps the connection."""
+    """If this fails, redis-py leaves a replica behind a proxy; the real one stays connected."""
     for resolver, leaves in (("fixed", False), ("sentinel", True)):
         use = {"resolver": resolver, "write-rate": "5/s", "client": "redis-py"}
         assert StoreUseSpec.model_validate(use).leaves_on_read_only is leaves
 
 
 @pytest.mark.parametrize(("lost_s", "connected_s"), [(5.0, 5.113), (10.0, 11.27)])
-@pytest.mark.parametrize("how", ["host", "path"])
-def test_an_attempt_gets_through_when_the_way_is_open(
-    lost_s: float, connected_s: float, how: str
+@pytest.mark.parametrize("obstacle", ["host", "path"])
+def test_an_attempt_succeeds_when_the_link_recovers(
+    lost_s: float, connected_s: float, obstacle: str
 ) -> None:
-    """Measured: lost for 5 s, connected after 5.1; for 10 s, after 11.2, with 30 s of patience."""
+    """Measured with a 30 s timeout: connected after 5.1 s of a 5 s loss, and 11.2 s of 10 s."""
     options = {"connect_timeout": from_seconds(30.0), "read_timeout": 1, "retry_interval": 1}
     world = PoolWorld(options=options)
     path = world.network.fault_path("web", "db1")
 
     def lose(turn: int) -> None:
-        if how == "path":
+        if obstacle == "path":
             path.dropping += turn
         elif turn > 0:
             world.hosts["db1"].pause()
@@ -362,7 +362,7 @@ def test_an_attempt_gets_through_when_the_way_is_open(
 
 
 def test_an_attempt_does_not_follow_a_name() -> None:
-    """If this fails, a connection that is being opened goes to an address that it never heard."""
+    """If this fails, a connection attempt in progress switches to a new address."""
     options = {"connect_timeout": from_seconds(30.0), "read_timeout": 1, "retry_interval": 1}
     world = PoolWorld(options=options)
     world.at(10.0, world.hosts["db1"].pause)
@@ -371,8 +371,10 @@ def test_an_attempt_does_not_follow_a_name() -> None:
     assert connected(world) == [(pytest.approx(40.0, abs=0.001), "program@db2")]
 
 
-def silent_for(options: dict[str, object], moved_s: float = 5.0, watched_s: float = 75.0) -> float:
-    """How long after the old server fell silent a pool is at the new one, s; inf: not at all."""
+def recovery_time_s(
+    options: dict[str, object], moved_s: float = 5.0, watched_s: float = 75.0
+) -> float:
+    """Return the seconds from the old server's silence until the pool is on the new one."""
     world = PoolWorld(options=options)
     world.at(10.0, world.hosts["db1"].pause)
     world.at(10.0 + moved_s, lambda: world.leads_to(world.servers[1]))
@@ -388,10 +390,10 @@ def silent_for(options: dict[str, object], moved_s: float = 5.0, watched_s: floa
         ({"client": "ioredis", "read_timeout": from_seconds(30.0)}, 30.0),
     ],
 )
-def test_only_a_time_out_for_answers_helps_against_a_process_that_hangs(
+def test_only_a_read_timeout_helps_against_a_hung_process(
     options: dict[str, object], back_s: float
 ) -> None:
-    """Measured: its host goes on to acknowledge packets, so that TCP never gives up."""
+    """Measured: the host keeps acknowledging packets, so TCP never times out."""
     world = PoolWorld(options={"write_rate": 2.0, **options})
     process = world.servers[0].process
     world.at(10.0, process.hang)
@@ -401,12 +403,12 @@ def test_only_a_time_out_for_answers_helps_against_a_process_that_hangs(
     assert (times or [float("inf")])[0] == pytest.approx(back_s, abs=1.0)
 
 
-def test_hikaricp_tries_only_connections_that_were_idle() -> None:
-    """Measured: back soon with 20 requests a second of 5 ms; with 100 of 60 ms, none in 56 s."""
+def test_hikaricp_validates_only_idle_connections() -> None:
+    """Measured: quick recovery at 20 requests/s of 5 ms; none within 56 s at 100/s of 60 ms."""
     calm = {"client": "hikaricp", "write_rate": 20.0, "request_time": from_seconds(0.005)}
     busy = {"client": "hikaricp", "write_rate": 100.0, "request_time": from_seconds(0.06)}
-    assert 5.0 < silent_for(calm) < 13.0
-    assert silent_for(busy) == float("inf")
+    assert 5.0 < recovery_time_s(calm) < 13.0
+    assert recovery_time_s(busy) == float("inf")
 
 
 _HIKARI_2 = {"retry_interval": from_seconds(0.25), "retry_factor": 1.3}
@@ -430,36 +432,38 @@ def test_a_pool_that_backs_off_is_late(
     assert at_s - 10.0 >= down_s
 
 
-def test_requests_that_connect_give_up_first() -> None:
-    """Measured: mysql2 back after 10.8 s, knex after 30.8 s, though a request hangs for 15 min."""
+def test_connection_attempts_time_out_first() -> None:
+    """Measured: mysql2 recovers in 10.8 s and knex in 30.8 s, though a request hangs 15 min."""
     for client, back_s in (("mysql2", 10.8), ("knex", 30.8)):
-        assert silent_for({"client": client, "write_rate": 2.0}) == pytest.approx(back_s, abs=0.3)
+        assert recovery_time_s({"client": client, "write_rate": 2.0}) == pytest.approx(
+            back_s, abs=0.3
+        )
 
 
 def test_a_connection_may_carry_many_requests() -> None:
-    """Measured: postgres.js opens another one after 100 requests, 50 s at 2 a second."""
+    """Measured: postgres.js opens another connection after 100 requests, 50 s at 2 a second."""
     few, many = ({"client": "postgres.js", "write_rate": rate} for rate in (2.0, 20.0))
-    assert silent_for(few) == pytest.approx(50.3, abs=0.5)
-    assert silent_for(many) == pytest.approx(5.1, abs=0.5)
+    assert recovery_time_s(few) == pytest.approx(50.3, abs=0.5)
+    assert recovery_time_s(many) == pytest.approx(5.1, abs=0.5)
 
 
-def test_the_size_of_a_pool_decides_who_survives_a_silence() -> None:
-    """If this fails, a full pool serves somebody, or one that may grow hangs with the others."""
+def test_pool_size_decides_recovery_from_a_silent_server() -> None:
+    """If this fails, a full pool still serves, or a pool with spare capacity blocks."""
     few = {"client": "pgx", "write_rate": 2.0}
     many = {"client": "sqlalchemy", "write_rate": 2.0}
-    assert silent_for(few) == float("inf")
-    assert silent_for(many) < 6.0
-    assert silent_for({**many, "write_rate": 20.0}) == float("inf")
-    assert silent_for({**many, "workers": 1}) == float("inf")
+    assert recovery_time_s(few) == float("inf")
+    assert recovery_time_s(many) < 6.0
+    assert recovery_time_s({**many, "write_rate": 20.0}) == float("inf")
+    assert recovery_time_s({**many, "workers": 1}) == float("inf")
 
 
 @pytest.mark.parametrize("engine", ["naive", "audit"])
 @pytest.mark.parametrize("client", ["hikaricp", "pgbouncer", "sqlalchemy"])
 def test_engines_agree_about_clients(engine: str, client: str) -> None:
-    """If this fails, a guard of the requests that wait reads what is no observable state."""
+    """If this fails, a guard of the waiting requests reads state that is not observable."""
 
-    def story(how: str) -> list[str]:
-        world = PoolWorld(engine=how, options={"client": client, "write_rate": 2.0})  # type: ignore[arg-type]
+    def trace_of(engine_name: str) -> list[str]:
+        world = PoolWorld(engine=engine_name, options={"client": client, "write_rate": 2.0})  # type: ignore[arg-type]
         old, new = world.servers
         world.at(10.0, world.hosts["db1"].pause)
         world.at(15.0, lambda: world.leads_to(new))
@@ -469,14 +473,14 @@ def test_engines_agree_about_clients(engine: str, client: str) -> None:
         world.run_until(90.0)
         return [str(record) for record in world.trace.records]
 
-    assert story(engine) == story("fast")
+    assert trace_of(engine) == trace_of("fast")
 
 
 @pytest.mark.parametrize(("patience_s", "expected"), [(900.0, "db1"), (5.0, "db2")])
 def test_connections_that_waited_out_a_silence_are_used_again(
     patience_s: float, expected: str
 ) -> None:
-    """Measured: behind a proxy, redis-py writes to a server that came back read-only for good."""
+    """Measured: behind a proxy, redis-py keeps writing to a server that returned read-only."""
     options = {"client": "redis-py", "read_timeout": from_seconds(patience_s)}
     world = PoolWorld(options=options)
     old, new = world.servers
@@ -496,7 +500,7 @@ def test_connections_that_waited_out_a_silence_are_used_again(
 
 
 def test_a_client_that_connects_for_each_request_is_refused_with_new_logins() -> None:
-    """If this fails, Django goes on with a connection that it does not have."""
+    """If this fails, Django keeps using a connection that it has already closed."""
     design = {
         "hosts": {"a": "dc", "w": "dc"},
         "postgresql": {"db": ["a"]},
@@ -517,7 +521,7 @@ def test_a_client_that_connects_for_each_request_is_refused_with_new_logins() ->
 def test_a_client_that_connects_for_each_request_writes_to_both_masters(
     max_lifetime: str, shares: list[float]
 ) -> None:
-    """If this fails, it stays with one of two masters, and a split brain costs it no write."""
+    """If this fails, it stays on one of two masters, and loses no writes in a split brain."""
     world = PoolWorld(options={"max-lifetime": max_lifetime})
     world.at(1.0, lambda: world.leads_to(*world.servers[:2]))
     world.run_until(2.0)
@@ -533,7 +537,7 @@ def test_new_connections_go_to_the_first_listed_host_that_accepts_writes() -> No
         "orchestrator": {"db": ["k"]},
         "applications": {"web": {"instances": ["k"]}},
     }
-    lost = {
+    disconnections = {
         client: sengu.inject(
             design,
             "restart mysql@a at 60s after 30s",
@@ -542,5 +546,5 @@ def test_new_connections_go_to_the_first_listed_host_that_accepts_writes() -> No
         ).rows[0]["db_lost"]
         for client in ("django", "sqlalchemy")
     }
-    assert lost["sqlalchemy"] < 10
-    assert lost["django"] > 500
+    assert disconnections["sqlalchemy"] < 10
+    assert disconnections["django"] > 500

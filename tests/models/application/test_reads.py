@@ -12,29 +12,29 @@ from tests.support.shipped_specs import design_of
 READS = "applications.shop.stores.cart.reads={rate: 950/s}"
 
 
-def tried(fault: str, engine: Engine = "fast") -> Trial:
+def run_fault(fault: str, engine: Engine = "fast") -> Trial:
     design = design_of("keepalived-pair", (READS,))
     order = TrialConfig(design, parse_script(design, (fault,)), from_seconds(60.0), engine=engine)
     return run_trial(order)
 
 
-def test_reads_go_on_without_a_master() -> None:
-    """If this fails, a store that can be read counts as down while its master is replaced."""
-    seconds = tried("hang redis@db1 at 10s for 2s").class_seconds()
+def test_reads_continue_without_a_master() -> None:
+    """If this fails, a readable store counts as down while its master is being replaced."""
+    seconds = run_fault("hang redis@db1 at 10s for 2s").class_seconds()
     assert seconds["degraded"] == pytest.approx(2.0, abs=0.1)
     assert "down" not in seconds
 
 
 def test_reads_fail_with_their_replica() -> None:
-    """If this fails, the loss of a replica costs nobody anything."""
-    trial = tried("down db2 at 10s for 20s")
-    reads = [pool.reads for one in trial.world.instances for pool in one.pools]
-    assert all(one is not None and one.serves for one in reads)
+    """If this fails, the loss of a replica has no effect on reads."""
+    trial = run_fault("down db2 at 10s for 20s")
+    reads = [pool.reads for instance in trial.world.instances for pool in instance.pools]
+    assert all(pool is not None and pool.serves for pool in reads)
     assert trial.class_seconds()["down"] == pytest.approx(6.0, abs=1.1)
 
 
-def test_reads_follow_the_address_that_moves() -> None:
-    """If this fails, the reads of a pair of HAProxies end with the first of them."""
+def test_reads_follow_the_virtual_ip() -> None:
+    """If this fails, reads through an HAProxy pair stop when the first HAProxy fails."""
     listen = "{of: cart, check: tcp-check, expect: 'role:slave', inter: 1s}"
     design = design_of(
         "keepalived-pair",
@@ -49,21 +49,24 @@ def test_reads_follow_the_address_that_moves() -> None:
 
 
 def test_engines_agree_on_reads() -> None:
-    """If this fails, a replica's clients sleep through what concerns them."""
+    """If this fails, the fast engine skips events that affect a replica's clients."""
     stories = [
-        [str(record) for record in tried("isolate db2 at 10s for 15s", engine).world.trace.records]
+        [
+            str(record)
+            for record in run_fault("isolate db2 at 10s for 15s", engine).world.trace.records
+        ]
         for engine in ("naive", "fast", "audit")
     ]
     assert stories[0] == stories[1] == stories[2]
 
 
 def test_a_client_finds_the_master_among_several_hosts() -> None:
-    """If this fails, an address that names all servers leads to a replica."""
+    """If this fails, a multi-host connection string ends up on a replica."""
     sets = tuple(
-        f"applications.shop.stores.cart.{one}" for one in ("resolver=hosts", "haproxy=null")
+        f"applications.shop.stores.cart.{setting}" for setting in ("resolver=hosts", "haproxy=null")
     )
     design = design_of("keepalived-pair", sets)
     script = parse_script(design, ("down db1 at 10s for 60s",))
     trial = run_trial(TrialConfig(design, script, from_seconds(40.0)))
-    led_to = {pool.server for one in trial.world.instances for pool in one.pools}
-    assert led_to == set(trial.world.stores["cart"].accepting)
+    servers = {pool.server for instance in trial.world.instances for pool in instance.pools}
+    assert servers == set(trial.world.stores["cart"].accepting)

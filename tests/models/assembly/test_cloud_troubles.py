@@ -1,4 +1,4 @@
-"""The troubles of a cloud: starved hosts, detours, drifted stand-bys, what a boot overwrites."""
+"""Cloud faults: starved hosts, network detours, drifted replicas, and files that a boot resets."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ STANDBY = "mysql@db02"
 
 
 class World:
-    """Two database hosts at two sites, a crew of one that takes 10 s and 90 s, and a board."""
+    """Two database hosts at two sites, a fault board, and one repairer who takes 10 s + 90 s."""
 
     def __init__(self, engine: Engine = "audit", hosts: tuple[str, ...] = ("db01", "db02")) -> None:
         self.kernel = Kernel(engine=engine, seed=4)
@@ -65,7 +65,7 @@ class World:
         self.board.script(order, self.effect(kind, target, **options))
 
     def drift(self, *, crew: bool = True, **options: object) -> FaultSource:
-        """Latent faults of the stand-by, 1000 s after the last one was repaired."""
+        """Add latent faults of the replica, each 1000 s after the previous one was repaired."""
         members = [(STANDBY, self.effect("latent", STANDBY, **options))]
         path, lasts = source_path("drift", STANDBY), None if crew else Fixed(500.0)
         helper = self.crew if crew else None
@@ -79,7 +79,7 @@ class World:
         self.kernel.call_at(from_seconds(at_s), rank, call)
 
     def fail_over(self, at_s: float) -> None:
-        """Promote the stand-by: a drifted one does not serve, and that is seen."""
+        """Promote the replica. If it has drifted it fails to serve, which reveals the fault."""
 
         def promote() -> None:
             if self.standby.latent_faults:
@@ -90,8 +90,8 @@ class World:
     def run(self, until_s: float) -> None:
         self.kernel.run_until(from_seconds(until_s) + 1)
 
-    def told(self) -> list[tuple[float, str]]:
-        """What the board and the crew traced: seconds and event."""
+    def traced_events(self) -> list[tuple[float, str]]:
+        """Return the time and name of each event that the board and the crew traced."""
         return [
             (round(to_seconds(record.time_ns), 3), record.event)
             for record in self.trace.records
@@ -102,19 +102,19 @@ class World:
 # ------------------------------------------------------------------ counters
 
 
-def test_faults_that_programs_act_out_are_counted() -> None:
-    """If this fails, the end of one of two faults heals what the other still spoils."""
+def test_program_level_faults_are_counted() -> None:
+    """If this fails, the end of one of two faults undoes the other too."""
     world = World()
     host, process = world.hosts["db01"], world.processes["mysql@db01"]
     for at_s in (10.0, 20.0):
         world.order("resolv-conf", "db01", at_s, 30.0)
         world.order("logins", "mysql@db01", at_s, 30.0)
         world.order("latent", "mysql@db01", at_s, 30.0)
-    seen = []
+    observed = []
     for until_s in (5.0, 15.0, 25.0, 45.0, 55.0):
         world.run(until_s)
-        seen.append((host.resolv_conf_lost, process.logins_refused, process.latent_faults))
-    assert seen == [(0, 0, 0), (1, 1, 1), (2, 2, 2), (1, 1, 1), (0, 0, 0)]
+        observed.append((host.resolv_conf_lost, process.logins_refused, process.latent_faults))
+    assert observed == [(0, 0, 0), (1, 1, 1), (2, 2, 2), (1, 1, 1), (0, 0, 0)]
     assert process.running
 
 
@@ -133,17 +133,17 @@ def test_a_new_process_has_the_old_ones_faults() -> None:
 
 
 def test_a_starved_host_is_slow_in_both_ways_and_recovers_exactly() -> None:
-    """If this fails, an episode of I/O starvation leaves a host a little slow for ever."""
+    """If this fails, an episode of I/O starvation leaves a host slightly slow forever."""
     world = World()
     host = world.hosts["db01"]
     world.order("starve", "db01", 10.0, 30.0, factor=20.0, added_fsync_ns=2 * S)
     world.order("slow", "db01", 20.0, 30.0, factor=1.1)
     world.order("disk-stall", "db01", 25.0, 4.0)
-    seen = []
+    observed = []
     for until_s in (15.0, 26.0, 45.0, 55.0):
         world.run(until_s)
-        seen.append((host.slow_factor, host.added_fsync_ns // S))
-    assert seen == [(20.0, 2), (pytest.approx(22.0), 6), (1.1, 0), (1.0, 0)]
+        observed.append((host.slow_factor, host.added_fsync_ns // S))
+    assert observed == [(20.0, 2), (pytest.approx(22.0), 6), (1.1, 0), (1.0, 0)]
 
 
 def _starve(world: ConsulWorld, host: str, factor: float) -> Effect:
@@ -153,7 +153,7 @@ def _starve(world: ConsulWorld, host: str, factor: float) -> Effect:
 
 
 def test_a_starved_consul_leader_loses_its_leadership() -> None:
-    """If this fails, a Consul server may stand on a loaded disk at no price."""
+    """If this fails, a loaded disk has no effect on a Consul server."""
     world = ConsulWorld("abcde", 3, redis="de")
     world.run(100.0)
     leader = world.cluster.leader
@@ -167,7 +167,7 @@ def test_a_starved_consul_leader_loses_its_leadership() -> None:
 
 
 def test_a_check_script_on_a_starved_host_times_out() -> None:
-    """If this fails, a check is as quick on a loaded admin host as anywhere."""
+    """If this fails, a check is as fast on a loaded host as on any other."""
     world = ConsulWorld("abcde", 3, redis="de")
     world.run(100.0)
     assert world.listed() == ("d",)
@@ -180,8 +180,8 @@ def test_a_check_script_on_a_starved_host_times_out() -> None:
     assert world.listed() == ("d",)
 
 
-def test_a_sentinel_on_a_starved_host_stands_still_long_enough_for_a_tilt() -> None:
-    """If this fails, a Sentinel writes its configuration on a starved disk as on any other."""
+def test_a_sentinel_on_a_starved_host_enters_tilt() -> None:
+    """If this fails, a starved disk does not delay a Sentinel's configuration writes."""
     world = World()
     held_until: list[int] = []
     event_loop = EventLoop(world.standby, world.network, 1, held_until.append)
@@ -198,7 +198,7 @@ def test_a_sentinel_on_a_starved_host_stands_still_long_enough_for_a_tilt() -> N
 
 @pytest.mark.parametrize("target", ["db01-db02", "site-db02-site-db01"])
 def test_a_detour_is_long_and_lossy_both_ways(target: str) -> None:
-    """If this fails, the wandering VPN is only slow, or only lossy, or stays so."""
+    """If this fails, a detour only adds latency, only loses packets, or never ends."""
     world = World()
     world.order("detour", target, 10.0, 100.0, added_delay_ns=200 * NS_PER_MS, p_loss=1.0)
     paths = [world.network.path("db01", "db02"), world.network.path("db02", "db01")]
@@ -206,7 +206,7 @@ def test_a_detour_is_long_and_lossy_both_ways(target: str) -> None:
     assert [path.delay_ns // NS_PER_MS for path in paths] == [1, 1]
     world.run(60.0)
     assert [path.delay_ns // NS_PER_MS for path in paths] == [201, 201]
-    # Loss without exception: a cut.
+    # Total loss is a cut.
     assert [path.open for path in paths] == [False, False]
     world.run(111.0)
     assert [(path.delay_ns // NS_PER_MS, path.open) for path in paths] == [(1, True)] * 2
@@ -216,62 +216,62 @@ def test_a_detour_is_long_and_lossy_both_ways(target: str) -> None:
 
 
 def test_a_latent_fault_waits_until_it_is_noticed() -> None:
-    """If this fails, a crew repairs a stand-by that nobody knows to be broken, or never does."""
+    """If this fails, a crew repairs a replica that is not known to be broken, or never does."""
     world = World()
     world.drift()
-    heard: list[tuple[str, bool]] = []
-    world.board.listen(lambda fault, began: heard.append((fault.kind, began)))
+    notifications: list[tuple[str, bool]] = []
+    world.board.listen(lambda fault, began: notifications.append((fault.kind, began)))
     world.fail_over(5000.0)
     world.run(4999.0)
-    (begun, _), *_ = world.told()
-    assert begun < 1000.0
+    (started_s, _), *_ = world.traced_events()
+    assert started_s < 1000.0
     assert (world.standby.latent_faults, world.board.active, world.crew.pages) == (1, 0, 0)
-    assert heard == []
+    assert notifications == []
     world.run(5050.0)
     assert (world.board.active, world.crew.pages) == (1, 1)
-    assert heard == [("latent", True)]
+    assert notifications == [("latent", True)]
     world.run(5101.0)
-    assert world.told() == [
-        (begun, "fault-begin"),
+    assert world.traced_events() == [
+        (started_s, "fault-begin"),
         (5000.0, "fault-noticed"),
         (5000.0, "page"),
         (5010.0, "acknowledged"),
         (5100.0, "fixed"),
         (5100.0, "fault-end"),
     ]
-    assert heard == [("latent", True), ("latent", False)]
+    assert notifications == [("latent", True), ("latent", False)]
     assert (world.standby.latent_faults, world.standby.latent_noticed) == (0, False)
-    # The next up time begins with the repair, and the next fault is as hidden as the first.
+    # The next time to failure starts at the repair, and the next fault is latent too.
     world.run(7000.0)
-    assert (6100.0, "fault-begin") in world.told()
+    assert (6100.0, "fault-begin") in world.traced_events()
     assert (world.board.active, world.crew.pages) == (0, 1)
 
 
-def test_a_watched_stand_by_is_repaired_at_once() -> None:
-    """If this fails, a design that checks its stand-bys gains nothing by it."""
+def test_a_monitored_replica_is_repaired_at_once() -> None:
+    """If this fails, a design gains nothing by monitoring its replicas."""
     world = World()
     world.drift(noticed="at-once")
     world.run(1000.0)
-    events = [event for _, event in world.told()]
+    events = [event for _, event in world.traced_events()]
     assert events[:2] == ["fault-begin", "page"]
     assert "fault-noticed" not in events
 
 
 def test_a_latent_fault_that_passes_unnoticed_was_never_active() -> None:
-    """If this fails, an incident is open for months because a stand-by has drifted."""
+    """If this fails, an incident stays open for months because a replica has drifted."""
     world = World()
     world.drift(crew=False)
-    heard: list[bool] = []
-    world.board.listen(lambda _fault, began: heard.append(began))
+    notifications: list[bool] = []
+    world.board.listen(lambda _fault, began: notifications.append(began))
     world.run(10_000.0)
-    assert [event for _, event in world.told()][:2] == ["fault-begin", "fault-end"]
-    assert heard == []
+    assert [event for _, event in world.traced_events()][:2] == ["fault-begin", "fault-end"]
+    assert notifications == []
     assert world.board.active == 0
     assert world.board.dormant == {fault.number for fault in world.board.faults}
 
 
-def test_the_latent_faults_of_one_process_come_to_light_together() -> None:
-    """If this fails, a second drift is left in a stand-by that is being looked into."""
+def test_latent_faults_of_one_process_are_noticed_together() -> None:
+    """If this fails, the repair of a replica misses a second latent fault."""
     world = World()
     world.order("latent", STANDBY, 10.0, 1000.0)
     world.drift()
@@ -281,7 +281,7 @@ def test_the_latent_faults_of_one_process_come_to_light_together() -> None:
     world.at(995.0, lambda: setattr(world.standby, "latent_noticed", True))
     world.run(996.0)
     assert world.board.active == 2
-    # The ordered one ends at 1010 s; what remains is still known to be broken.
+    # The scripted fault ends at 1010 s; the remaining one is still known.
     world.run(1011.0)
     assert (world.standby.latent_faults, world.standby.latent_noticed) == (1, True)
     world.run(1096.0)
@@ -290,19 +290,19 @@ def test_the_latent_faults_of_one_process_come_to_light_together() -> None:
 
 
 def test_a_latent_fault_that_begins_under_repair_is_noticed_at_once() -> None:
-    """If this fails, whoever repairs a stand-by walks past what breaks under his hands."""
+    """If this fails, a latent fault that occurs during a repair goes unnoticed."""
     world = World()
     world.order("latent", STANDBY, 10.0, 1000.0)
     world.fail_over(20.0)
-    heard: list[Fault] = []
-    world.board.listen(lambda fault, _began: heard.append(fault))
+    notifications: list[Fault] = []
+    world.board.listen(lambda fault, _began: notifications.append(fault))
     world.order("latent", STANDBY, 30.0, 1000.0)
     world.run(31.0)
-    assert [to_seconds(fault.start_ns) for fault in heard] == [10.0, 30.0]
+    assert [to_seconds(fault.start_ns) for fault in notifications] == [10.0, 30.0]
 
 
 def test_engines_agree_on_latent_faults() -> None:
-    """If this fails, who notices a drift depends on which ticks were slept through."""
+    """If this fails, the discovery of a latent fault depends on the engine."""
 
     def story(engine: Engine) -> list[str]:
         world = World(engine)
@@ -317,13 +317,13 @@ def test_engines_agree_on_latent_faults() -> None:
     assert story("fast") == story("audit") == naive
 
 
-# ------------------------------------------------------------------ what a boot brings
+# ------------------------------------------------------------------ faults at boot
 
 
 def _boots(
     p_trigger: float, *, lasts: Fixed | Exponential | None, hosts: tuple[str, ...] = ("db01",)
 ) -> World:
-    """Boot each host every 1000 s; resolv.conf is overwritten with this probability."""
+    """Boot each host every 1000 s, overwriting resolv.conf with the given probability."""
     world = World(hosts=hosts)
     for host in hosts:
         source = OccasionalSource(
@@ -345,7 +345,7 @@ def _boots(
     return world
 
 
-def _struck_s(world: World, host: str) -> list[float]:
+def _fault_times_s(world: World, host: str) -> list[float]:
     return [
         round(to_seconds(record.time_ns), 3)
         for record in world.trace.records
@@ -362,13 +362,13 @@ def _booted_s(world: World, host: str) -> list[float]:
     ]
 
 
-def test_a_boot_brings_the_fault_at_that_instant() -> None:
-    """If this fails, a fault of the boot comes at some other time, or not at all."""
+def test_a_boot_fault_occurs_at_the_boot() -> None:
+    """If this fails, a boot fault occurs at another time, or not at all."""
     world = _boots(1.0, lasts=Fixed(200.0))
     world.run(10_000.0)
     booted_s = _booted_s(world, "db01")
     assert len(booted_s) >= 9
-    assert _struck_s(world, "db01") == booted_s
+    assert _fault_times_s(world, "db01") == booted_s
     host = world.hosts["db01"]
     world.run(booted_s[-1] + 1100.0)
     assert host.resolv_conf_lost == 1
@@ -376,49 +376,49 @@ def test_a_boot_brings_the_fault_at_that_instant() -> None:
     assert host.resolv_conf_lost == 0
 
 
-def test_a_boot_while_the_fault_stands_adds_none() -> None:
+def test_a_boot_during_the_fault_adds_none() -> None:
     """If this fails, a host that boots twice has to be repaired twice."""
     world = _boots(1.0, lasts=Fixed(2500.0))
     world.run(20_000.0)
     booted_s = _booted_s(world, "db01")
-    assert _struck_s(world, "db01") == booted_s[::3]
+    assert _fault_times_s(world, "db01") == booted_s[::3]
 
 
 def test_a_fault_of_the_boot_waits_for_the_crew() -> None:
-    """If this fails, what a boot has broken heals by itself."""
+    """If this fails, a boot fault heals by itself."""
     world = _boots(1.0, lasts=None)
     world.run(2000.0)
-    struck_s = _struck_s(world, "db01")
-    assert [at_s for at_s, event in world.told() if event == "page"] == struck_s
-    assert (round(struck_s[0] + 100.0, 3), "fixed") in world.told()
+    struck_s = _fault_times_s(world, "db01")
+    assert [at_s for at_s, event in world.traced_events() if event == "page"] == struck_s
+    assert (round(struck_s[0] + 100.0, 3), "fixed") in world.traced_events()
 
 
 def test_the_share_of_bad_boots() -> None:
-    """If this fails, the probability of a profile is not the share of boots that go wrong."""
+    """If this fails, the share of faulty boots is not the probability in the profile."""
     world = _boots(0.3, lasts=Fixed(1.0))
     world.run(400_000.0)
-    struck, boots = len(_struck_s(world, "db01")), len(_booted_s(world, "db01"))
+    struck, boots = len(_fault_times_s(world, "db01")), len(_booted_s(world, "db01"))
     assert boots == 400
     assert abs(struck - 120) < 4 * (400 * 0.3 * 0.7) ** 0.5
 
 
 def test_another_host_or_a_longer_fault_changes_no_boot() -> None:
-    """If this fails, adding a host decides whether this one finds its resolv.conf overwritten."""
+    """If this fails, adding a host changes which boots of another host are faulty."""
     alone = _boots(0.3, lasts=Fixed(1.0))
     both = _boots(0.3, lasts=Fixed(1500.0), hosts=("db02", "db01"))
     for world in (alone, both):
         world.run(100_000.0)
-    often, rarely = _struck_s(alone, "db01"), _struck_s(both, "db01")
+    often, rarely = _fault_times_s(alone, "db01"), _fault_times_s(both, "db01")
     assert _booted_s(alone, "db01") == _booted_s(both, "db01")
     assert set(rarely) <= set(often)
-    # Only a boot within a fault that stands is missing.
+    # Only a boot during an active fault is missing.
     missing = set(often) - set(rarely)
     assert all(any(0 < late - at_s <= 1500.0 for at_s in rarely) for late in missing)
     assert len(rarely) > 10
 
 
 def test_a_source_of_occasions_is_checked() -> None:
-    """If this fails, a fault of the boot may have no end, or two."""
+    """If this fails, a boot fault may have no end, or two."""
     world = World()
     member = ("db01", world.effect("resolv-conf", "db01"))
     args = (world.kernel, world.board, "fault/dhcp/db01", "dhcp", "resolv-conf", member)
@@ -430,8 +430,8 @@ def test_a_source_of_occasions_is_checked() -> None:
         OccasionalSource(*args, 1.5, Fixed(1.0))
 
 
-def test_whose_boot_brings_a_fault() -> None:
-    """If this fails, a fault of the boot listens to another host than the one that it strikes."""
+def test_a_boot_fault_follows_its_target_host() -> None:
+    """If this fails, a boot fault is triggered by the boot of the wrong host."""
     world = World()
     assert target_host("resolv-conf", "db01", world.targets) is world.hosts["db01"]
     assert target_host("latent", STANDBY, world.targets) is world.hosts["db02"]
@@ -481,8 +481,8 @@ def _profile(fault: str) -> ProfileSpec:
         ("fault: logins; on: [mysql@db01]; every: 365d; lasts: 10min", FaultOptions()),
     ],
 )
-def test_a_profile_may_have_these_troubles(fault: str, options: FaultOptions) -> None:
-    """If this fails, what can be injected cannot be drawn."""
+def test_a_profile_accepts_these_faults(fault: str, options: FaultOptions) -> None:
+    """If this fails, a fault that can be injected cannot be put in a profile."""
     assert _profile(fault).faults["trouble"].options == options
 
 
@@ -519,7 +519,7 @@ def test_a_profile_may_have_these_troubles(fault: str, options: FaultOptions) ->
         ("fault: latent; on: mysql; every: 365d", "needs either lasts or repaired-by: crew"),
     ],
 )
-def test_a_profile_that_makes_no_sense_is_refused(fault: str, message: str) -> None:
+def test_an_invalid_profile_is_rejected(fault: str, message: str) -> None:
     """If this fails, a fault of a profile has an option that nothing reads, or no end."""
     with pytest.raises(SpecError) as caught:
         _profile(fault)

@@ -1,6 +1,6 @@
-"""What must fit together in a design: each error once, with what its writer reads.
+"""Consistency checks of a design: each error once, with the message that the user sees.
 
-The sound design is the example of the reference, which has every block.
+The valid design is the example from the reference, which has every block.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ LISTEN: Final = "haproxy.ops.listen"
 STORES: Final = "applications.shop.stores"
 
 ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
-    # Hosts, and names that mean one thing.
+    # Hosts and unique names.
     ("unknown host 'x'", ("redis.sessions.master=x",)),
     ("a site is called 'east' too", ("hosts.east={site: west, boot: 1min}",)),
     ("between-sites is missing", ("network={within-site: 1ms, between-sites: null}",)),
@@ -158,7 +158,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
             "listen: {shop-db-writes: shop-db}}",
         ),
     ),
-    # Addresses that move.
+    # Virtual IPs.
     ("'web01' already runs the keepalived", ("keepalived.b={priority: [web01, db01]}",)),
     ("nothing called 'x' runs on", ("keepalived.shop-address.track-script={a: {of: x}}",)),
     ("vip-manager needs a patroni block", ("patroni={}",)),
@@ -181,7 +181,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
             "endpoint.more=aurora",
         ),
     ),
-    # Applications, and how they find what they use.
+    # Applications and their dependencies.
     ("a data store is called 'jobs' too", ("redis.jobs={master: web01, replicas: []}",)),
     ("it depends on nothing", ("applications.x={instances: {x1: db01}, stores: {}}",)),
     ("unknown data store 'x'; there is", (f"{STORES}.x={USE}fixed}}",)),
@@ -227,7 +227,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
         ),
     ),
     ("consul has no service of 'shop-db'", (f"{STORES}.shop-db={USE}consul}}",)),
-    # People, and times that can be simulated.
+    # Operators, and limits of durations.
     (
         "promote-by-hand needs on-call: yes",
         ("operator={alert-after: 1min, on-call: no, promote-by-hand: [sessions]}",),
@@ -235,12 +235,12 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("unknown data store 'x'; there is", ("operator.swaps.stores=[x]",)),
     ("'within-site' must be", ("network.within-site=1h",)),
 )
-"""What its writer reads, and the changes that break the sound design."""
+"""The expected message, and the overrides that break the valid design."""
 
 
 @cache
 def refused(sets: tuple[str, ...]) -> tuple[str, str]:
-    """What is said of the design, and the line of the source that says it."""
+    """Return the error message for the design, and the source line that raises it."""
     try:
         parse_spec(SHOP.read_text(encoding="utf-8"), "shop.yaml", DesignSpec, sets)
     except SpecError as error:
@@ -248,23 +248,23 @@ def refused(sets: tuple[str, ...]) -> tuple[str, str]:
         while cause is not None and not isinstance(cause, ValidationError):
             cause = cause.__context__
         assert cause is not None, error
-        for one in cause.errors():
-            found = one.get("ctx", {}).get("error")
-            if isinstance(found, FieldError):
-                at = traceback.extract_tb(found.__traceback__)[-1]
-                return str(error), f"{Path(at.filename).name}:{at.lineno}"
+        for detail in cause.errors():
+            field_error = detail.get("ctx", {}).get("error")
+            if isinstance(field_error, FieldError):
+                frame = traceback.extract_tb(field_error.__traceback__)[-1]
+                return str(error), f"{Path(frame.filename).name}:{frame.lineno}"
         return str(error), ""
     return "", ""
 
 
 @pytest.mark.parametrize(("text", "sets"), ERRORS)
-def test_what_does_not_fit_is_told(text: str, sets: tuple[str, ...]) -> None:
-    """If this fails, a design is simulated that nobody could build, or its writer is misled."""
+def test_an_inconsistency_is_reported(text: str, sets: tuple[str, ...]) -> None:
+    """If this fails, an impossible design is simulated, or its author is misled."""
     assert text in refused(sets)[0]
 
 
-def test_each_error_is_tried() -> None:
-    """If this fails, add what brings a new error about to the table above."""
+def test_each_error_is_covered() -> None:
+    """If this fails, add a case that triggers the new error to the table above."""
     shared = (MODELS / "assembly/design/checks.py", MODELS / "base/spec/blocks.py")
     raised = {
         f"{file.name}:{node.lineno}"
@@ -272,6 +272,7 @@ def test_each_error_is_tried() -> None:
         for check in ast.walk(ast.parse(file.read_text("utf-8")))
         if isinstance(check, ast.FunctionDef)
         if file in shared or check.name.startswith(("check_references", "_check"))
+        if not check.decorator_list  # validators of a single block are tested with their system
         for node in ast.walk(check)
         if isinstance(node, ast.Raise) and "FieldError" in ast.unparse(node)
     }
@@ -319,38 +320,40 @@ OTHERS: Final = {
         f"applications.users={{instances: [x1], stores: {{other: {USE}hosts}}}}}}",
     ),
 }
-"""Each system, as it may be added to any design, on hosts of its own."""
+"""For each system, overrides that add it to any design, on hosts of its own."""
 
 
 SINGLE: Final = frozenset({"etcd", "kubernetes", "consul", "names", "patroni", "keepalived"})
 
 
 def test_every_system_can_be_added() -> None:
-    """If this fails, say above how the new system is added to a design."""
+    """If this fails, add the new system to the table above."""
     blocks = {key for key, field in DesignSpec.model_fields.items() if field.default == {}}
     assert blocks - {"scripts"} <= {*OTHERS}
 
 
-@pytest.mark.parametrize("manager", sorted({one.block for one in MANAGERS} - {"endpoint"}))
-def test_nobody_promotes_by_hand_beside_a_manager(manager: str) -> None:
+@pytest.mark.parametrize("manager", sorted({kind.block for kind in MANAGERS} - {"endpoint"}))
+def test_a_managed_store_gets_no_manual_promotion(manager: str) -> None:
     """If this fails, name the manager in ``_PROMOTING`` of ``experiments/spec/assumptions.py``."""
     short = "hosts: {x1: east, x2: east}\napplications: {web: x1}"
     assert parse_spec(short, "short.yaml", DesignSpec, OTHERS[manager]).operator is None
 
 
 @pytest.mark.parametrize("design", slow_unless("patroni-vip-manager".__eq__, shipped("design")))
-def test_a_system_beside_it_breaks_no_design(design: str) -> None:
-    """If this fails, a check or a builder takes one system for another."""
+def test_an_added_system_breaks_no_design(design: str) -> None:
+    """If this fails, a check or a builder mistakes one system for another."""
     _, alone = load_design(design)
     hosts = [f"hosts.{name}={{site: {alone.sites[0]}, boot: 1min}}" for name in ("x1", "x2")]
     for other, sets in OTHERS.items():
-        # Of these a design has one at the most, or its users would have to say which.
-        single = {one.partition("=")[0].partition(".")[0] for one in (other, *sets)} & SINGLE
+        # A design has at most one of these; otherwise its clients would have to choose.
+        single = {
+            setting.partition("=")[0].partition(".")[0] for setting in (other, *sets)
+        } & SINGLE
         if not any(getattr(alone, key) for key in single):
             _, both = load_design(design, [*hosts, *sets])
             world = build_world(both, no_faults(), Kernel(), traced=False)
-            programs = (one for one in both.programs() if one.system.selector)
-            placed = {f"{one.process}@{one.host}" for one in programs}
+            programs = (program for program in both.programs() if program.system.selector)
+            placed = {f"{program.process}@{program.host}" for program in programs}
             assert placed <= {*world.processes}, "kinds.py builds no such system"
 
 

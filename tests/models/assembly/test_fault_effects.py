@@ -1,4 +1,4 @@
-"""The table of faults, row by row: the state of what is struck during the fault and after it."""
+"""The effect of each kind of fault: the state of its target during and after the fault."""
 
 from dataclasses import replace
 from typing import NamedTuple
@@ -22,23 +22,23 @@ SUPERVISOR_S, BOOT_S, FSYNC_NS = 5.0, 20.0, 250_000
 
 
 class Memory:
-    """A program that keeps a log of its life and forgets when it stops."""
+    """A program that logs its lifecycle events, and loses its memory when it stops."""
 
     def __init__(self) -> None:
-        self.turns: list[str] = []
+        self.events: list[str] = []
 
     def started(self) -> None:
-        self.turns.append("started")
+        self.events.append("started")
 
     def stopped(self) -> None:
-        self.turns.append("stopped")
+        self.events.append("stopped")
 
     def resumed(self, paused_ns: int) -> None:
-        self.turns.append(f"resumed after {to_seconds(paused_ns):g}s")
+        self.events.append(f"resumed after {to_seconds(paused_ns):g}s")
 
 
 class World:
-    """Three hosts at two sites: a supervised and an unsupervised process on the first, one more."""
+    """Three hosts at two sites. The first runs a supervised and an unsupervised process."""
 
     def __init__(self, engine: Engine = "audit") -> None:
         self.kernel = Kernel(engine=engine, seed=1)
@@ -78,7 +78,7 @@ class World:
         self.memory[name] = Memory()
         process.program = self.memory[name]
         process.start()
-        self.memory[name].turns.clear()
+        self.memory[name].events.clear()
         return process
 
     def order(
@@ -94,7 +94,7 @@ class World:
         self.kernel.run_until(from_seconds(until_s) + 1)
 
     def closed(self) -> dict[str, str]:
-        """Return the paths that are not open, and whether they drop or refuse."""
+        """Return the blocked paths, and whether each drops or refuses packets."""
         return {
             f"{source}>{target}": "refuse" if path.refusing else "drop"
             for (source, target), path in self.network.paths.items()
@@ -105,8 +105,8 @@ class World:
 FIXED = Fixed(0.5)
 
 
-class Look(NamedTuple):
-    """All that others can see of a process."""
+class VisibleState(NamedTuple):
+    """The externally visible state of a process."""
 
     alive: bool
     hung: int
@@ -116,8 +116,8 @@ class Look(NamedTuple):
     incarnation: int
 
 
-def look(process: Process) -> Look:
-    return Look(
+def observe(process: Process) -> VisibleState:
+    return VisibleState(
         process.alive,
         process.hung,
         process.running,
@@ -127,16 +127,16 @@ def look(process: Process) -> Look:
     )
 
 
-WELL = Look(True, 0, True, True, False, 1)
+WELL = VisibleState(True, 0, True, True, False, 1)
 AGAIN = WELL._replace(incarnation=2)
-DEAD = Look(False, 0, False, False, True, 1)
-SILENT = Look(False, 0, False, False, False, 1)
-HUNG = Look(True, 1, False, True, False, 1)
-PAUSED = Look(True, 0, False, False, False, 1)
+DEAD = VisibleState(False, 0, False, False, True, 1)
+SILENT = VisibleState(False, 0, False, False, False, 1)
+HUNG = VisibleState(True, 1, False, True, False, 1)
+PAUSED = VisibleState(True, 0, False, False, False, 1)
 DIES = ["stopped", "started"]
 
-# What is ordered at 10 s for 30 s; what redis@a01 looks like during, and at 40 s and 100 s; the
-# turns of its program's life.
+# Each row: the fault (at 10 s for 30 s); the state of redis@a01 during it, at 40 s and at 100 s;
+# and the lifecycle events of its program.
 ROWS = [
     ("kill", "redis@a01", 0.0, DEAD, AGAIN, AGAIN, DIES),
     ("restart", "redis@a01", 30.0, DEAD, AGAIN, AGAIN, DIES),
@@ -185,37 +185,43 @@ OPTIONS: dict[str, dict[str, object]] = {
 }
 
 
-@pytest.mark.parametrize(("kind", "target", "lasts_s", "during", "after", "late", "turns"), ROWS)
+@pytest.mark.parametrize(("kind", "target", "lasts_s", "during", "after", "late", "events"), ROWS)
 def test_what_a_fault_does_to_a_process(
-    kind: str, target: str, lasts_s: float, during: Look, after: Look, late: Look, turns: list[str]
+    kind: str,
+    target: str,
+    lasts_s: float,
+    during: VisibleState,
+    after: VisibleState,
+    late: VisibleState,
+    events: list[str],
 ) -> None:
-    """If this fails, silence, refusal, memory or restart are not what the table promises."""
+    """If this fails, silence, refusal, memory or restart differ from the fault reference."""
     world = World()
     redis = world.processes["redis@a01"]
     if kind in (*POD_KINDS, "rolling-update"):
         world.targets = replace(world.targets, pods=PodOperations(("a01",)))
     world.order(kind, target, 10.0, lasts_s, **OPTIONS.get(kind, {}))
     world.run(9.0)
-    assert look(redis) == WELL
+    assert observe(redis) == WELL
     world.run(12.0)
-    assert look(redis) == during
+    assert observe(redis) == during
     assert world.hosts["a01"].running == (
         target not in ("a01", "east", "foo")
         or kind not in ("down", "hang", "shutdown", "reboot", "stop-all", *POD_KINDS)
     )
     world.run(40.0)
-    assert look(redis) == after
+    assert observe(redis) == after
     assert world.hosts["a01"].running
     world.run(100.0)
-    assert look(redis) == late
-    assert world.memory["redis@a01"].turns == turns
+    assert observe(redis) == late
+    assert world.memory["redis@a01"].events == events
     assert (world.board.active, world.closed()) == (0, {})
     assert world.swaps == (["foo"] if kind == "swap" else [])
     assert world.switchovers == (["foo"] if kind == "switchover" else [])
 
 
 def test_every_row_of_the_table_is_tested() -> None:
-    """If this fails, a kind of fault was added that no test looks at."""
+    """If this fails, a kind of fault was added without a test."""
     world = World()
     tested = set()
     for kind, target, *_ in ROWS:
@@ -245,7 +251,7 @@ def test_every_row_of_the_table_is_tested() -> None:
 def test_which_paths_a_cut_closes(
     kind: str, target: str, options: dict[str, object], closed: list[str], refuse: bool
 ) -> None:
-    """If this fails, a partition cuts other paths than ordered, or refuses where it should drop."""
+    """If this fails, a partition blocks the wrong paths, or refuses where it should drop."""
     world = World()
     world.order(kind, target, 10.0, 30.0, refuse=refuse, **options)
     world.run(11.0)
@@ -255,17 +261,17 @@ def test_which_paths_a_cut_closes(
 
 
 def test_slowness_and_stalls_of_a_host_add_up_and_end_exactly() -> None:
-    """If this fails, overlapping slow episodes leave a host a little slow for ever."""
+    """If this fails, overlapping slowdowns leave a host slightly slow forever."""
     world = World()
     host = world.hosts["a01"]
     world.order("slow", "a01", 10.0, 30.0, factor=3.0)
     world.order("slow", "a01", 20.0, 30.0, factor=1.1, added_fsync_ns=300 * NS_PER_MS)
     world.order("disk-stall", "a01", 25.0, 4.0)
-    seen = []
+    observed = []
     for at_s in (15.0, 22.0, 26.0, 45.0, 60.0):
         world.run(at_s)
-        seen.append((host.slow_factor, host.fsync_ns - FSYNC_NS))
-    assert seen == [
+        observed.append((host.slow_factor, host.fsync_ns - FSYNC_NS))
+    assert observed == [
         (3.0, 0),
         (pytest.approx(3.3), 300 * NS_PER_MS),
         (pytest.approx(3.3), 4 * S + 300 * NS_PER_MS),
@@ -275,7 +281,7 @@ def test_slowness_and_stalls_of_a_host_add_up_and_end_exactly() -> None:
 
 
 def test_a_stall_of_unknown_length_is_as_long_as_linux_waits_for_a_command() -> None:
-    """If this fails, a disk that a crew will repair stalls no fsync at all."""
+    """If this fails, a stall that lasts until a crew repairs it delays no fsync."""
     world = World()
     world.order("disk-stall", "a01", 10.0, None)
     world.run(11.0)
@@ -288,11 +294,11 @@ def test_delay_is_added_each_way() -> None:
     world.order("delay", "east-west", 10.0, 30.0, added_delay_ns=80 * NS_PER_MS)
     world.order("delay", "a01", 20.0, 30.0, added_delay_ns=NS_PER_MS)
     path, back = world.network.path("a01", "b01"), world.network.path("b01", "a01")
-    seen = []
+    observed = []
     for at_s in (15.0, 30.0, 45.0, 60.0):
         world.run(at_s)
-        seen.append((path.delay_ns // NS_PER_MS, back.delay_ns // NS_PER_MS))
-    assert seen == [(81, 81), (82, 82), (2, 2), (1, 1)]
+        observed.append((path.delay_ns // NS_PER_MS, back.delay_ns // NS_PER_MS))
+    assert observed == [(81, 81), (82, 82), (2, 2), (1, 1)]
 
 
 @pytest.mark.parametrize(
@@ -303,16 +309,20 @@ def test_delay_is_added_each_way() -> None:
         (("hang", "redis@a01"), ("hang", "redis@a01"), HUNG._replace(hung=2), HUNG, WELL),
         (("down", "a01"), ("down", "a01"), SILENT, SILENT, DEAD),
         (("hang", "a01"), ("hang", "a01"), PAUSED, PAUSED, WELL),
-        # A host that boots while its process is held down leaves it down.
+        # A process that is held down stays down when its host boots.
         (("down", "a01"), ("down", "redis@a01"), SILENT, DEAD, AGAIN),
-        # A process that was hung when its host lost power comes back sound.
+        # A process that was hung when its host lost power returns healthy.
         (("hang", "redis@a01"), ("down", "a01"), SILENT, SILENT, DEAD),
     ],
 )
 def test_overlapping_faults_end_one_by_one(
-    first: tuple[str, str], second: tuple[str, str], during: Look, between: Look, after: Look
+    first: tuple[str, str],
+    second: tuple[str, str],
+    during: VisibleState,
+    between: VisibleState,
+    after: VisibleState,
 ) -> None:
-    """If this fails, the end of one fault heals what another still holds down."""
+    """If this fails, the end of one fault restores a target that another still affects."""
     world = World()
     world.order(*first, 10.0, 30.0)
     world.order(*second, 20.0, 60.0)
@@ -320,7 +330,7 @@ def test_overlapping_faults_end_one_by_one(
     looks = []
     for at_s in (25.0, 70.0, 80.0):
         world.run(at_s)
-        looks.append(look(redis))
+        looks.append(observe(redis))
     assert looks == [during, between, after]
     world.run(200.0)
     assert redis.running
@@ -339,28 +349,28 @@ def test_overlapping_cuts_end_one_by_one() -> None:
     assert world.closed() == {}
 
 
-def test_a_hung_process_that_is_killed_comes_back_sound() -> None:
-    """If this fails, SIGSTOP strikes a successor, or its SIGCONT resumes what was never stopped."""
+def test_a_hung_process_that_is_killed_returns_healthy() -> None:
+    """If this fails, SIGSTOP or SIGCONT reaches the successor of a process."""
     world = World()
     redis = world.processes["redis@a01"]
     world.order("hang", "redis@a01", 10.0, 30.0)
     world.order("kill", "redis@a01", 20.0, 0.0)
     world.run(30.0)
-    assert look(redis) == AGAIN
+    assert observe(redis) == AGAIN
     world.run(50.0)
-    assert look(redis) == AGAIN
+    assert observe(redis) == AGAIN
 
 
-def test_a_kill_without_a_supervisor_is_for_good() -> None:
-    """If this fails, a process that nobody watches comes back by itself."""
+def test_a_kill_without_a_supervisor_is_permanent() -> None:
+    """If this fails, a process without a supervisor restarts by itself."""
     world = World()
     world.order("kill", "s1@a01", 10.0, 0.0)
     world.run(1000.0)
-    assert look(world.processes["s1@a01"]) == DEAD
+    assert observe(world.processes["s1@a01"]) == DEAD
 
 
 def test_a_process_stopped_on_purpose_is_not_started_by_the_end_of_a_fault() -> None:
-    """If this fails, maintenance that took a service out ends with somebody else's fault."""
+    """If this fails, the end of an unrelated fault restarts a service that is in maintenance."""
     world = World()
     world.processes["s1@a01"].stop()
     world.order("down", "s1", 10.0, 30.0)
@@ -370,8 +380,8 @@ def test_a_process_stopped_on_purpose_is_not_started_by_the_end_of_a_fault() -> 
 
 
 @pytest.mark.parametrize("p_loss", [0.3, 1.0])
-def test_lost_packets_delay_answers_and_a_way_that_loses_all_is_cut(p_loss: float) -> None:
-    """If this fails, loss goes unfelt, looks like a cut to who sends again, or outlasts itself."""
+def test_packet_loss_delays_replies_and_total_loss_is_a_cut(p_loss: float) -> None:
+    """If this fails, packet loss has no effect, acts like a cut, or outlasts its fault."""
     world = World()
     world.order("loss", "a01-b01", 10.0, 900.0, p_loss=p_loss)
     route = world.network.route("a01", "b01")
@@ -386,8 +396,8 @@ def test_lost_packets_delay_answers_and_a_way_that_loses_all_is_cut(p_loss: floa
     assert world.closed() == {}
 
 
-def test_a_zone_that_fails_in_part_strikes_some_of_its_hosts() -> None:
-    """If this fails, a power failure of a quarter of a zone takes all of it, or always the same."""
+def test_a_partial_zone_failure_affects_some_hosts() -> None:
+    """If this fails, a partial zone failure affects all hosts, or always the same ones."""
     world, struck = World(), {"a01": 0, "a02": 0}
     both = 0
     for second in range(400):
@@ -404,16 +414,23 @@ def test_a_zone_that_fails_in_part_strikes_some_of_its_hosts() -> None:
     assert 10 <= both <= 40
 
 
-def test_the_board_tells_causes_before_consequences() -> None:
+def test_the_board_traces_causes_before_consequences() -> None:
     """If this fails, the trace of an incident begins with a symptom."""
     world = World()
-    heard: list[tuple[str, bool, int]] = []
-    world.board.listen(lambda fault, began: heard.append((fault.kind, began, world.board.active)))
+    notifications: list[tuple[str, bool, int]] = []
+    world.board.listen(
+        lambda fault, began: notifications.append((fault.kind, began, world.board.active))
+    )
     world.trace.records.clear()
     world.order("down", "a01", 10.0, 30.0)
     world.order("kill", "redis@a01", 15.0, 0.0)
     world.run(45.0)
-    assert heard == [("down", True, 1), ("kill", True, 2), ("kill", False, 1), ("down", False, 0)]
+    assert notifications == [
+        ("down", True, 1),
+        ("kill", True, 2),
+        ("kill", False, 1),
+        ("down", False, 0),
+    ]
     assert [record.event for record in world.trace.records] == [
         *("fault-begin", "down", "lost", "lost", "fault-begin", "fault-end", "fault-end", "up"),
     ]
@@ -422,8 +439,8 @@ def test_the_board_tells_causes_before_consequences() -> None:
     ]
 
 
-def test_the_board_refuses_what_cannot_be() -> None:
-    """If this fails, an effect is begun twice and undone once, or a fault ends twice."""
+def test_the_board_rejects_invalid_transitions() -> None:
+    """If this fails, an effect is applied twice and undone once, or a fault ends twice."""
     world = World()
     effect = Effect(lambda: None, lambda: None)
     fault = world.board.begin("c", "down", "a01", effect)
@@ -459,7 +476,7 @@ def test_the_board_refuses_what_cannot_be() -> None:
         ("down", "a01", {"share": 0.5}, "share applies only to a site, but 'a01' is a host"),
     ],
 )
-def test_an_effect_that_makes_no_sense_is_refused(
+def test_an_invalid_effect_is_rejected(
     kind: str, target: str, options: dict[str, object], message: str
 ) -> None:
     """If this fails, an option of a profile is accepted that nothing reads."""
@@ -472,7 +489,7 @@ def test_an_effect_that_makes_no_sense_is_refused(
     "wrong", [{"factor": 0.5}, {"p_loss": 0.0}, {"p_loss": 1.1}, {"added_delay_ns": 0}]
 )
 def test_options_are_checked(wrong: dict[str, float]) -> None:
-    """If this fails, a profile can speed a host up or lose packets with 110 %."""
+    """If this fails, a profile can speed a host up, or lose 110 % of the packets."""
     with pytest.raises(ValueError):
         FaultOptions(**wrong)  # type: ignore[arg-type]
 

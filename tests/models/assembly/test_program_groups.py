@@ -1,4 +1,4 @@
-"""Which programs a name in a design file stands for."""
+"""The programs that a name in a design file refers to."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ PAIR = sengu.design("keepalived-pair")
 CONSUL = {"servers": ["lb1", "lb2", "db1"]}
 
 
-def test_a_consul_beside_keepalived_disturbs_nobody() -> None:
+def test_consul_and_keepalived_can_be_combined() -> None:
     """If this fails, a design with both ends in a traceback."""
     assert failures(PAIR.set("consul", CONSUL)) == 0
 
@@ -22,21 +22,21 @@ def failures(design: sengu.Design) -> int:
 
 
 @pytest.mark.parametrize("other", ["servers", "shop-address"])
-def test_a_script_asks_no_key_of_another_block_and_not_itself(other: str) -> None:
+def test_a_track_script_must_name_a_local_program(other: str) -> None:
     """If this fails, a mistyped name is accepted, and the address never moves."""
     with pytest.raises(sengu.SpecError, match=f"nothing called '{other}' runs on lb1, lb2"):
         PAIR.set("consul", CONSUL).set("keepalived.shop-address.track-script.haproxy.of", other)
 
 
 def test_a_sentinel_is_no_server_of_its_group() -> None:
-    """If this fails, a script that asks a host without a Redis for its role ends in a traceback."""
+    """If this fails, a script that checks the role on a host without Redis ends in a traceback."""
     with_sentinels = PAIR.set("sentinel.cart.processes", {"s1": "lb1", "s2": "lb2", "s3": "db1"})
     with pytest.raises(sengu.SpecError, match="nothing called 'cart' runs on lb1, lb2"):
         with_sentinels.set("keepalived.shop-address.track-script.haproxy.of", "cart")
 
 
-def test_a_host_may_be_called_as_its_program() -> None:
-    """If this fails, no design with the names of a docker-compose file can be run."""
+def test_a_host_may_be_named_after_its_program() -> None:
+    """If this fails, no design with the host names of a docker-compose file can run."""
     names = TargetNames({"redis": "x", "redis2": "x"}, ("redis@redis", "redis@redis2"))
     assert names.resolve("redis", ("process", "host")).sort == "host"
     with pytest.raises(ValueError, match="write which one"):

@@ -1,4 +1,4 @@
-"""What HAProxy does with servers; ``fidelity/test_haproxy.py`` has its measured times."""
+"""HAProxy's handling of its servers. Measured times are in ``fidelity/test_haproxy.py``."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ PAGE = {"check": "httpchk", "uri": "/master"}
 
 
 def test_intervals_follow_the_health() -> None:
-    """If this fails, fastinter or downinter is used in another state than HAProxy's."""
+    """If this fails, fastinter or downinter applies in the wrong state."""
     section = {"inter": "10s", "fastinter": "1s", "downinter": "4s"}
     world = HaproxyWorld({**PAGE, **section})
     port = world.ports["a"]
@@ -32,13 +32,13 @@ def test_intervals_follow_the_health() -> None:
 
 
 @pytest.mark.parametrize(("section", "least_s"), [(PAGE, 0.0), (ROLE, 1.0)])
-def test_a_text_without_the_expected_words_may_go_on(
+def test_a_reply_without_the_expected_string_times_out(
     section: dict[str, str], least_s: float
 ) -> None:
     """If this fails, a new Redis master gets clients sooner than with a real HAProxy.
 
-    Checks of a Redis replica end by their time-out, a second apart, and the next begins after
-    another one.
+    Each check of a Redis replica ends in a timeout after a second, and the next starts a second
+    later.
     """
     ups_s = []
     for seed in range(40):
@@ -52,8 +52,8 @@ def test_a_text_without_the_expected_words_may_go_on(
     assert 1.7 + least_s < max(ups_s) <= 2.0 + least_s
 
 
-def test_a_new_haproxy_takes_every_server_for_up() -> None:
-    """If this fails, a restart of HAProxy does not send clients to the wrong server for a while."""
+def test_a_new_haproxy_assumes_that_every_server_is_up() -> None:
+    """If this fails, a restarted HAProxy never routes clients to the wrong server."""
     world = HaproxyWorld(PAGE, servers="ab")
     wrong = world.ports["b"]
     wrong.right = False
@@ -70,10 +70,8 @@ def test_a_new_haproxy_takes_every_server_for_up() -> None:
     ("state", "used", "after_s"),
     [("up", 2, 1.1), ("fully-up", 2, 5.0), ("down", 1, 1.1), ("fully-down", 0, 1.1)],
 )
-def test_init_state_decides_what_a_new_haproxy_takes_a_server_for(
-    state: str, used: int, after_s: float
-) -> None:
-    """If this fails, a section with ``init-state down`` leads to a replica just after a start."""
+def test_init_state_sets_the_initial_health(state: str, used: int, after_s: float) -> None:
+    """If this fails, a section with ``init-state down`` routes to a replica after a start."""
     world = HaproxyWorld({**ROLE, "inter": "3s", "init-state": state}, servers="ab")
     world.ports["b"].right = False
     world.run_until(100.0)
@@ -84,26 +82,26 @@ def test_init_state_decides_what_a_new_haproxy_takes_a_server_for(
     assert [line.address for line in world.section.used] == ["web@a"]
 
 
-def test_a_slow_section_does_not_hold_the_others_up() -> None:
-    """If this fails, clients write to a replica after a restart: 16 s, and with HAProxy 2.6 5 s.
+def test_a_slow_section_does_not_delay_the_others() -> None:
+    """If this fails, clients write to a replica for 16 s after a restart; HAProxy 2.6 takes 5 s.
 
-    Its replicas are out after 0.8 and 1.3 s, whatever ``inter`` another section has.
+    It marks the replicas down after 0.8 and 1.3 s, regardless of another section's ``inter``.
     """
     readers = "{of: pg, check: httpchk, uri: /replica, inter: 30s}"
     design = design_of("patroni-haproxy", (f"haproxy.local.listen.readers={readers}",))
     script = parse_script(design, ["restart haproxy@web1 at 60s after 1s"])
     trial = run_trial(TrialConfig(design, script, from_seconds(120.0), 0, 0))
     marked_s = [
-        (one.time_ns - trial.fault_ns) / 1e9 - 1.0
-        for one in trial.world.trace.records
-        if one.event == "DOWN" and str(dict(one.fields)["server"]).startswith("primary")
+        (record.time_ns - trial.fault_ns) / 1e9 - 1.0
+        for record in trial.world.trace.records
+        if record.event == "DOWN" and str(dict(record.fields)["server"]).startswith("primary")
     ]
     assert len(marked_s) == 2 and max(marked_s) < 3.0
 
 
 @pytest.mark.parametrize("back_s", [60.2, 60.4, 60.6, 60.8])
 def test_a_dead_haproxy_waits_for_no_answer(back_s: float) -> None:
-    """Time would run backwards when its successor heard of the server."""
+    """If this fails, a restarted HAProxy finishes its predecessor's check in the past."""
     world = HaproxyWorld({**ROLE, "inter": "500ms"}, options={"timeout-check": "1s"})
     port = world.ports["a"]
     world.at(10.0, lambda: world.cut("a"))
@@ -119,7 +117,7 @@ def test_a_dead_haproxy_waits_for_no_answer(back_s: float) -> None:
 
 
 def test_one_backup_serves_while_all_others_are_down() -> None:
-    """If this fails, backup servers are used beside the others, or several at once."""
+    """If this fails, backup servers are used alongside the others, or several at once."""
     world = HaproxyWorld({"backup": ("b", "c")}, servers="abc")
     assert [line.address for line in world.section.used] == ["web@a"]
     world.ports["a"].process.stop()
@@ -144,14 +142,14 @@ def test_a_server_that_comes_back_starts_slowly() -> None:
 
 @pytest.mark.parametrize("seed", range(4))
 def test_engines_agree_on_checks(seed: int) -> None:
-    """If this fails, a check is slept through that would have changed something."""
-    stories = [_storm(seed, engine) for engine in ("naive", "fast", "audit")]
+    """If this fails, the fast engine skips a check that would have changed something."""
+    stories = [_run_fault_storm(seed, engine) for engine in ("naive", "fast", "audit")]
     assert stories[0] == stories[1] == stories[2]
     assert len(stories[0]) > 40
 
 
-def _storm(seed: int, engine: Engine) -> list[str]:
-    """Faults that overlap, and the trace."""
+def _run_fault_storm(seed: int, engine: Engine) -> list[str]:
+    """Run overlapping faults, and return the trace."""
     section = {**ROLE, "fastinter": "700ms", "downinter": "3s", "slowstart": "5s"}
     options = {"timeout-check": "1500ms"} if seed % 2 else {}
     world = HaproxyWorld(section, servers="ab", options=options, engine=engine, seed=seed)
@@ -208,7 +206,7 @@ applications:
 def test_requests_fail_until_haproxy_has_taken_an_instance_out(
     fault: str, least_s: float, most_s: float
 ) -> None:
-    """If this fails, calls through a HAProxy do not depend on it, or not on its checks."""
+    """If this fails, calls through an HAProxy do not depend on it, or on its checks."""
     design = parse_spec(API, "api.yaml", DesignSpec)
     script = parse_script(design, (fault,))
     trial = run_trial(TrialConfig(design, script, from_seconds(60.0)))
@@ -216,7 +214,7 @@ def test_requests_fail_until_haproxy_has_taken_an_instance_out(
 
 
 def test_a_check_suits_its_servers() -> None:
-    """If this fails, a design is accepted in which HAProxy would never find a server up."""
+    """If this fails, a design is accepted in which HAProxy could never mark a server up."""
     section = "haproxy.lb.listen.cart-master"
     assert design_of("keepalived-pair", (f"{section}.check=redis-check", f"{section}.expect=null"))
     with pytest.raises(SpecError, match="check 'mysql-check' needs mysql"):

@@ -1,4 +1,4 @@
-"""Lookups that fail, and for how long nscd and runtimes keep an answer."""
+"""Failed lookups, and how long nscd and language runtimes cache an answer."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ def _world(**resolver: object) -> NamesWorld:
 # Failing lookups -----------------------------------------------------------------------------
 
 
-def test_a_name_of_the_file_needs_nobody() -> None:
-    """If this fails, the hosts path depends on dnsmasq or Consul."""
+def test_a_name_in_the_file_needs_no_server() -> None:
+    """If this fails, a name in the hosts file depends on dnsmasq or Consul."""
     world = _world()
     for program in ("dnsmasq", "consul"):
         world.process(f"{program}@d").stop()
@@ -35,8 +35,8 @@ def test_a_name_of_the_file_needs_nobody() -> None:
     assert world.names.resolver("d").answer("foo-db-master").addresses == ("db01",)
 
 
-def test_a_closed_port_is_told_at_once_and_silence_costs_10_s() -> None:
-    """If this fails, a lookup during dnsmasq's restart waits, or one into silence does not."""
+def test_a_closed_port_fails_at_once_and_silence_costs_10_s() -> None:
+    """If this fails, a lookup waits during a restart of dnsmasq, or not for a silent server."""
     world = _world()
     resolver = world.names.resolver("d")
     world.process("dnsmasq@d").stop()
@@ -49,7 +49,7 @@ def test_a_closed_port_is_told_at_once_and_silence_costs_10_s() -> None:
     assert world.names.resolver("d").answer(REDIS).wait_ns == from_seconds(1)
 
 
-def test_servfail_is_told_at_once() -> None:
+def test_servfail_fails_at_once() -> None:
     """If this fails, a leaderless Consul delays lookups that it answers with SERVFAIL."""
     world = _world()
     for host in "ab":
@@ -59,7 +59,7 @@ def test_servfail_is_told_at_once() -> None:
 
 
 def test_an_agent_that_is_gone_is_silence_behind_dnsmasq() -> None:
-    """If this fails, dnsmasq passes on a refusal of which its socket does not hear."""
+    """If this fails, dnsmasq forwards a refusal that its socket cannot see."""
     world = _world()
     world.process("consul@d").stop()
     answer = world.names.resolver("d").answer(REDIS)
@@ -88,7 +88,7 @@ def test_a_lost_resolv_conf_loses_what_is_not_in_the_file() -> None:
 
 
 def test_a_host_without_the_programs_finds_nothing() -> None:
-    """If this fails, a host that is not in the names block resolves all the same."""
+    """If this fails, a host outside the names block still resolves names."""
     world = NamesWorld("abc", {"foo-app": "abc"}, names={"hosts": ["a"]})
     assert sorted(world.names.templates) == ["a"]
     assert world.names.resolver("a").answer(APP).status == "found"
@@ -100,16 +100,16 @@ def test_a_host_without_the_programs_finds_nothing() -> None:
 
 @pytest.mark.parametrize("nscd", ["yes", "no"])
 def test_nscd_delays_the_return_of_a_name(nscd: str) -> None:
-    """If this fails, nscd's negative cache has no effect, or one without nscd."""
+    """If this fails, nscd's negative cache has no effect, or has one without nscd."""
     world = _world(nscd=nscd)
     name = "foo-db-master.node.dc1.consul"
-    # On a host whose consul-template is dead the file has no such line: Consul alone is asked.
+    # consul-template is dead on this host, so the file lacks the line and only Consul has the name.
     world.process("consul-template@d").stop()
     world.names.files["d"].write(())
-    held = world.names.cached(world.process("consul@d"), name, "libc")
+    cached = world.names.cached(world.process("consul@d"), name, "libc")
     world.names.dnsmasqs["d"].reload()
     catalogue = world.consul.catalogue
-    history = world.follow(lambda: held.answer.status, "answer")
+    history = world.follow(lambda: cached.answer.status, "answer")
     catalogue.deregister_node("foo-db-master")
     world.run(3.0)
     catalogue.register_node("foo-db-master", "db02")
@@ -119,96 +119,96 @@ def test_nscd_delays_the_return_of_a_name(nscd: str) -> None:
 
 
 def test_nscd_is_flushed_when_the_file_changes() -> None:
-    """If this fails, a name that comes into the hosts file stays unknown for up to 20 s."""
+    """If this fails, a name that is added to the hosts file stays unknown for up to 20 s."""
     world = _world(nscd="yes")
-    held = world.names.cached(world.process("consul@d"), "foo-db-new", "libc")
+    cached = world.names.cached(world.process("consul@d"), "foo-db-new", "libc")
     world.run(5.0)
-    assert held.answer.status == "not-found"
+    assert cached.answer.status == "not-found"
     world.consul.catalogue.register_node("foo-db-new", "db02")
     world.run(0.1)
-    assert held.answer.addresses == ("db02",)
+    assert cached.answer.addresses == ("db02",)
 
 
 # Runtimes ------------------------------------------------------------------------------------
 
 
-def _late_s(runtime: Runtime, seed: int = 1) -> float | None:
-    """Return how long after the hosts file a program sees that foo-db-master has moved."""
+def _staleness_s(runtime: Runtime, seed: int = 1) -> float | None:
+    """Return how long after the hosts file changes a program sees the new foo-db-master."""
     world = NamesWorld("abc", {"foo-app": "abc"}, seed=seed)
-    held = world.names.cached(world.process("consul@a"), "foo-db-master", runtime)
+    cached = world.names.cached(world.process("consul@a"), "foo-db-master", runtime)
     world.process("consul-template@a").stop()
-    history = world.follow(lambda: held.answer.addresses, "answer")
+    history = world.follow(lambda: cached.answer.addresses, "answer")
     world.run(100.0)
     lines = world.names.files["a"].lines
     world.names.files["a"].write(
         tuple(("db02" if address == "db01" else address, names) for address, names in lines)
     )
     world.run(100.0)
-    changes = [at for at, addresses in history[1:] if addresses == ("db02",)]
+    changes = [at_s for at_s, addresses in history[1:] if addresses == ("db02",)]
     return changes[0] - 100.0 if changes else None
 
 
-def test_runtimes_look_again_as_late_as_they_do() -> None:
-    """If this fails, a runtime keeps an address for longer or shorter than it really does."""
-    assert _late_s("libc") == pytest.approx(0.0)
-    assert _late_s("pool") == pytest.approx(0.0)
-    assert _late_s("nginx") is None
-    go = [_late_s("go", seed) or 0.0 for seed in range(30)]
+def test_runtimes_cache_for_their_real_lifetimes() -> None:
+    """If this fails, a runtime caches an address for longer or shorter than the real one."""
+    assert _staleness_s("libc") == pytest.approx(0.0)
+    assert _staleness_s("pool") == pytest.approx(0.0)
+    assert _staleness_s("nginx") is None
+    go = [_staleness_s("go", seed) or 0.0 for seed in range(30)]
     assert 4.0 < max(go) <= 5.0
     assert min(go) < 1.0
-    jvm = [_late_s("jvm", seed) or 0.0 for seed in range(30)]
+    jvm = [_staleness_s("jvm", seed) or 0.0 for seed in range(30)]
     assert 25.0 < max(jvm) <= 30.0
     assert sum(jvm) / len(jvm) == pytest.approx(15.0, abs=4.0)
 
 
-def test_the_jvm_keeps_a_failure_for_10_s() -> None:
+def test_the_jvm_caches_a_failure_for_10_s() -> None:
     """If this fails, a JVM's negative cache is not 10 s."""
     world = _world()
-    held = world.names.cached(world.process("consul@d"), "foo-db-new", "jvm")
+    cached = world.names.cached(world.process("consul@d"), "foo-db-new", "jvm")
     world.run(35.0)
     world.consul.catalogue.register_node("foo-db-new", "db02")
     world.run(0.2)
-    assert held.answer.status == "not-found"
+    assert cached.answer.status == "not-found"
     world.run(10.0)
-    assert held.answer.addresses == ("db02",)
+    assert cached.answer.addresses == ("db02",)
 
 
 def test_go_takes_all_lines_and_sorts_nothing() -> None:
     """If this fails, Go's resolver obeys host.conf or glibc's rule 9."""
     world = NamesWorld("abc", {"foo-app": "abc"})
-    held = world.names.cached(world.process("consul@c"), APP, "go")
-    assert held.answer.addresses == ("a", "b", "c")
-    assert held.answer.shares == (1.0, 0.0, 0.0)
+    cached = world.names.cached(world.process("consul@c"), APP, "go")
+    assert cached.answer.addresses == ("a", "b", "c")
+    assert cached.answer.shares == (1.0, 0.0, 0.0)
 
 
-def test_go_reads_no_file_where_nobody_does() -> None:
-    """If this fails, a design with ``hosts: dns`` still sends Go's programs to the first line."""
+def test_go_skips_the_file_if_nsswitch_does() -> None:
+    """If this fails, Go programs use the first hosts line even with ``hosts: dns``."""
     world = NamesWorld("abc", {"foo-app": "abc"}, names={"resolver": {"hosts": "dns"}})
-    held = world.names.cached(world.process("consul@c"), APP, "go")
-    assert held.answer.shares == pytest.approx((1 / 3,) * 3)
+    cached = world.names.cached(world.process("consul@c"), APP, "go")
+    assert cached.answer.shares == pytest.approx((1 / 3,) * 3)
 
 
 def test_nginx_spreads_over_all_and_reads_at_reload() -> None:
     """If this fails, nginx follows a name without a reload, or sends everything to the first."""
     world = NamesWorld("abc", {"foo-app": "abc"}, names={"resolver": {"multi": "yes"}})
-    held = world.names.cached(world.process("consul@c"), APP, "nginx")
-    assert held.answer.shares == pytest.approx((1 / 3,) * 3)
+    cached = world.names.cached(world.process("consul@c"), APP, "nginx")
+    assert cached.answer.shares == pytest.approx((1 / 3,) * 3)
     world.applications["foo-app", "a"].health = "critical"
     world.run(12.0)
-    assert set(held.answer.addresses) == set("abc")
-    held.reload()
-    assert set(held.answer.addresses) == set("bc")
+    assert set(cached.answer.addresses) == set("abc")
+    cached.reload()
+    assert set(cached.answer.addresses) == set("bc")
 
 
 @pytest.mark.parametrize("runtime", ["go", "jvm", "nginx"])
 def test_a_restart_empties_the_cache(runtime: Runtime) -> None:
-    """If this fails, a program that has been restarted still goes by its old answer."""
+    """If this fails, a restarted program still uses its old answer."""
     world = NamesWorld("abc", {"foo-app": "abc"})
     program = world.table.make("program", "c", Fixed(0.5))
     program.start()
-    held = world.names.cached(program, "foo-db-master", runtime)
+    cached = world.names.cached(program, "foo-db-master", runtime)
     world.run(1.0)
     world.consul.catalogue.register_node("foo-db-master", "db02")
     program.kill()
     world.run(0.6)
-    assert held.answer.addresses == ("db02",)
+    assert cached.answer.addresses == ("db02",)

@@ -18,11 +18,11 @@ from tests.support.names_worlds import NamesWorld
 
 NAME = "foo-app.service.dc1.consul"
 ENTRIES = ("a", "b", "c")
-"""At .11, .12 and .13, in the order of the file."""
+"""The hosts at .11, .12 and .13, in the order of the file."""
 
 
 def _order(client: str, **resolver: object) -> tuple[str, ...]:
-    """Return what a lookup on a host of that address returns, with three lines in the file."""
+    """Return the result of a lookup from a host with this address, given three hosts lines."""
     addresses = {"d": client} if client else {}
     world = NamesWorld(
         "abcd", {"foo-app": "abc"}, names={"resolver": resolver}, addresses=addresses
@@ -46,14 +46,14 @@ def test_rule_9_table(client: str, order: str) -> None:
 
 @pytest.mark.parametrize(("host", "order"), [("c", "cba"), ("b", "bca")])
 def test_a_host_comes_first_to_itself(host: str, order: str) -> None:
-    """If this fails, the two rows of the table are wrong in which the client is an entry."""
+    """If this fails, the order is wrong when the client is itself one of the entries."""
     world = NamesWorld("abc", {"foo-app": "abc"}, names={"resolver": {"multi": "yes"}})
     assert world.names.resolver(host).answer(NAME).addresses == tuple(order)
 
 
 @pytest.mark.parametrize("client", ["192.0.2.14/24", "192.0.2.13/24", "198.51.100.9/24"])
 def test_the_first_line_alone_counts(client: str) -> None:
-    """If this fails, multi off gives more than a line, or gethostbyname is sorted."""
+    """If this fails, multi off returns several lines, or gethostbyname sorts them."""
     assert _order(client) == ("a",)
     assert _order(client, multi="yes", call="gethostbyname") == ("a", "b", "c")
 
@@ -95,9 +95,9 @@ def test_shares_of_a_shuffled_list_are_exact(prefixes: tuple[int, ...], limit: i
 
 
 def test_consul_answers_with_some_of_many() -> None:
-    """If this fails, a name that only Consul knows leads elsewhere: it tells 3 of 5 at random."""
+    """If this fails, a name from Consul does not resolve to 3 of its 5 addresses at random."""
     world = NamesWorld("abcde", {"foo-app": "abcde"}, names={"resolver": {"hosts": "dns"}})
     world.names.dnsmasqs["d"].loaded = None
     answer = world.names.resolver("d").answer(NAME)
-    # .14 is the client itself: in 3 of 5 answers, and first in each of them.
+    # .14 is the client itself: it is in 3 of 5 answers, and first in each of those.
     assert dict(zip(answer.addresses, answer.shares, strict=True))["d"] == pytest.approx(0.6)
