@@ -59,7 +59,7 @@ class CheckedServer(Relay):
 
     @property
     def closings(self) -> int:
-        """How often ``shutdown-sessions`` has closed all connections to the server."""
+        """The number of times that ``shutdown-sessions`` has closed the server's connections."""
         return self.check.times_down if self.spec.on_marked_down else 0
 
     def silenced_ns(self, refused_ns: int) -> int:

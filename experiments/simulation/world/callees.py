@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.world.world import World
 
 LOCALHOST: Final = "localhost"
-CONNECT: Final = Command("connect", lambda at: True, "`True`; it accepts TCP connections")
+CONNECT: Final = Command("connect", lambda subject: True, "`True`; it accepts TCP connections")
 """A command that every program accepts, even a hung one."""
 
 

@@ -94,31 +94,31 @@ class OutageStage(Entity):
         return min(self._blockers(), key=lambda blocker: FURTHEST_FIRST.index(blocker.stage))
 
     def _blockers(self) -> Iterator[Blocker]:
-        seen: set[Application] = set()
+        visited: set[Application] = set()
         for name in self.service.failing:
-            yield from self._application_blockers(self.service.applications[name], seen)
+            yield from self._application_blockers(self.service.applications[name], visited)
 
     # Applications ----------------------------------------------------------------------------
 
     def _application_blockers(
-        self, group: tuple[Application, ...], seen: set[Application]
+        self, group: tuple[Application, ...], visited: set[Application]
     ) -> Iterator[Blocker]:
         in_rotation = [instance for instance in group if instance.is_asked]
         for instance in in_rotation:
             if instance.success_share < 1.0:
-                yield from self._instance_blockers(instance, seen)
+                yield from self._instance_blockers(instance, visited)
         if not in_rotation:
             # An instance that is alive but gets no requests is partitioned from its users.
             for instance in group:
                 yield Blocker("path" if instance.process.alive else "backend", instance)
 
     def _instance_blockers(
-        self, instance: Application, seen: set[Application]
+        self, instance: Application, visited: set[Application]
     ) -> Iterator[Blocker]:
         """Yield why requests to an instance fail. Each instance is visited only once."""
-        if instance in seen:
+        if instance in visited:
             return
-        seen.add(instance)
+        visited.add(instance)
         if instance.served_share < 1.0:
             yield Blocker("backend", instance)
         if not instance.process.running:
@@ -136,10 +136,10 @@ class OutageStage(Entity):
                 spread = pool.spec.spreads_requests and reaches_replica
                 yield Blocker("publish" if spread else "path", instance, pool)
         for call in instance.calls:
-            yield from self._call_blockers(instance, call, seen)
+            yield from self._call_blockers(instance, call, visited)
 
     def _call_blockers(
-        self, caller: Application, call: Call, seen: set[Application]
+        self, caller: Application, call: Call, visited: set[Application]
     ) -> Iterator[Blocker]:
         targets = [target for target in call.shares if target.share > 0.0]
         if sum(target.share for target in targets) < _ALL:
@@ -154,7 +154,7 @@ class OutageStage(Entity):
             if broken:
                 yield broken[0]
             elif isinstance(backend, Application):
-                yield from self._instance_blockers(backend, seen)
+                yield from self._instance_blockers(backend, visited)
 
     def _hop_stage(self, sender: Process, receiver: Process) -> Stage | None:
         """Return the stage that keeps ``receiver`` from answering, or None if it answers."""

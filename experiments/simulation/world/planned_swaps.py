@@ -32,9 +32,9 @@ class Swaps(Entity):
     """The swaps of one store.
 
     ``published`` returns whether the store's name resolves to the serving master. ``takes`` is the
-    time for which writes are stopped while operators follow the runbook. ``left`` is the outgoing
-    master, where that matters. ``done``, ``skipped`` and ``wrong`` count the swaps. Without a
-    ``crew``, nobody repairs a swap that went wrong.
+    time for which writes are stopped while operators follow the runbook. ``old_master`` is the
+    outgoing master, where that matters. ``done``, ``skipped`` and ``wrong`` count the swaps.
+    Without a ``crew``, nobody repairs a swap that went wrong.
     """
 
     takes: Final[Distribution]
@@ -46,7 +46,7 @@ class Swaps(Entity):
     published: Final[Callable[[], bool]]
     rank: Final[int]
     waits_for_name: bool = state(False)
-    left: Server | None = state(None)
+    old_master: Server | None = state(None)
     number: int = hidden(0)
     done: int = hidden(0)
     skipped: int = hidden(0)
@@ -162,7 +162,7 @@ class Swaps(Entity):
         masters, manager = self.runbook.store.accepting, self.runbook.manager
         is_new = (
             len(masters) == 1
-            and masters[0] is not self.left
+            and masters[0] is not self.old_master
             and manager.names_as_master(masters[0])
         )
         return self.waits_for_name and is_new and self.published()
@@ -235,12 +235,14 @@ class Switchovers(Swaps):
         """The server that has taken over from a master whose writes were stopped."""
         if self.handed_over or not self.waits_for_name:
             return None
-        others = (server for server in self.runbook.store.accepting if server is not self.left)
+        others = (
+            server for server in self.runbook.store.accepting if server is not self.old_master
+        )
         return next(filter(self.runbook.manager.names_as_master, others), None)
 
     def _relieve(self, new: Server | None) -> None:
-        if new is not None and self.left is not None:
-            self.runbook.demote_now(self.left, new)
+        if new is not None and self.old_master is not None:
+            self.runbook.demote_now(self.old_master, new)
 
     def hand_over(self, *, fenced: bool) -> None:
         """Switch over if a replica is in sync. If ``fenced``, stop writes first."""
@@ -250,7 +252,7 @@ class Switchovers(Swaps):
             self.skipped += 1
             self.operator.record("switchover-refused")
             return
-        (self.left,) = runbook.store.accepting
+        (self.old_master,) = runbook.store.accepting
         self.begun_ns = self.kernel.now
         self.handed_over = not fenced and runbook.hand_over(candidate)
         if not self.handed_over:
@@ -280,11 +282,11 @@ class Switchovers(Swaps):
     def _routes_to_old_master(self) -> bool:
         """Whether a proxy still routes new clients to the old master, where they would stay."""
         resolutions = (pool.resolution for pool in self.pools if pool.process.running)
-        return any(route.relays and self.left in route.servers for route in resolutions)
+        return any(route.relays and self.old_master in route.servers for route in resolutions)
 
     def _restart_clients(self) -> None:
         """Close the connections to an old master that is still running, once no proxy uses it."""
-        old_master = self.left
+        old_master = self.old_master
         if old_master is None or not old_master.process.running:
             return
         if (

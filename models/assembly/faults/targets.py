@@ -109,25 +109,27 @@ class TargetNames:
                 return target
         if "process" in sorts and (bare := self._find_process(text)) is not None:
             return bare
-        program, at, host = text.rpartition("@")
+        program, separator, host = text.rpartition("@")
         if host in self.also:
-            return self.resolve(f"{program}{at}{self.also[host]}", sorts)
+            return self.resolve(f"{program}{separator}{self.also[host]}", sorts)
         *others, last = (_LABELS[sort] for sort in sorts)
-        wanted = f"{', '.join(others)} or {last}" if others else last
+        expected = f"{', '.join(others)} or {last}" if others else last
         for sort, label in _LABELS.items():
             if sort not in sorts and self._find(text, sort) is not None:
-                raise ValueError(f"'{text}' is a {label}, not a {wanted}")
+                raise ValueError(f"'{text}' is a {label}, not a {expected}")
         if "leader" in text and self.leaders:
             aliases = " or ".join(self.leaders)
             hint = f"in --fault, the host of the leader is {aliases}"
-            raise ValueError(f"unknown {wanted} '{text}'; {hint}")
+            raise ValueError(f"unknown {expected} '{text}'; {hint}")
         known = self._known_names(sorts)
         # List hosts and sites first: they are the likeliest targets.
         places = tuple(sort for sort in sorts if sort in ("host", "site"))
         candidates = [*dict.fromkeys([*self._known_names(places), *known])]
         ellipsis = ", ..." if candidates[_MAX_LISTED:] else ""
         listing = f"; there are {', '.join(candidates[:_MAX_LISTED])}{ellipsis}"
-        raise ValueError(f"unknown {wanted} '{text}'{did_you_mean(text, sorted(known)) or listing}")
+        raise ValueError(
+            f"unknown {expected} '{text}'{did_you_mean(text, sorted(known)) or listing}"
+        )
 
     def _find(self, text: str, sort: Sort) -> Target | None:
         if sort == "host":
@@ -165,10 +167,10 @@ class TargetNames:
 
     def _find_pair(self, text: str) -> Target | None:
         ends = self.ends
-        cuts = [at for at, letter in enumerate(text) if letter == "-"]
+        dashes = [index for index, letter in enumerate(text) if letter == "-"]
         matches = [
             (first, second)
-            for first, second in ((text[:at], text[at + 1 :]) for at in cuts)
+            for first, second in ((text[:dash], text[dash + 1 :]) for dash in dashes)
             if first in ends and second in ends
         ]
         if len(matches) > 1:
