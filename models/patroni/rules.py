@@ -142,7 +142,7 @@ def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
 
 _OR_WATCHDOG: Final = (
     "or watchdog: {mode: required, device: /dev/watchdog} on hosts whose user postgres can open "
-    "that device: a host that cannot never becomes the leader"
+    "that device: other hosts can never become the leader"
 )
 
 

@@ -309,7 +309,7 @@ def test_vip_manager_leads_to_patroni(scope: str) -> None:
     assert address["interval"] == "2s" and address["dcs-type"] == "etcd"
     assert len(address["hosts"]) == 3
     assert "resolver: vip-manager" in text and design is not None
-    assert ("vip.yml:5 asks for" in text) == (scope != "pg")
+    assert ("vip.yml:5 watches" in text) == (scope != "pg")
 
 
 def test_vip_manager_that_asks_patroni_counts_in_milliseconds() -> None:

@@ -176,7 +176,7 @@ def test_the_machines_are_those_of_the_files(texts: list[str], wanted: dict[str,
 def test_the_file_of_another_cluster_is_left_out() -> None:
     """Two clusters would become one, with a host of the other as its replica."""
     text = draft(FIRST, SECOND.replace("shop", "orders"))
-    assert "f2.yml is of another cluster, orders" in text
+    assert "f2.yml belongs to another cluster, orders" in text
     assert "192.0.2.12" not in text
 
 
