@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.configs import check_design
 from sengu.experiments.commands.board.edits import NEW_STORES, is_movable
-from sengu.experiments.commands.tune.time_outs import TimeOut, time_outs_of
+from sengu.experiments.commands.tune.timeouts import TimeOut, list_timeouts
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.fmea.remedies import proposed_changes
@@ -25,7 +25,7 @@ _MAX_IDEAS: Final = 8
 
 def describe_design(design: Design, warnings: Sequence[str] = ()) -> Json:
     """Return the view of a design; ``warnings`` are those that parsing it raised."""
-    spec, timeouts = design.spec, time_outs_of(design.spec)
+    spec, timeouts = design.spec, list_timeouts(design.spec)
     full, small = (draw(spec, small=flag) for flag in (False, True))
     topology, provenance = full.topology, spec.provenance
     return {

@@ -110,9 +110,9 @@ class FirstLook:
             yield f"{format_percent(share)} of the downtime comes from assumed parts."
 
     def _other_steps(self, faults: Faults, search: str) -> Iterator[str]:
-        from sengu.experiments.commands.tune.time_outs import time_outs_of
+        from sengu.experiments.commands.tune.timeouts import list_timeouts
 
         yield from faults.commands[:1]
         yield search
-        if time_outs_of(self._design.spec):
+        if list_timeouts(self._design.spec):
             yield f"sengu tune {join(self._typed)}"

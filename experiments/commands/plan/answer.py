@@ -27,35 +27,37 @@ from sengu.experiments.spec.phrases import pluralise
 if TYPE_CHECKING:
     from rich.table import Table
 
-_LOST_THERE: Final = ", and what new connections write to the wrong one is lost as well"
-_NOTE: Final = "Wait after each step until {waits}, and this shows that all is well:"
-_BY_NAME: Final = "one host after the other by name, and the next as soon as one answers."
+_SPLIT_BRAIN_LOSS: Final = ", and writes of new connections to the wrong master are lost too"
+_WAIT_NOTE: Final = "After each step, wait until {waits} and these health checks pass:"
+_NAIVE_ORDER: Final = "hosts in name order, each as soon as the previous one answers."
 
 
-def _format_worst(way: RolloutStrategy) -> str:
-    return f"at worst {round(max(longest_wait_s(trial.writes) for trial in way.courses), 1):g} s"
+def _format_worst(strategy: RolloutStrategy) -> str:
+    return (
+        f"at worst {round(max(longest_wait_s(trial.writes) for trial in strategy.courses), 1):g} s"
+    )
 
 
 class PlanNotes(NamedTuple):
     """Context that the runbook shows beside its steps.
 
     Attributes:
-        title: of the runbook.
-        leader: the host of Consul's leader, if that decides the order.
-        left: hosts that are not worked on, with their provider; "" for one that is assumed.
-        strangers: hosts that have a folder, and nothing in it that the design has.
-        invented: hosts of the design that nobody has.
-        note: what the upgrade guide of the program wants operators to know first.
-        saving: a setting that would make the work cheaper.
-        faults: errors in the configuration files.
-        doubts: what these leave open, and what of them was not read.
+        title: the title of the runbook.
+        leader: the host of Consul's leader, if it determines the order.
+        skipped_hosts: the provider of each host that is skipped; "" for an assumed host.
+        unknown_hosts: hosts that have a directory but no program of the design.
+        assumed_hosts: hosts that exist only in the design.
+        note: the warning from the program's upgrade guide.
+        saving: a configuration change that would reduce the impact.
+        faults: the errors in the configuration files.
+        doubts: open questions about the files, and the files that were not read.
     """
 
     title: str
     leader: str = ""
-    left: Mapping[str, str] = MappingProxyType({})
-    strangers: tuple[str, ...] = ()
-    invented: frozenset[str] = frozenset()
+    skipped_hosts: Mapping[str, str] = MappingProxyType({})
+    unknown_hosts: tuple[str, ...] = ()
+    assumed_hosts: frozenset[str] = frozenset()
     note: str = ""
     saving: Saving | None = None
     faults: tuple[str, ...] = ()
@@ -63,19 +65,19 @@ class PlanNotes(NamedTuple):
 
 
 class Plan(Rows):
-    """A maintenance plan: the steps with the least user impact, against a naive rollout.
+    """A maintenance plan: the steps with the least user impact, compared with a naive rollout.
 
     Attributes:
-        design: what is worked on.
+        design: the design under maintenance.
         steps: the steps of the runbook.
-        writes_stop_s: how long users cannot write in the whole round, in the median trial.
-        careless_s: the same without care: the hosts of masters first, and no look at anything.
-        writes_lost, careless_lost: acknowledged writes that no longer exist.
-        two_masters_s: how long two masters of one store take writes; some of them will be lost.
-        dangers: by host, those whose loss would end service while it is away.
-        left_out: hosts that are not worked on, with their provider; "" for one that is assumed.
-        healthy_again: what to look at after each step.
-        note: what the upgrade guide of the program wants operators to know first.
+        writes_stop_s: the total time in which users cannot write, in the median trial.
+        careless_s: the same for a naive rollout: masters first, without health checks.
+        writes_lost, careless_lost: the acknowledged writes that each rollout loses.
+        two_masters_s: how long two masters of one store accept writes, some of which are lost.
+        dangers: for each host, the hosts whose failure would cause an outage while it is down.
+        left_out: the provider of each host that is skipped; "" for an assumed host.
+        healthy_again: the health checks to run after each step.
+        note: the warning from the program's upgrade guide.
     """
 
     def __init__(
@@ -90,9 +92,9 @@ class Plan(Rows):
         """Build the plan; ``found`` are the second failures, ``names`` rewrites the commands."""
         names, beside = names or CommandRewriter(chosen, None), beside or PlanNotes(chosen.name)
         self.design, self.best, self.careless, self.beside = chosen, best, careless, beside
-        self.note, self.dangers, self.left_out = beside.note, found, dict(beside.left)
+        self.note, self.dangers, self.left_out = beside.note, found, dict(beside.skipped_hosts)
         self.steps: tuple[RunbookStep, ...] = build_runbook(best, names)
-        self.healthy_again = tuple(list_health_checks(chosen.spec, names, beside.invented))
+        self.healthy_again = tuple(list_health_checks(chosen.spec, names, beside.assumed_hosts))
         self._away = {line.what.split()[-1].rpartition("@")[2] for line in self.steps}
         self._needs = [*names.needs]
         self.writes_stop_s = round(longest_wait_s(best.middle.writes), 1)
@@ -125,11 +127,11 @@ class Plan(Rows):
         yield self._build_table()
         yield ""
         yield from self.first
-        yield "Begin only if all is well, as the last commands below show. If not, mend that first."
+        yield "Start only if the health checks below pass. Fix any failure first."
         yield Verbatim("\n".join(["", *self._list_commands(), ""]))
         served = "all clients write" if self.design.spec.stores else "all users are served"
-        waits = served if self.best.manner.waits == "served" else "all is in step"
-        yield _NOTE.format(waits=waits)
+        waits = served if self.best.manner.waits == "served" else "all replicas have caught up"
+        yield _WAIT_NOTE.format(waits=waits)
         yield Verbatim("\n".join(["", *(f"    {check}" for check in self.healthy_again), ""]))
         if self.dangers:
             yield "\n".join(self.warnings)
@@ -141,82 +143,88 @@ class Plan(Rows):
     @property
     def masters(self) -> list[str]:
         """The masters' hosts at the start, such as ``shop on db1``."""
-        found = sorted(find_initial_masters(self.design.spec, self._away).items())
-        return [f"{store} on {host}" for store, host in found]
+        masters = sorted(find_initial_masters(self.design.spec, self._away).items())
+        return [f"{store} on {host}" for store, host in masters]
 
     @property
     def first(self) -> list[str]:
         """Prerequisites and checks before the first step."""
-        found = [*self._describe_saving(), *self._needs]
+        items = [*self._describe_saving(), *self._needs]
         if self.beside.faults:
-            told = "; ".join(self.beside.faults)
-            found.append(f"First mend what `sengu check` finds: {told}.")
+            errors = "; ".join(self.beside.faults)
+            items.append(f"Fix the errors that `sengu check` reports: {errors}.")
         if any(
             re.search("='?(USER|PASSWORD)", command)
             for line in self.steps
             for command in line.commands
         ):
-            found.append("For USER or PASSWORD put in that of the account that replicates.")
+            items.append("Replace USER and PASSWORD with those of the replication account.")
         # A failover since the files were written would make this runbook begin with the master.
         if self.masters:
-            anew = "If not, plan anew with `--master HOST`"
-            found.append(f"First see that the masters are here: {', '.join(self.masters)}. {anew}.")
+            replan = "If not, plan again with `--master HOST`"
+            items.append(f"Check the masters: {', '.join(self.masters)}. {replan}.")
         for address in self.design.spec.keepalived.values():
             host = max(address.priority, key=lambda name: (address.priority[name], name))
             if address.nopreempt and {*address.hosts} <= self._away and not self.masters:
-                swap = "If it is on the other host, take that one last"
-                found.append(f"First see that the moving address is on {host}. {swap}.")
+                swap = "If it is on the other host, do that host last"
+                items.append(f"Check that the virtual IP is on {host}. {swap}.")
         if host := self.beside.leader:
-            anew = "If not, plan anew with `--master consul=HOST`"
-            found.append(f"First see that Consul's leader is on {host}. {anew}.")
-        return found
+            replan = "If not, plan again with `--master consul=HOST`"
+            items.append(f"Check that Consul's leader is on {host}. {replan}.")
+        return items
 
     def _describe_saving(self) -> Iterator[str]:
         if self.beside.saving is None:
             return
-        change, then = self.beside.saving
-        lost = f", and lose {pluralise(round(then.middle.lost), 'write')}" * bool(self.writes_lost)
+        change, rollout = self.beside.saving
+        lost = f", and lose {pluralise(round(rollout.middle.lost), 'write')}" * bool(
+            self.writes_lost
+        )
         price = f" ({change.price})" if change.price else ""
         sets = " ".join(f"--set {shlex.quote(setting)}" for setting in change.settings)
         yield (
-            f"First set this: {change.text}{price}. Then users {self.suffer} for "
-            f"{round(longest_wait_s(then.middle.writes), 1):g} s{lost}. "
-            f"The runbook for that: `{sets}`."
+            f"Recommended first: {change.text}{price}. Then users {self.impact_phrase} for "
+            f"{round(longest_wait_s(rollout.middle.writes), 1):g} s{lost}. "
+            f"To plan with this change, add `{sets}`."
         )
 
     @property
     def limits(self) -> list[str]:
         """Limitations of the runbook: remaining risks, and hosts that it leaves out."""
         assumed = [host for host, provider in self.left_out.items() if not provider]
-        whom = {
-            "no file of yours is theirs: {}. With --host they take part": assumed,
-            "their provider looks after them: {}": [*{*self.left_out} - {*assumed}],
-            "sengu simulates nothing that their files describe: {}": self.beside.strangers,
+        reasons = {
+            "none of your files belongs to them: {}. Use --host to include them": assumed,
+            "their provider manages them: {}": [*{*self.left_out} - {*assumed}],
+            "they run no program that sengu simulates: {}": self.beside.unknown_hosts,
         }
-        found = [
-            f"Left out, as {why.format(', '.join(sorted(of)))}." for why, of in whom.items() if of
+        limits = [
+            f"Skipped because {reason.format(', '.join(sorted(hosts)))}."
+            for reason, hosts in reasons.items()
+            if hosts
         ]
         programs = (
             program for program in self.design.spec.programs() if program.system.stores_data
         )
-        missing = {program.host for program in programs if program.host in self.beside.invented}
+        missing = {
+            program.host for program in programs if program.host in self.beside.assumed_hosts
+        }
         if missing and any("several servers" in doubt for doubt in self.beside.doubts):
-            found.append(
-                f"This runbook is incomplete: {', '.join(sorted(missing))} stand for second "
-                "servers on your hosts. Hand their masters over in the same way before such a host "
-                "stops."
+            limits.append(
+                f"This runbook is incomplete: {', '.join(sorted(missing))} represent additional "
+                "servers on your hosts. Switch their masters over in the same way before you stop "
+                "such a host."
             )
         if self.two_masters_s:
-            found.insert(0, f"Two masters take writes for {self.two_masters_s:g} s{_LOST_THERE}.")
+            limits.insert(
+                0, f"Two masters accept writes for {self.two_masters_s:g} s{_SPLIT_BRAIN_LOSS}."
+            )
         if self.best.middle.given_up:
-            found.append(
-                "After the last step here all was not well again: the rest is left undone."
+            limits.append(
+                "The system did not recover from the last step, so the runbook ends there."
             )
         elif self.best.cost[0]:
-            found.append(
-                "At the end some clients still have no master: somebody must restart them."
-            )
-        return found
+            limits.append("Some clients still have no master at the end; restart them.")
+        return limits
 
     def remarks(self) -> Iterable[str]:
         """Return the open questions about the configuration files."""
@@ -226,46 +234,46 @@ class Plan(Rows):
     def warnings(self) -> list[str]:
         """Second failures that would end service; hosts that depend on each other are grouped."""
         groups: dict[frozenset[str], list[str]] = {}
-        told = []
+        warnings = []
         for host, others in self.dangers.items():
             groups.setdefault(frozenset((host, *others)), []).append(host)
         for hosts, away in groups.items():
             if len(away) == len(hosts) > 2:
                 named = ", ".join(sorted(hosts))
-                told.append(f"While one of {named} is away, the loss of another ends service.")
+                warnings.append(f"While one of {named} is down, losing another causes an outage.")
                 continue
             for host in away:
                 lost = " or ".join(self.dangers[host])
-                told.append(
-                    f"While {host} is away, the loss of {lost} ends service until it is back."
+                warnings.append(
+                    f"While {host} is down, losing {lost} causes an outage until it is back."
                 )
-        return told
+        return warnings
 
     @property
-    def foretold(self) -> str:
+    def prediction(self) -> str:
         """The predicted user impact and duration, as a sentence."""
         took = format_seconds(self.best.middle.took_s)
-        asked = [
+        public = [
             application
             for application in self.design.spec.applications.values()
             if application.traffic == "public"
         ]
-        whose = "" if len(asked) == 1 else ", those who wait longest,"
+        qualifier = "" if len(public) == 1 else " of the most affected application"
         lost = (
             f", and lose {pluralise(self.writes_lost, 'write')}" if self.design.spec.stores else ""
         )
         return (
-            f"Users{whose} {self.suffer} for {self.writes_stop_s:g} s in all "
-            f"({_format_worst(self.best)}){lost}. It takes {took}, and the time to type."
+            f"Users{qualifier} {self.impact_phrase} for {self.writes_stop_s:g} s in total "
+            f"({_format_worst(self.best)}){lost}. It takes {took}, plus typing time."
         )
 
     @property
-    def suffer(self) -> str:
+    def impact_phrase(self) -> str:
         """The user impact as a verb phrase; without a data store nobody writes."""
         return "cannot write" if self.design.spec.stores else "are not served"
 
     def _summarise(self) -> Iterable[str]:
-        yield self.foretold
+        yield self.prediction
         if self.note:
             yield self.note
         yield from self._describe_naive_rollout()
@@ -273,19 +281,19 @@ class Plan(Rows):
 
     def _describe_naive_rollout(self) -> Iterable[str]:
         if self.best.manner.masters_first:
-            yield "No other order and no hand-over costs less than to begin with the masters."
+            yield "No other order or switchover has less impact than starting with the masters."
             return
         if not self.design.spec.stores:
             careless = f"{self.careless_s:g} s ({_format_worst(self.careless)})"
-            yield f"Without care it is {careless}: {_BY_NAME}"
+            yield f"A naive rollout costs {careless}: {_NAIVE_ORDER}"
             return
         yield (
-            f"Without care it is {self.careless_s:g} s ({_format_worst(self.careless)}) and "
-            f"{pluralise(self.careless_lost, 'lost write')}: the master's host first, and the next "
-            "as soon as one answers."
+            f"A naive rollout costs {self.careless_s:g} s ({_format_worst(self.careless)}) and "
+            f"{pluralise(self.careless_lost, 'lost write')}: the master's host first, and each "
+            "host as soon as the previous one answers."
         )
         if two_s := round(longest_wait_s(self.careless.middle.two_masters), 1):
-            yield f"Then two masters take writes for {two_s:g} s{_LOST_THERE}."
+            yield f"It also lets two masters accept writes for {two_s:g} s{_SPLIT_BRAIN_LOSS}."
 
     def _build_table(self) -> Table:
         from rich.table import Table
@@ -300,8 +308,8 @@ class Plan(Rows):
             stops = (line.writes_stop_s, line.reads_stop_s, line.two_masters_s)[
                 : 3 if stores else 1
             ]
-            told = (f"{stop_s:g} s" if stop_s else "-" for stop_s in stops)
-            table.add_row(str(line.step), line.what, *told)
+            cells = (f"{stop_s:g} s" if stop_s else "-" for stop_s in stops)
+            table.add_row(str(line.step), line.what, *cells)
         return table
 
     def _list_commands(self) -> Iterable[str]:

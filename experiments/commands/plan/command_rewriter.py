@@ -41,9 +41,9 @@ _REDIS_CLI: Final = re.compile(r"redis-cli (?:-h (\S+)( -p \S+)?|--cluster call 
 _PACKAGED: Final = ("/usr/bin", "/usr/sbin", "/bin", "/sbin", ".")
 _PACKAGES: Final = {"etcd-server": "etcd"}
 _WAITS_FOR_STANDBY: Final = (
-    "Commits wait while no synchronous standby runs, which the seconds here leave out. For the "
-    "night, on each host: `ALTER SYSTEM SET synchronous_standby_names = ''; "
-    "SELECT pg_reload_conf()`. Set it back after."
+    "Commits block while no synchronous standby runs, which this prediction omits. For the "
+    "maintenance, run on each host: `ALTER SYSTEM SET synchronous_standby_names = ''; "
+    "SELECT pg_reload_conf()`. Restore it afterwards."
 )
 _RPMS: Final = {
     "etcd-server": "etcd",
@@ -51,12 +51,12 @@ _RPMS: Final = {
     "valkey-server": "valkey",
     '"postgresql-*"': '"postgresql*"',
 }
-"""Packages and units that Red Hat and those like it call otherwise."""
-_OF_PODS: Final = (
-    "kubectl must be in the namespace of the pods: `kubectl config set-context --current "
+"""Packages and units that have other names on Red Hat and its derivatives."""
+_POD_PREREQUISITES: Final = (
+    "kubectl must use the namespace of the pods: `kubectl config set-context --current "
     "--namespace NAME`.",
-    "`kubectl get pods -o wide` must show these names, each on a node of its own. If not, give "
-    "what it prints beside the manifests; `sengu check` shows what would hold a drain back.",
+    "`kubectl get pods -o wide` must show these names, each on a node of its own. If not, pass "
+    "its output along with the manifests; `sengu check` shows what would block a drain.",
 )
 
 
@@ -75,7 +75,7 @@ class CommandRewriter:
         self.hosts = {
             word: name for name, host in design.spec.hosts.items() for word in (name, *host.also)
         }
-        self.needs: dict[str, None] = dict.fromkeys(_OF_PODS if self.pods else ())
+        self.needs: dict[str, None] = dict.fromkeys(_POD_PREREQUISITES if self.pods else ())
         self._logins = dict(self._find_logins())
 
     def _find_logins(self) -> Iterator[tuple[str, str]]:
@@ -100,10 +100,10 @@ class CommandRewriter:
                 loop[3] or "", ""
             )
         for pod in self.pods:
-            if (within := _rewrite_for_pod(command, pod)) != command:
-                return within
-        found = _SSH.match(command)
-        host = found[1] if found else ""
+            if (rewritten := _rewrite_for_pod(command, pod)) != command:
+                return rewritten
+        match = _SSH.match(command)
+        host = match[1] if match else ""
         programs = (
             self._rewrite_patroni,
             self._rewrite_postgresql,
@@ -130,22 +130,24 @@ class CommandRewriter:
     # Files by host ------------------------------------------------------------------------------
 
     def host(self, *words: str) -> str:
-        """Return the host that the first known of these names and addresses means; else nothing."""
+        """Return the host of the first known name or address, or "" if none is known."""
         alike = (alias for word in words for alias in (word, *self.deployment.machines.words(word)))
         return next((self.hosts[alias] for alias in alike if alias in self.hosts), "")
 
     def has_host(self, folder: PurePath) -> bool:
-        """Whether a copied folder is a host of the design, by its name or by a file in it."""
+        """Return whether a directory is a host of the design, by its name or by a file in it."""
         inside = (
             config for config in self.deployment.configs if folder in PurePath(config.name).parents
         )
         return bool(self.host(folder.name, as_name(folder.name)) or any(map(self._host_of, inside)))
 
     def _host_of(self, config: Config) -> str:
-        said = (word for aliases in calls(config) for word in (*aliases.addresses, *aliases.names))
+        own_names = (
+            word for aliases in calls(config) for word in (*aliases.addresses, *aliases.names)
+        )
         words = (
             *self.deployment.host_in(config.name),
-            *said,
+            *own_names,
             *reversed(PurePath(config.name).parts[:-1]),
         )
         return self.host(*words)
@@ -174,22 +176,22 @@ class CommandRewriter:
 
     def _rewrite_units(self, command: str, host: str) -> str:
         """Use the names of the user's systemd units; apt cannot upgrade an unpackaged program."""
-        fetches = re.search(r"apt-get update && apt-get install --only-upgrade ([\w-]+)", command)
-        program = _PACKAGES.get(fetches[1], fetches[1]) if fetches else ""
+        install = re.search(r"apt-get update && apt-get install --only-upgrade ([\w-]+)", command)
+        program = _PACKAGES.get(install[1], install[1]) if install else ""
         unit = self._find_unit(program, host)
         if unit and str((file := PurePath(_parse_exec_start(unit)[0])).parent) not in _PACKAGED:
             if program == "patroni":  # "Upgrading" in its manual
                 pip = "pip3" if str(file.parent) == "/usr/local/bin" else file.parent / "pip"
                 return f"ssh {host} {remote_word(str(pip))} install --upgrade patroni"
-            self.needs[f"{file} is not of a package: INSTALL is your way to replace it."] = None
+            self.needs[f"{file} is not packaged: replace INSTALL with your command."] = None
             then = "" if program == "consul" else f" && systemctl restart {program}"
             command = f"ssh {host} 'INSTALL{then}'"
 
-        def called(at: re.Match[str]) -> str:
+        def rename_unit(at: re.Match[str]) -> str:
             own = self._find_unit(at[2], host)
             return at[1] + ((own and _unit_name(own)) or at[2])
 
-        return re.sub(r"(systemctl \w+ (?:--now )?)([\w-]+)(?![\w@-])", called, command)
+        return re.sub(r"(systemctl \w+ (?:--now )?)([\w-]+)(?![\w@-])", rename_unit, command)
 
     def _rewrite_patroni(self, command: str, host: str) -> str:
         """Rewrite member, scope and paths for Patroni.
@@ -212,9 +214,7 @@ class CommandRewriter:
         file = next(iter(named), self._path_on_host(files[0].name))
         if not file:
             file = CONFIG_FILE
-            self.needs[f"No file says where Patroni's is on its hosts: see that it is {file}."] = (
-                None
-            )
+            self.needs[f"Check that Patroni's configuration file is {file} on all hosts."] = None
         if re.fullmatch(r"/etc/patroni/\d+-.+\.yml", file) and not named:
             own = remote_word(f"patroni@{PurePath(file).stem}")
             command = re.sub(r"(systemctl \w+ )patroni\b", lambda at: at[1] + own, command)
@@ -242,25 +242,29 @@ class CommandRewriter:
         if "pg_promote" in command:
             others = (config.root for config in files if self._host_of(config) != host)
             slots = (_read_option(root, "primary_slot_name") for root in others)
-            makes = "SELECT pg_create_physical_replication_slot('{}', true); "
-            made = "".join(makes.format(slot) for slot in slots if re.fullmatch(r"\w+", slot))
-            command = command.replace("SELECT pg_promote", f"{made}SELECT pg_promote")
-        kept = {key: known.get(key, "") for key in ("port", "user", "passfile", "sslmode")}
+            create_slot = "SELECT pg_create_physical_replication_slot('{}', true); "
+            create_slots = "".join(
+                create_slot.format(slot) for slot in slots if re.fullmatch(r"\w+", slot)
+            )
+            command = command.replace("SELECT pg_promote", f"{create_slots}SELECT pg_promote")
+        conninfo = {key: known.get(key, "") for key in ("port", "user", "passfile", "sslmode")}
         words = [
-            f"{key}={value}" for key, value in kept.items() if re.fullmatch(r"[\w./-]+", value)
+            f"{key}={value}" for key, value in conninfo.items() if re.fullmatch(r"[\w./-]+", value)
         ]
-        words += ["user=USER"] * (not kept["user"]) + ["password=PASSWORD"] * ("password" in known)
+        words += ["user=USER"] * (not conninfo["user"]) + ["password=PASSWORD"] * (
+            "password" in known
+        )
         words += [f"application_name={host}"] * ("application_name" in known)
         command = command.replace("user=USER password=PASSWORD", " ".join(words))
         paths = " ".join(config.name for config in self.deployment.of(POSTGRESQL_FILES))
-        if found := re.search(r"/postgresql/(\d+/[\w-]+)/", paths):
-            return command.replace("/postgresql/*/main", f"/postgresql/{found[1]}")
-        if found := re.search(r"/var/lib/pgsql/(?:(\d+)/)?data", paths):
-            unit = f"postgresql-{found[1]}" if found[1] else "postgresql"
+        if match := re.search(r"/postgresql/(\d+/[\w-]+)/", paths):
+            return command.replace("/postgresql/*/main", f"/postgresql/{match[1]}")
+        if match := re.search(r"/var/lib/pgsql/(?:(\d+)/)?data", paths):
+            unit = f"postgresql-{match[1]}" if match[1] else "postgresql"
             command = re.sub(
                 r"(systemctl \w+ )(?:'postgresql@\*'|postgresql)", rf"\1{unit}", command
             )
-            return command.replace("/var/lib/postgresql/*/main", found[0])
+            return command.replace("/var/lib/postgresql/*/main", match[0])
         return command
 
     def _rewrite_for_rpm(self, command: str) -> str:
@@ -270,8 +274,10 @@ class CommandRewriter:
             command = re.sub(rf"(?<=[ ']){re.escape(debian)}(?![\w-])", rpm, command)
         if "apt-get" not in command:
             return command
-        told = "These commands are for dnf; only those for apt were typed on real servers."
-        self.needs[f"{told} `rpm -q --scripts PACKAGE` shows whether it restarts by itself."] = None
+        caveat = "These commands are for dnf; only those for apt were tested on real servers."
+        self.needs[f"{caveat} `rpm -q --scripts PACKAGE` shows whether it restarts by itself."] = (
+            None
+        )
         if "--allow-downgrades" in command:
             return command.replace("apt-get install --allow-downgrades", "dnf downgrade").replace(
                 "=", "-"
@@ -281,18 +287,18 @@ class CommandRewriter:
         )
         command = command.replace("apt-get install --only-upgrade", "dnf upgrade")
         command = command.replace("upgrade patroni", 'upgrade "patroni*"')
-        if found := re.search(
+        if match := re.search(
             r"upgrade (etcd|haproxy|keepalived|redis|valkey)( \S+-sentinel)?'", command
         ):
-            does = "reload" if found[1] == "haproxy" else "restart"
-            then = f"upgrade {found[1]} && systemctl {does} {found[1]}{found[2] or ''}'"
-            return command.replace(found[0], then)
+            action = "reload" if match[1] == "haproxy" else "restart"
+            then = f"upgrade {match[1]} && systemctl {action} {match[1]}{match[2] or ''}'"
+            return command.replace(match[0], then)
         return command
 
     def _rewrite_etcd(self, command: str, host: str) -> str:
         """Add endpoint and TLS options: by default etcdctl uses 127.0.0.1:2379 without TLS."""
 
-        def told(at: re.Match[str]) -> str:
+        def add_options(at: re.Match[str]) -> str:
             own = self._find_own_configs(ETCD_FILES, at[1])
             root = next((config.root for config in self._find_configs(ETCD_FILES, at[1])), None)
             urls = (
@@ -311,10 +317,10 @@ class CommandRewriter:
                 words += [option, *root.values(key)[:1]] if root.values(key) else []
             return f"{at[0]} {' '.join(map(remote_word, words))}"
 
-        return re.sub(r"ssh (\S+) etcdctl", told, command)
+        return re.sub(r"ssh (\S+) etcdctl", add_options, command)
 
     def _rewrite_consul(self, command: str, host: str) -> str:
-        """Its command asks 127.0.0.1:8500, and without a token."""
+        """Add address and token: by default the consul CLI uses 127.0.0.1:8500 without one."""
         roots = [config.root for config in self._find_configs(CONSUL_FILES, host)]
         if " consul info" not in command or not roots:
             return command
@@ -327,7 +333,7 @@ class CommandRewriter:
             where = f"{'127.0.0.1' if usual else host}:{port or 8500}"
             command = command.replace("consul info", f"consul info -http-addr={remote_word(where)}")
         if any(on(root.at("acl", "enabled")) for root in roots):
-            self.needs["Consul wants a token: `read -rs TOKEN`, and type it."] = None
+            self.needs["Consul needs a token: enter it with `read -rs TOKEN`."] = None
             command = command.replace("consul info", "consul info -token=$TOKEN")
         return command
 
@@ -356,7 +362,7 @@ class CommandRewriter:
         )
         if not socket:
             line = "stats socket /run/haproxy/admin.sock mode 660 level admin"
-            self.needs[f"HAProxy shows nothing: write `{line}` under `global`, and reload."] = None
+            self.needs[f"HAProxy has no socket: add `{line}` to `global` and reload."] = None
             return command
         place = socket.rpartition("@")[2].replace("*:", ":")
         if not place.startswith("/"):
@@ -373,11 +379,11 @@ class CommandRewriter:
             ports = [line.value for line in lines if line.words[:1] == ("port",)]
             return next((port for port in ports if port.isdecimal() and port != "3306"), "")
 
-        def asks(at: re.Match[str]) -> str:
-            self.needs["`mysql` takes the account of an administrator from your ~/.my.cnf."] = None
+        def add_client_port(at: re.Match[str]) -> str:
+            self.needs["`mysql` needs an administrator's account in your ~/.my.cnf."] = None
             return f"{at[0]} -P {port}" if (port := port_on(at[1])) else at[0]
 
-        def follows(at: re.Match[str]) -> str:
+        def add_source_port(at: re.Match[str]) -> str:
             return f"{at[0]}, {at[1]}_PORT={port}" if (port := port_on(at[2])) else at[0]
 
         lines = [line for root in self._list_roots(MYSQL_FILES) for line in root.everywhere()]
@@ -386,20 +392,20 @@ class CommandRewriter:
         ):
             command = command.replace("mariadb-server*", "percona-xtradb-cluster*")
         elif self.red_hat:
-            # The packages of the makers are mysql-community-server and MariaDB-server.
+            # The upstream packages are mysql-community-server and MariaDB-server.
             command = command.replace("mysql-server*", "mysql-*server*")
             command = command.replace("mariadb-server*", "[Mm]aria[Dd][Bb]-server*")
             is_galera = any(line.words[0].startswith("wsrep-") for line in lines if line.words)
             unit = "mariadb" if is_galera else "mysqld"
             command = re.sub(r"(systemctl \w+ )mysql\b(?!-)", rf"\1{unit}", command)
         if any(line.words[:1] == ("super-read-only",) and on(line) for line in lines):
-            # At a start it would switch read_only on again.
+            # Otherwise super_read_only would turn read_only on again at the next start.
             command = command.replace("\\nread_only = 0", "\\nsuper_read_only = 0\\nread_only = 0")
             command = command.replace(
                 "PERSIST read_only = 0", "PERSIST super_read_only = 0; SET PERSIST read_only = 0"
             )
-        command = re.sub(r"mysql -h (\S+)(?!\S| -P)", asks, command)
-        return re.sub(r"(MASTER|SOURCE)_HOST='([^']+)'", follows, command)
+        command = re.sub(r"mysql -h (\S+)(?!\S| -P)", add_client_port, command)
+        return re.sub(r"(MASTER|SOURCE)_HOST='([^']+)'", add_source_port, command)
 
     def _rewrite_redis(self, command: str, store: str) -> str:
         """Rewrite ports, passwords, TLS, renamed commands and Valkey's program names."""
@@ -418,22 +424,20 @@ class CommandRewriter:
                 if new:
                     command = command.replace(f" {old.upper()} ", f" {local_word(new)} ")
                 else:
-                    told = (
-                        f"Your Redis has no {old.upper()} (rename-command), which is needed here."
-                    )
-                    self.needs[f"{told} Allow it first."] = None
-        found = re.match(r"ssh (\S+) 'apt-get update.* redis-server", command)
+                    problem = f"This runbook needs {old.upper()}, which rename-command disables."
+                    self.needs[f"{problem} Enable it first."] = None
+        match = re.match(r"ssh (\S+) 'apt-get update.* redis-server", command)
         own = (
             PurePath(config.name).name
-            for config in self._find_own_configs(REDIS_FILES, found[1] if found else "-")
+            for config in self._find_own_configs(REDIS_FILES, match[1] if match else "-")
         )
         if (
-            found
+            match
             and not self.design.redis_cluster
             and any(name.startswith("redis-") for name in own)
         ):
-            # redis-NAME.conf is that of redis-server@NAME, which the package does not restart.
-            command += f" && ssh {found[1]} \"systemctl restart 'redis-server@*'\""
+            # redis-NAME.conf belongs to redis-server@NAME, which the package does not restart.
+            command += f" && ssh {match[1]} \"systemctl restart 'redis-server@*'\""
         versions = (
             store.version for store in (self.design.redis | self.design.redis_cluster).values()
         )
@@ -475,31 +479,35 @@ class CommandRewriter:
                 if (file := _read_option(root, key))
             )
             words = words.replace("redis-cli", f"redis-cli --tls{''.join(more)}")
-            self.needs["redis-cli needs the files for TLS: type where they are."] = None
+            self.needs["redis-cli needs the TLS files: adjust their paths."] = None
         if root.last("requirepass") or any(
             word[0] in ">#" for user in root.each("user", "default") for word in user.words if word
         ):
-            whose = "Sentinel" if is_sentinel else "Redis"
-            name = f"{whose.upper()}_PASSWORD"
-            self.needs[f"{whose} wants its password: `read -rs {name}`, and type it."] = None
+            program = "Sentinel" if is_sentinel else "Redis"
+            name = f"{program.upper()}_PASSWORD"
+            self.needs[f"{program} needs a password: enter it with `read -rs {name}`."] = None
             return f'REDISCLI_AUTH="${name}" {words}'
         return words
 
     def _find_redis_ports(self, store: str) -> dict[str, str]:
         """Return the Redis port of a store on each host, as its peers or its own file give it."""
-        found: dict[str, str] = {}
+        by_host: dict[str, str] = {}
         for host, port in self._list_redis_peers(store):
-            found.setdefault(self.host(host), port)
+            by_host.setdefault(self.host(host), port)
         for program in self.design.programs():
-            if program.group == store and program.system.stores_data and program.host not in found:
+            if (
+                program.group == store
+                and program.system.stores_data
+                and program.host not in by_host
+            ):
                 own = [
                     _port_of(file.root)
                     for file in self._find_own_configs(REDIS_FILES, program.host)
                 ]
-                others = [*found.values(), *map(_port_of, self._list_roots(REDIS_FILES))]
+                others = [*by_host.values(), *map(_port_of, self._list_roots(REDIS_FILES))]
                 ports = [port for port in others if port in own] or own or others
-                found[program.host] = ports[0] if ports else ""
-        return {host: port for host, port in found.items() if port.isdecimal()}
+                by_host[program.host] = ports[0] if ports else ""
+        return {host: port for host, port in by_host.items() if port.isdecimal()}
 
     def _list_redis_peers(self, store: str) -> Iterator[tuple[str, str]]:
         for name, shards in zip(self.design.redis_cluster, clusters(self.deployment), strict=False):
@@ -511,8 +519,8 @@ class CommandRewriter:
             for root in self._list_roots(SENTINEL_FILES)
             for directive in root.each("sentinel")
         ):
-            _, what, name, host, port = (*line.words, *[""] * 4)[:5]
-            if what in ("monitor", "known-replica", "known-slave") and as_name(name) == store:
+            _, keyword, name, host, port = (*line.words, *[""] * 4)[:5]
+            if keyword in ("monitor", "known-replica", "known-slave") and as_name(name) == store:
                 yield host, port
 
     def _list_roots(self, program: ConfiguredProgram) -> list[Directive]:
@@ -521,7 +529,7 @@ class CommandRewriter:
 
 def _read_option(root: Directive, *keys: str) -> str:
     """Return the value of an option; empty for a template placeholder."""
-    return "" if is_placeholder(found := root.text(*keys)) else found
+    return "" if is_placeholder(value := root.text(*keys)) else value
 
 
 def _port_of(root: Directive) -> str:

@@ -1,4 +1,4 @@
-"""Facts from copies of hosts' files: host folders, the Linux distribution, current masters."""
+"""Facts from copies of hosts' files: host directories, Linux distribution, current masters."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from sengu.models.base.files.hosts import names_site
 from sengu.sim.encoding import decode_text
 
 _MAX_BYTES: Final = 100_000
-"""Bytes: the answer of a command is shorter."""
+"""Larger files are not command output."""
 
 _NUMBERED: Final = re.compile(r"[a-zA-Z][\w.-]*\d[\w.-]*")
 
@@ -31,53 +31,53 @@ _MASTER_PATTERNS: Final = (
 
 
 def list_paths(files: Sequence[object]) -> list[Path]:
-    """Return the folders and files that were given; a shipped design is neither."""
+    """Return the arguments that are existing paths and not names of shipped designs."""
     words = (str(file) for file in files if isinstance(file, (str, Path)))
     return [Path(word) for word in words if word not in shipped("design") and os.path.exists(word)]
 
 
-def find_host_folders(given: Sequence[Path]) -> list[Path]:
-    """Return the folders that are copies of a host each; one alone may be called anything.
+def find_host_folders(paths: Sequence[Path]) -> list[Path]:
+    """Return the directories that each hold a copy of one host's files.
 
-    They stand above an ``etc``, or beside each other: with numbers in their names, or with a file
-    that each host has.
-    """
-    given = [path for path in given if path.is_dir()]
-    above = {etc.parent for folder in given for etc in folder.rglob("etc") if etc.parent.name}
-    found = [root for root in above if not {*root.parents} & above]
-    beside = [*given] if len(given) > 1 else [child for top in given for child in top.iterdir()]
-    found = found or [
+    They contain an ``etc``, or are siblings with numbered names or with a file that every host
+    has. A single directory is not treated as a host, since its name may be arbitrary."""
+    paths = [path for path in paths if path.is_dir()]
+    above = {etc.parent for folder in paths for etc in folder.rglob("etc") if etc.parent.name}
+    hosts = [root for root in above if not {*root.parents} & above]
+    siblings = [*paths] if len(paths) > 1 else [child for top in paths for child in top.iterdir()]
+    hosts = hosts or [
         child
-        for child in beside
+        for child in siblings
         if child.is_dir()
         and (_NUMBERED.fullmatch(child.name) or any(map(Path.is_file, _list_host_markers(child))))
         if not names_site(child.name)
     ]
-    return sorted(found) if len(found) > 1 else []
+    return sorted(hosts) if len(hosts) > 1 else []
 
 
 def _list_host_markers(folder: Path) -> Iterator[Path]:
     return (folder / name for name in ("hosts", "hostname", "os-release", "redhat-release"))
 
 
-def is_red_hat(given: Sequence[Path]) -> bool:
-    """Whether the hosts have RPMs, as their ``os-release`` says (os-release(5)).
+def is_red_hat(paths: Sequence[Path]) -> bool:
+    """Return whether the hosts use RPM packages, according to their os-release(5).
 
-    Without one, ``/etc/my.cnf`` tells it: Debian's packages have theirs in ``/etc/mysql``.
-    """
-    files = [file for folder in given for file in folder.rglob("*-release") if file.is_file()]
+    Without that file, ``/etc/my.cnf`` indicates RPMs: Debian's packages use ``/etc/mysql``."""
+    files = [file for folder in paths for file in folder.rglob("*-release") if file.is_file()]
     if not files:
-        return any(True for folder in given for _ in folder.rglob("etc/my.cnf"))
-    like = re.compile(r"^ID(?:_LIKE)?=.*(?:rhel|fedora|centos)", re.MULTILINE)
-    return any(file.name == "redhat-release" or like.search(_read_text(file)) for file in files)
+        return any(True for folder in paths for _ in folder.rglob("etc/my.cnf"))
+    red_hat_id = re.compile(r"^ID(?:_LIKE)?=.*(?:rhel|fedora|centos)", re.MULTILINE)
+    return any(
+        file.name == "redhat-release" or red_hat_id.search(_read_text(file)) for file in files
+    )
 
 
 def read_reported_masters(folder: Path) -> Iterator[tuple[str, tuple[str, ...], str]]:
     """Yield the masters named in saved command output: program, host aliases and file."""
     for file in files_of(folder):
         text = _read_text(Path(file))
-        for of, pattern in _MASTER_PATTERNS:
-            yield from ((of, found.groups(), file) for found in pattern.finditer(text))
+        for program, pattern in _MASTER_PATTERNS:
+            yield from ((program, match.groups(), file) for match in pattern.finditer(text))
 
 
 def _read_text(file: Path) -> str:
@@ -90,9 +90,9 @@ def _read_text(file: Path) -> str:
 def place_master(design: DesignSpec, host: str, store: str = "") -> list[str]:
     """Return the overrides that put the master of a store, or of the only one, on a host.
 
-    Raises ArgumentError if that is not one store.
+    Raises ArgumentError unless exactly one store matches.
     """
-    found = {}
+    overrides = {}
     for place, name, block in design.blocks():
         keys = [*(getattr(block, "short_form", None) or ())]
         if name in design.stores and store in ("", name) and len(keys) == 2:
@@ -103,11 +103,11 @@ def place_master(design: DesignSpec, host: str, store: str = "") -> list[str]:
                 ", ".join(peer for peer in hosts if peer != host),
             )
             if host in hosts:
-                found[name] = [f"{path}.{first}={host}", f"{path}.{others}=[{rest}]"]
-    if len(found) > 1:
-        examples = " or ".join(f"{store_name}={host}" for store_name in found)
-        raise ArgumentError("masters", f"{host} has several data stores: say {examples}")
-    if not found:
-        of = f"of {store} " if store else ""
-        raise ArgumentError("masters", f"{host} has no server {of}that could be named its master")
-    return found.popitem()[1]
+                overrides[name] = [f"{path}.{first}={host}", f"{path}.{others}=[{rest}]"]
+    if len(overrides) > 1:
+        examples = " or ".join(f"{store_name}={host}" for store_name in overrides)
+        raise ArgumentError("masters", f"{host} has several data stores; specify {examples}")
+    if not overrides:
+        of_store = f"of {store} " if store else ""
+        raise ArgumentError("masters", f"{host} has no server {of_store}that could be the master")
+    return overrides.popitem()[1]

@@ -16,43 +16,43 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.plan.answer import Plan
 
 _ROLLBACKS: Final = {
-    "reboot": "None is needed. If the host does not come back, leave it and stop here: all else "
-    "runs without it.",
-    "hand": "Hand it over once more, with the two hosts swapped in these commands.",
+    "reboot": "None is needed. If the host does not come back, stop here: the service runs "
+    "without it.",
+    "hand": "Repeat these commands with the two hosts swapped.",
     "pause": "{}",
     "resume": "None is needed.",
-    "upgrade": "{}, and a restart. Note its VERSION before this step.",
+    "upgrade": "{}, then restart it. Note its VERSION before this step.",
 }
-"""By the first word of a step."""
+"""The rollback instructions, by the first word of the step."""
 
-_HALF_WAY: Final = " If no other server has become the master, let the old one write again: {}"
+_PARTIAL_SWITCHOVER: Final = " If no server was promoted, make the old master writable again: {}"
 
 _CODE_SPAN: Final = re.compile(r"(?<!`)(`[^`\n]+`)(?!`)")
 
 
 def render_runbook(plan: Plan) -> str:
     """Render the prediction, the prerequisites, and each step with its rollback."""
-    steps = (part for line in plan.steps for part in _render_step(line, plan.suffer))
+    steps = (part for line in plan.steps for part in _render_step(line, plan.impact_phrase))
     doubts = [f"- {escape_markdown(doubt)}" for doubt in plan.beside.doubts]
-    last = ["## What your files leave open\n", *doubts, ""] if doubts else []
+    last = ["## Open questions about your files\n", *doubts, ""] if doubts else []
     return "\n".join([*_render_head(plan), *steps, *last])
 
 
 def _render_head(plan: Plan) -> Iterator[str]:
     yield f"# Runbook: {escape_markdown(plan.beside.title)}\n"
-    yield f"{plan.foretold}\n"
+    yield f"{plan.prediction}\n"
     if plan.note:
         yield f"{plan.note}\n"
     yield from (f"{escape_markdown(limit)}\n" for limit in plan.limits)
-    yield "Times are hours and minutes since the begin, if nobody pauses.\n"
-    yield "## First\n"
+    yield "Times are hours and minutes from the start, without pauses.\n"
+    yield "## Before you start\n"
     yield from (f"- [ ] {_escape_prose(item)}" for item in plan.first)
-    yield "- [ ] All is well, as after each step.\n"
-    yield "## What must be seen after each step\n"
+    yield "- [ ] The health checks below pass.\n"
+    yield "## Health checks after each step\n"
     yield from map(_render_check, plan.healthy_again)
-    yield "- Your application works: a proxy finds a new master some seconds later."
+    yield "- Your application works. A proxy needs a few seconds to find a new master."
     patience = format_seconds(PATIENCE_S)
-    yield f"\nStop if it is not so after {patience}, or if a command is refused.\n"
+    yield f"\nStop if a check still fails after {patience}, or if a command fails.\n"
     if plan.dangers:
         yield from (f"- {warning}" for warning in plan.warnings)
         yield ""
@@ -64,26 +64,26 @@ def _escape_prose(text: str) -> str:
     return "".join(part if index % 2 else escape_markdown(part) for index, part in enumerate(parts))
 
 
-def _render_check(told: str) -> str:
+def _render_check(check: str) -> str:
     """Render ``COMMAND   # expected output``."""
-    command, _, says = told.partition("   # ")
-    return f"- {as_code(command)}: {_escape_prose(says)}"
+    command, _, expected = check.partition("   # ")
+    return f"- {as_code(command)}: {_escape_prose(expected)}"
 
 
-def _render_step(line: RunbookStep, suffer: str) -> Iterator[str]:
-    yield f"## {line.step}. {capital(line.what)}\n"
-    hours, minutes = divmod(int(line.at_s) // 60, 60)
-    stops = f"users {suffer} for {line.writes_stop_s:g} s" if line.writes_stop_s else ""
+def _render_step(step: RunbookStep, impact: str) -> Iterator[str]:
+    yield f"## {step.step}. {capital(step.what)}\n"
+    hours, minutes = divmod(int(step.at_s) // 60, 60)
+    stops = f"users {impact} for {step.writes_stop_s:g} s" if step.writes_stop_s else ""
     yield f"At {hours}:{minutes:02}. Predicted: {stops or 'users notice nothing'}.\n"
-    if line.what.startswith("hand") and len(line.commands) > 2:
-        yield "Users wait while you type. Have all of these commands ready before the first.\n"
-    yield from _render_checkboxes(line.commands)
-    yield "- [ ] All is well again\n"
-    worst_s = max(30, round(2 * line.at_worst_s))
-    yield f"**Stop here if** users {suffer} for more than {worst_s} s.\n"
-    kind = line.what.partition(" ")[0]
-    back = _ROLLBACKS[kind] + _HALF_WAY * (kind == "hand" and bool(line.back))
-    yield f"**Rollback.** {back.format(as_code(line.back))}\n"
+    if step.what.startswith("hand") and len(step.commands) > 2:
+        yield "Users wait while you type. Prepare all of these commands before you run the first.\n"
+    yield from _render_checkboxes(step.commands)
+    yield "- [ ] The health checks pass\n"
+    worst_s = max(30, round(2 * step.at_worst_s))
+    yield f"**Stop here if** users {impact} for more than {worst_s} s.\n"
+    kind = step.what.partition(" ")[0]
+    back = _ROLLBACKS[kind] + _PARTIAL_SWITCHOVER * (kind == "hand" and bool(step.back))
+    yield f"**Rollback.** {back.format(as_code(step.back))}\n"
 
 
 def _render_checkboxes(commands: Iterable[str]) -> Iterator[str]:

@@ -34,28 +34,27 @@ from sengu.models.keepalived.config import KEEPALIVED_FILES
 from sengu.sim.distributions import Distribution, Fixed
 
 _RESTART: Final[Distribution] = Fixed(1.0)
-"""Assumed: how long a program is away whose new files are unpacked while it runs."""
-_NAMED: Final = 20
+"""Assumed downtime of a program that restarts after its new files were unpacked."""
+_MAX_LISTED_FILES: Final = 20
 
 
 def build_plan(
-    read: DesignInput,
-    given: Sequence[Path],
+    design_input: DesignInput,
+    paths: Sequence[Path],
     upgrade: str,
     hosts: str | Sequence[str],
     masters: str | Sequence[str],
     trials: int,
     seed: int,
 ) -> Plan:
-    """Find the best rollout; ``given`` are the folders and files that were read.
+    """Find the best rollout; ``paths`` are the directories and files that were read.
 
-    Hosts that no configuration file names are left alone, if it names any.
-    """
-    chosen, deployment = read.design, read.deployment
+    If the configuration files name any hosts, all other hosts are skipped."""
+    current, deployment = design_input.design, design_input.deployment
     copies = deployment.copies if deployment is not None else ()
-    names = CommandRewriter(chosen, deployment, red_hat=is_red_hat(given))
-    chosen, leader, notes = _place_current_masters(chosen, names, given, as_list(masters))
-    design, managed = chosen.spec, _find_managed_hosts(chosen.spec)
+    names = CommandRewriter(current, deployment, red_hat=is_red_hat(paths))
+    current, leader, notes = _place_current_masters(current, names, paths, as_list(masters))
+    design, managed = current.spec, _find_managed_hosts(current.spec)
     assumed = design.assumed_hosts
     own = [host for host in design.hosts if host not in managed]
     named = [
@@ -63,12 +62,12 @@ def build_plan(
     ]
     for host in named:
         if host in managed:
-            raise ArgumentError("hosts", f"{host} is looked after by its provider, {managed[host]}")
+            raise ArgumentError("hosts", f"{host} is managed by its provider, {managed[host]}")
     real = ({*own} - assumed) | ({*own} & {folder.name for folder in copies}) or {*own}
-    among = named or sorted(real)
-    if not among:
-        raise ArgumentError("", "all hosts of this design are looked after by their providers")
-    work = _define_work(design, upgrade, among)
+    targets = named or sorted(real)
+    if not targets:
+        raise ArgumentError("", "all hosts of this design are managed by their providers")
+    work = _define_work(design, upgrade, targets)
     work = work._replace(leader=_assume_consul_leader(design, work, leader))
     number, first = read_integer("trials", trials, 1, 10_000), read_integer("seed", seed)
     with show_progress(number * (1 + len(WITH_CARE))) as progress:
@@ -77,40 +76,48 @@ def build_plan(
             design, work, trials=number, seed=first, finished=finished
         )
     away = dict.fromkeys(target.partition("@")[2] or target for target in work.targets)
-    beside = PlanNotes(
-        title=given[0].resolve().name if len(given) == 1 and given[0].is_dir() else chosen.name,
+    plan_notes = PlanNotes(
+        title=paths[0].resolve().name if len(paths) == 1 and paths[0].is_dir() else current.name,
         leader=work.leader,
-        left={
-            host: managed.get(host, "") for host in design.hosts if not named and host not in among
+        skipped_hosts={
+            host: managed.get(host, "")
+            for host in design.hosts
+            if not named and host not in targets
         },
-        strangers=tuple(folder.name for folder in copies if not (named or names.has_host(folder))),
-        invented=frozenset({*own} - real - {*named}),
+        unknown_hosts=tuple(
+            folder.name for folder in copies if not (named or names.has_host(folder))
+        ),
+        assumed_hosts=frozenset({*own} - real - {*named}),
         note=_find_system(design, upgrade).upgrade_note if upgrade else "",
-        saving=find_best_saving(chosen, work, best, seed=first),
-        faults=tuple(_list_config_errors(deployment, given)) if deployment is not None else (),
+        saving=find_best_saving(current, work, best, seed=first),
+        faults=tuple(_list_config_errors(deployment, paths)) if deployment is not None else (),
         doubts=(
             *notes,
             *(_list_unread(deployment, notes) if deployment is not None else ()),
             *(design.provenance.doubts if design.provenance else ()),
         ),
     )
-    return Plan(chosen, careless, best, dict(find_second_failures(design, away)), names, beside)
+    return Plan(
+        current, careless, best, dict(find_second_failures(design, away)), names, plan_notes
+    )
 
 
 def _place_current_masters(
-    design: Design, names: CommandRewriter, given: Sequence[Path], masters: Sequence[str]
+    design: Design, names: CommandRewriter, paths: Sequence[Path], masters: Sequence[str]
 ) -> tuple[Design, str, list[str]]:
     """Place the masters as saved command output, and then ``--master``, report them.
 
-    Returns also the host of Consul's leader, if that was said, and what was read of the answers.
+    Also return the host of Consul's leader, if known, and a note for each file that was used.
     """
     leader, notes = "", {}
-    for of, words, file in (report for folder in given for report in read_reported_masters(folder)):
+    for program, words, file in (
+        report for folder in paths for report in read_reported_masters(folder)
+    ):
         with suppress(ArgumentError):
             host = names.host(*words)
-            leader = host if of else leader
-            design = design if of else Design.of(design, place_master(design.spec, host))
-            notes[file] = f"{file} says that {host or words[0]} leads"
+            leader = host if program else leader
+            design = design if program else Design.of(design, place_master(design.spec, host))
+            notes[file] = f"{file} reports {host or words[0]} as the leader"
     for word in masters:
         store, _, host = word.rpartition("=")
         host = read_choice("masters", names.host(host) or host, [*design.spec.hosts])
@@ -125,22 +132,26 @@ def _list_consul_servers(design: DesignSpec) -> list[str]:
     return sorted(design.consul.servers) if design.consul is not None else []
 
 
-def _assume_consul_leader(design: DesignSpec, work: Work, told: str) -> str:
-    """Return where Consul's leader is taken to be; nothing if none of its servers stops."""
-    stop = [
+def _assume_consul_leader(design: DesignSpec, work: Work, reported: str) -> str:
+    """Return the assumed host of Consul's leader, or "" if no Consul server stops."""
+    stopping = [
         host for host in _list_consul_servers(design) if {host, f"consul@{host}"} & {*work.targets}
     ]
-    return told if stop and told in _list_consul_servers(design) else "".join(stop[-1:])
+    return (
+        reported
+        if stopping and reported in _list_consul_servers(design)
+        else "".join(stopping[-1:])
+    )
 
 
-def _list_config_errors(deployment: Deployment, given: Sequence[Path]) -> Iterator[str]:
+def _list_config_errors(deployment: Deployment, paths: Sequence[Path]) -> Iterator[str]:
     """Yield the errors that `sengu check` finds: during maintenance everything fails over once."""
-    found = (
+    errors = (
         finding for finding in check_configs(deployment.configs) if finding.rule.level == "error"
     )
-    places = {finding.rule.title: finding.place for finding in reversed([*found])}
+    places = {finding.rule.title: finding.place for finding in reversed([*errors])}
     for title, place in reversed(places.items()):
-        yield f"{title} ({place.removeprefix(f'{given[0]}/') if len(given) == 1 else place})"
+        yield f"{title} ({place.removeprefix(f'{paths[0]}/') if len(paths) == 1 else place})"
 
 
 def _list_unread(deployment: Deployment, notes: Sequence[str]) -> Iterator[str]:
@@ -151,13 +162,13 @@ def _list_unread(deployment: Deployment, notes: Sequence[str]) -> Iterator[str]:
     )
     used = " ".join((*notes, *(line.value for line in lines if line.words[:1] == ("script",))))
     named = {Path(word).name for word in used.split()}
-    found = sorted({Path(match[1]).name for match in unread if match} - named)
-    if found:
-        yield f"No settings that sengu simulates: {first_of(found, _NAMED)}"
+    unused = sorted({Path(match[1]).name for match in unread if match} - named)
+    if unused:
+        yield f"Files without simulated settings: {first_of(unused, _MAX_LISTED_FILES)}"
 
 
 def _find_managed_hosts(design: DesignSpec) -> dict[str, str]:
-    """Return the hosts on which nobody can log in, as a provider runs all that is there."""
+    """Return the provider of each host that runs only a managed service."""
     providers = {
         name: str(endpoint.provider)
         for name, endpoint in design.endpoint.items()
@@ -167,14 +178,14 @@ def _find_managed_hosts(design: DesignSpec) -> dict[str, str]:
     for program in design.programs():
         groups.setdefault(program.host, set()).add(program.group)
     return {
-        host: providers[next(iter(of))]
-        for host, of in groups.items()
-        if len(of) == 1 and of <= {*providers}
+        host: providers[next(iter(host_groups))]
+        for host, host_groups in groups.items()
+        if len(host_groups) == 1 and host_groups <= {*providers}
     }
 
 
 def _find_system(design: DesignSpec, upgrade: str) -> System:
-    """Return the system that is called so, by its name, unit or process."""
+    """Return the system with this name, unit or process."""
     programs = {
         name: system
         for system in SYSTEMS
@@ -184,22 +195,22 @@ def _find_system(design: DesignSpec, upgrade: str) -> System:
     return programs[read_choice("upgrade", upgrade, tuple(programs))]
 
 
-def _define_work(design: DesignSpec, upgrade: str, among: Sequence[str]) -> Work:
+def _define_work(design: DesignSpec, upgrade: str, hosts: Sequence[str]) -> Work:
     if not upgrade:
-        return work_on(tuple(among), None)
+        return work_on(tuple(hosts), None)
     system = _find_system(design, upgrade)
     everything = {f"{program.process}@{program.host}" for program in design.programs()}
-    found: dict[str, None] = {}
+    processes: dict[str, None] = {}
     for process in design.processes_of(system):
         host = process.partition("@")[2]
         together = f"{system.upgraded_with}@{host}"
-        if host in among:
-            found[together if together in everything else process] = None
-    if not found:
-        raise ArgumentError("hosts", f"none of them has a {upgrade}")
-    if pods := [process for process in found if design.hosts[process.partition("@")[2]].pod]:
-        what = "a pod gets it with a new image: change that in its resource or its chart's values"
-        raise ArgumentError("upgrade", f"{pods[0].partition('@')[2]} is one; {what}")
+        if host in hosts:
+            processes[together if together in everything else process] = None
+    if not processes:
+        raise ArgumentError("hosts", f"none of these hosts runs {upgrade}")
+    if pods := [process for process in processes if design.hosts[process.partition("@")[2]].pod]:
+        advice = "upgrade it by changing the image in its resource or in its chart's values"
+        raise ArgumentError("upgrade", f"{pods[0].partition('@')[2]} is a pod; {advice}")
     if system.upgrade == "reload":
-        return Work("reload", tuple(found), _RESTART)
-    return work_on(tuple(found), None if system.upgrade == "stop" else _RESTART)
+        return Work("reload", tuple(processes), _RESTART)
+    return work_on(tuple(processes), None if system.upgrade == "stop" else _RESTART)

@@ -14,9 +14,9 @@ from sengu.models.base.changes import propose_more_voters
 from sengu.models.base.system import ProposedChange
 from sengu.sim.clock import NS_PER_S
 
-_WORTH_S: Final = 3.0
-_WORTH_SHARE: Final = 0.2
-"""Chosen: nobody changes a configuration for less than both."""
+_MIN_SAVING_S: Final = 3.0
+_MIN_SAVING_SHARE: Final = 0.2
+"""Chosen: a change is proposed only if it saves at least both."""
 
 
 class Saving(NamedTuple):
@@ -34,27 +34,29 @@ def find_best_saving(
     Each is screened with one trial; the best is confirmed with all.
     """
     stuck, harm_s = best.cost
-    enough = (
+    threshold = (
         (False, float("inf"))
         if stuck
-        else (False, min(harm_s - _WORTH_S, harm_s * (1 - _WORTH_SHARE)))
+        else (False, min(harm_s - _MIN_SAVING_S, harm_s * (1 - _MIN_SAVING_SHARE)))
     )
-    if enough[1] < 0:
+    if threshold[1] < 0:
         return None
-    # What helps may make a hand-over worth it, which was not before.
+    # A change may make a switchover worthwhile that was not before.
     plain = best.manner.hands_over == "no" and not (best.manner.own or best.manner.paused)
-    manners = (best.manner, CAREFUL) if plain else (best.manner,)
-    found = [
-        (simulate_strategy(changed, work, manner, trials=1, seed=seed), change, changed)
+    policies = (best.manner, CAREFUL) if plain else (best.manner,)
+    screened = [
+        (simulate_strategy(changed, work, policy, trials=1, seed=seed), change, changed)
         for change in _propose_changes(design.spec)
         for changed in [Design.of(design, change.settings).spec]
-        for manner in manners
+        for policy in policies
     ]
-    if not found or min(outcome[0].cost for outcome in found) > enough:
+    if not screened or min(outcome[0].cost for outcome in screened) > threshold:
         return None
-    once, change, changed = min(found, key=lambda outcome: outcome[0].cost)
-    often = simulate_strategy(changed, work, once.manner, trials=len(best.courses), seed=seed)
-    return Saving(change, often) if often.cost <= enough else None
+    screening, change, changed = min(screened, key=lambda outcome: outcome[0].cost)
+    confirmed = simulate_strategy(
+        changed, work, screening.manner, trials=len(best.courses), seed=seed
+    )
+    return Saving(change, confirmed) if confirmed.cost <= threshold else None
 
 
 def _propose_changes(design: DesignSpec) -> Iterator[ProposedChange]:
@@ -66,15 +68,15 @@ def _propose_changes(design: DesignSpec) -> Iterator[ProposedChange]:
     for name, group in design.redis.items():
         if 0 < len(group.replicas) <= group.min_replicas_to_write:
             fewer = len(group.replicas) - 1
-            text = f"Set min-replicas-to-write {fewer} in Redis {name} for this night"
-            price = "in its files, too; a crash meanwhile may lose writes, so set it back after"
+            text = f"Set min-replicas-to-write {fewer} in Redis {name} during the maintenance"
+            price = "also in its files; a crash may then lose writes, so restore it afterwards"
             yield ProposedChange(
                 text, (f"redis.{name}.min-replicas-to-write={fewer}",), price=price
             )
     for name, patroni in design.patroni.items():
         if patroni.synchronous_mode_strict:
-            text = "Turn off synchronous_mode_strict of Patroni for this night"
-            price = "a crash meanwhile may lose writes, so turn it on again after"
+            text = "Turn off synchronous_mode_strict of Patroni during the maintenance"
+            price = "a crash may then lose writes, so turn it on again afterwards"
             yield ProposedChange(text, (f"patroni.{name}.synchronous-mode-strict=no",), price=price)
     for name, address in design.keepalived.items():
         if not address.nopreempt and not any(
@@ -86,5 +88,5 @@ def _propose_changes(design: DesignSpec) -> Iterator[ProposedChange]:
         for listen, section in proxy.listen.items():
             if section.inter > NS_PER_S and section.of in design.stores:
                 path = f"haproxy.{name}.listen.{listen}.inter=1s"
-                price = "a server that stalls is taken out sooner, too"
+                price = "a stalled server is also removed sooner"
                 yield ProposedChange(f"Set inter 1s in HAProxy {listen}", (path,), price=price)

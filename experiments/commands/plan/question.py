@@ -40,11 +40,11 @@ def plan(
     Every host reboots once, or one program is upgraded everywhere. sengu simulates several
     strategies and writes a runbook for the best: each step with its commands, and how long writes
     and reads stop. It also reports the impact of a naive rollout, and which second failure would
-    end service.
+    cause an outage.
 
     Args:
-        files: a design, or configuration files. A folder stands for all files in it, such as copies
-            from several hosts: ``hosts/db1/etc/patroni/config.yml``.
+        files: a design, or configuration files. A directory is read recursively and may hold
+            copies from several hosts: ``hosts/db1/etc/patroni/config.yml``.
         upgrade: upgrade this program, such as ``patroni``, host by host. Default: reboot all hosts.
         hosts: work only on these hosts.
         masters: the current master, if the files name another. For a host with several data stores:
@@ -54,15 +54,15 @@ def plan(
         settings: overrides of the design, each as ``path=value``.
         versions, clients, places: as for :func:`check`.
 
-    Raises SpecError for a file that cannot be read or a design that is not sound, ValueError for
-    any other argument.
+    Raises SpecError for an unreadable file or an invalid design, and ValueError for any other
+    invalid argument.
     """
     from sengu.experiments.api.design_input import DesignInput
     from sengu.experiments.commands.plan.host_folders import find_host_folders, list_paths
     from sengu.experiments.commands.plan.planning import build_plan
 
-    given = list_paths(files)
-    read = DesignInput.of(
-        files, None, versions, settings, clients, find_host_folders(given), places
+    paths = list_paths(files)
+    design_input = DesignInput.of(
+        files, None, versions, settings, clients, find_host_folders(paths), places
     )
-    return build_plan(read, given, upgrade, hosts, masters, trials, seed)
+    return build_plan(design_input, paths, upgrade, hosts, masters, trials, seed)

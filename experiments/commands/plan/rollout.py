@@ -32,17 +32,17 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.metering import StateMeter
 
-_BEGINS_NS: Final = 10 * NS_PER_S
-_LOOKS_NS: Final = 10 * NS_PER_S
-_AFTER_NS: Final = 300 * NS_PER_S
+_START_DELAY_NS: Final = 10 * NS_PER_S
+_POLL_INTERVAL_NS: Final = 10 * NS_PER_S
+_RECOVERY_NS: Final = 300 * NS_PER_S
 """Chosen: how long clients have, after the last step, to find the master by themselves."""
-_LONGEST_NS: Final = 24 * 3600 * NS_PER_S
-_APART: Final = 10_000
-"""A world draws its leaders. One that has another than wanted is drawn anew, beyond all trials."""
+_MAX_DURATION_NS: Final = 24 * 3600 * NS_PER_S
+_REDRAW_STRIDE: Final = 10_000
+"""Leaders are random. A world with the wrong one is redrawn this many replications later."""
 
 
 Intervals = Sequence[tuple[float, int, int]]
-"""The intervals of a meter: its value, and from when to when, ns."""
+"""The intervals of a meter, each as value, start and end in ns."""
 
 
 class Gap(NamedTuple):
@@ -64,9 +64,9 @@ class Gap(NamedTuple):
 class RolloutResult(NamedTuple):
     """The outcome of one simulated rollout. Times are s since its start.
 
-    ``served``: whether all clients write at the end. ``lost``: acknowledged writes that no longer
-    exist, ``lost_s`` the seconds in which an average client wrote them. ``two_masters``: when two
-    masters of a store took writes, which it may lose.
+    ``served`` is whether all clients can write at the end. ``lost`` counts the lost acknowledged
+    writes, and ``lost_s`` expresses them in seconds of traffic. ``two_masters`` lists the
+    intervals in which two masters of a store accepted writes.
     """
 
     steps: tuple[Step, ...]
@@ -82,36 +82,37 @@ class RolloutResult(NamedTuple):
 
 
 def simulate_rollout(
-    design: DesignSpec, work: Work, manner: RolloutPolicy, *, seed: int = 0, replication: int = 0
+    design: DesignSpec, work: Work, policy: RolloutPolicy, *, seed: int = 0, replication: int = 0
 ) -> RolloutResult:
     """Simulate the rollout once and return its outcome."""
-    orders = (
-        TrialConfig(design, (), _LONGEST_NS, seed, number) for number in count(replication, _APART)
+    configs = (
+        TrialConfig(design, (), _MAX_DURATION_NS, seed, number)
+        for number in count(replication, _REDRAW_STRIDE)
     )
     trial = next(
         drawn
-        for drawn in map(trial_at_rest, orders)
+        for drawn in map(trial_at_rest, configs)
         if work.leader in ("", consul_leader_host(drawn.world))
     )
-    world, begin_ns = trial.world, trial.start_ns + _BEGINS_NS
+    world, begin_ns = trial.world, trial.start_ns + _START_DELAY_NS
     writes, reads = (
         _ServiceMeters(world, "writes", _serves_writes),
         _ServiceMeters(world, "reads", _serves_reads),
     )
-    doubles = {name: meter.keep() for name, meter in trial.recorder.two_masters.items()}
+    split_brain = {name: meter.keep() for name, meter in trial.recorder.two_masters.items()}
     world.kernel.run_until(begin_ns)
-    planned = Round(world, work, manner)
+    planned = Round(world, work, policy)
     planned.begin()
-    while not planned.over and world.kernel.now < begin_ns + _LONGEST_NS:
-        world.kernel.run_until(world.kernel.now + _LOOKS_NS)
-    until_ns = world.kernel.now + _AFTER_NS - trial.start_ns
+    while not planned.over and world.kernel.now < begin_ns + _MAX_DURATION_NS:
+        world.kernel.run_until(world.kernel.now + _POLL_INTERVAL_NS)
+    until_ns = world.kernel.now + _RECOVERY_NS - trial.start_ns
     ended = inject_faults(replace(trial, config=replace(trial.config, until_ns=until_ns)))
     lost = ended.writes_lost
 
-    def gaps(held: Mapping[str, Intervals]) -> tuple[Gap, ...]:
+    def gaps(by_name: Mapping[str, Intervals]) -> tuple[Gap, ...]:
         return tuple(
             Gap(name, float(share), to_seconds(start - begin_ns), to_seconds(end - begin_ns))
-            for name, intervals in held.items()
+            for name, intervals in by_name.items()
             for share, start, end in intervals
             if share
         )
@@ -126,12 +127,12 @@ def simulate_rollout(
         gaps(reads.unserved()),
         lost,
         lost / _sum_write_rates(ended),
-        gaps(doubles),
+        gaps(split_brain),
     )
 
 
 def _sum_write_rates(trial: Trial) -> float:
-    """Return how many writes the clients send in a second, in all stores."""
+    """Return the total write rate of all clients, per second."""
     pools = (pool for group in trial.world.service.pools.values() for pool in group)
     return sum(pool.spec.write_rate for pool in pools) or 1.0
 
@@ -150,24 +151,26 @@ class _ServiceMeters:
             )
             for application in world.applications
         }
-        self._held = {application: meter.keep() for application, meter in self._meters.items()}
+        self._intervals = {application: meter.keep() for application, meter in self._meters.items()}
 
     def unserved(self) -> dict[str, Intervals]:
         """Close the meters, and return the share of each application that was not served."""
         for meter in self._meters.values():
             meter.close()
         return {
-            name: [(1.0 - share, start, end) for share, start, end in held]
-            for name, held in self._held.items()
+            name: [(1.0 - share, start, end) for share, start, end in intervals]
+            for name, intervals in self._intervals.items()
         }
 
     def served(self, application: str) -> float:
-        """Return the share of its asked instances that are served."""
-        asked = [instance for instance in self.world.applications[application] if instance.is_asked]
-        return sum(map(self._served, asked)) / len(asked) if asked else 0.0
+        """Return the served share of the instances that receive traffic."""
+        active = [
+            instance for instance in self.world.applications[application] if instance.is_asked
+        ]
+        return sum(map(self._served, active)) / len(active) if active else 0.0
 
     def _served(self, instance: Application) -> float:
-        """Return the share of its requests that its stores and those whom it calls serve."""
+        """Return the share of an instance's requests that its stores and callees serve."""
         if not (instance.process.running and all(map(self.serves, instance.pools))):
             return 0.0
         served = min((call.success_for((instance.path,)) for call in instance.calls), default=1.0)
@@ -179,7 +182,7 @@ def _serves_writes(pool: Pool) -> bool:
 
 
 def _serves_reads(pool: Pool) -> bool:
-    """Whether reads are served: also by a server that refuses writes, which most pools keep."""
+    """Return whether reads are served; most pools keep a server that refuses writes."""
     if pool.reads is not None:
         return pool.reads.serves
     server = pool.attempts_at

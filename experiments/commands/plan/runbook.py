@@ -1,6 +1,6 @@
 """Runbook steps: commands, conditions to wait for, and the predicted user impact.
 
-The commands at a data store are those that were typed in the simulated round: see ``execute`` in
+The commands at a data store are those that the simulated rollout executed: see ``execute`` in
 ``models/base/stores/runbook.py``.
 """
 
@@ -20,7 +20,7 @@ class RunbookStep(NamedTuple):
     """One step of a runbook. Times are in s, from the median trial.
 
     ``at_worst_s`` is how long users cannot write in the worst trial. ``back`` undoes an upgrade, a
-    pause, or a hand-over that has stopped half way.
+    pause, or an incomplete switchover.
     """
 
     step: int
@@ -38,33 +38,33 @@ def build_runbook(
     best: RolloutStrategy, names: Callable[[str, str], str]
 ) -> tuple[RunbookStep, ...]:
     """Return the steps of the median trial; ``names`` rewrites a command for a data store."""
-    course = best.middle
-    resumes = {step.target: step.typed[0] for step in course.steps if step.kind == "resume"}
-    ends_s = (*course.starts_s[1:], float("inf"))
+    trial_result = best.middle
+    resumes = {step.target: step.typed[0] for step in trial_result.steps if step.kind == "resume"}
+    ends_s = (*trial_result.starts_s[1:], float("inf"))
     return tuple(
         RunbookStep(
             number,
             round(start_s, 1),
             _describe_step(step),
             tuple(names(command, step.target) for command in step.typed),
-            round(longest_wait_s(course.writes, start_s, end_s), 1),
-            round(longest_wait_s(course.reads, start_s, end_s), 1),
-            round(longest_wait_s(course.two_masters, start_s, end_s), 1),
+            round(longest_wait_s(trial_result.writes, start_s, end_s), 1),
+            round(longest_wait_s(trial_result.reads, start_s, end_s), 1),
+            round(longest_wait_s(trial_result.two_masters, start_s, end_s), 1),
             round(max(_measure_write_stop_s(trial, step) for trial in best.courses), 1),
             names(resumes.get(step.target, "") if step.kind == "pause" else step.back, step.target),
         )
         for number, (step, start_s, end_s) in enumerate(
-            zip(course.steps, course.starts_s, ends_s, strict=True), 1
+            zip(trial_result.steps, trial_result.starts_s, ends_s, strict=True), 1
         )
     )
 
 
-def _measure_write_stop_s(course: RolloutResult, step: Step) -> float:
+def _measure_write_stop_s(trial: RolloutResult, step: Step) -> float:
     """Return how long users could not write in the same step of another trial, s."""
-    ends_s = (*course.starts_s[1:], float("inf"))
+    ends_s = (*trial.starts_s[1:], float("inf"))
     return sum(
-        longest_wait_s(course.writes, start_s, end_s)
-        for other, start_s, end_s in zip(course.steps, course.starts_s, ends_s, strict=True)
+        longest_wait_s(trial.writes, start_s, end_s)
+        for other, start_s, end_s in zip(trial.steps, trial.starts_s, ends_s, strict=True)
         if (other.kind, other.target, other.old) == (step.kind, step.target, step.old)
     )
 
@@ -95,11 +95,11 @@ def find_initial_masters(design: DesignSpec, away: Iterable[str]) -> dict[str, s
 def list_health_checks(
     design: DesignSpec,
     names: Callable[[str, str], str] = lambda command, store: command,
-    invented: Collection[str] = (),
+    assumed_hosts: Collection[str] = (),
 ) -> Iterator[str]:
     """Yield the health check commands, by program and data store.
 
-    Nobody can ask the ``invented`` hosts, which stand in the design and in no file.
+    The ``assumed_hosts`` exist only in the design, so no check runs on them.
     """
     clusters = {
         part: (str(place[0]), name)
@@ -113,15 +113,15 @@ def list_health_checks(
     }
     hosts: dict[tuple[str, str], list[str]] = {}
     for program in design.programs():
-        if program.text and program.system.shows_health and program.host not in invented:
+        if program.text and program.system.shows_health and program.host not in assumed_hosts:
             store = program.watches or program.group
-            asked = clusters.get(store, (program.system.name, store))
-            hosts.setdefault(asked, []).append(program.host)
+            key = clusters.get(store, (program.system.name, store))
+            hosts.setdefault(key, []).append(program.host)
     for system in SYSTEMS:
-        for (name, store), found in hosts.items():
+        for (name, store), program_hosts in hosts.items():
             if system.shows_health and name == system.name:
-                among = [*dict.fromkeys(found)]
-                said = system.in_words(system.shows_health, versions.get((name, store), ""))
-                asks = said.replace("<store>", store)
-                asks = asks.replace("<hosts>", " ".join(among)).replace("<host>", among[0])
-                yield names(asks, store)
+                unique = [*dict.fromkeys(program_hosts)]
+                template = system.in_words(system.shows_health, versions.get((name, store), ""))
+                command = template.replace("<store>", store)
+                command = command.replace("<hosts>", " ".join(unique)).replace("<host>", unique[0])
+                yield names(command, store)

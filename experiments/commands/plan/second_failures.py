@@ -11,27 +11,26 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S
 
 _TRIALS: Final = 4
-"""Chosen: which replica takes over is often a matter of luck, and its loss is what hurts."""
+"""Chosen: several trials, since the result depends on which replica is promoted."""
 
 _UNTIL_NS: Final = 900 * NS_PER_S
-"""Ten minutes after the second host: who is not back by then waits for a repair."""
+"""Ten minutes after the second failure; a longer outage lasts until the repair."""
 
 
 def find_second_failures(
     design: DesignSpec, away: Iterable[str]
 ) -> Iterator[tuple[str, tuple[str, ...]]]:
-    """Yield each host that will be away, and the others whose loss would then end service.
+    """Yield each host under maintenance with the hosts whose failure would then cause an outage.
 
-    Those whose loss ends service on any day are left out.
-    """
-    rigs = [
+    Hosts that are single points of failure anyway are omitted."""
+    runners = [
         TrialRunner(TrialConfig(design, (), _UNTIL_NS, replication=number))
         for number in range(_TRIALS)
     ]
 
     def ends_service(*faults: str) -> bool:
         script = parse_script(design, faults)
-        return any(rig.run(script, _UNTIL_NS).world.service.failing for rig in rigs)
+        return any(runner.run(script, _UNTIL_NS).world.service.failing for runner in runners)
 
     hosts = sorted(design.hosts)
     always = {host for host in hosts if ends_service(f"down {host} at 300s")}
@@ -40,6 +39,6 @@ def find_second_failures(
         if host in always or ends_service(first):
             continue
         others = [other for other in hosts if other != host and other not in always]
-        found = [other for other in others if ends_service(first, f"down {other} at 300s")]
-        if found:
-            yield host, tuple(found)
+        critical = [other for other in others if ends_service(first, f"down {other} at 300s")]
+        if critical:
+            yield host, tuple(critical)

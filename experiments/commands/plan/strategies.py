@@ -16,11 +16,10 @@ WITH_CARE: Final = (
     _IN_PLACE,
     RolloutPolicy(masters_first=False, hands_over="plain", waits="served"),
 )
-"""Tried in this order. Of two that cost the same the first is better: a hand-over can be given up,
-and a failover cannot."""
+"""In order of preference at equal cost: a switchover can be aborted, a failover cannot."""
 
-_WORTH_S: Final = 0.5
-"""Chosen: nobody types more commands for less."""
+_MIN_SAVING_S: Final = 0.5
+"""Chosen: a smaller saving does not justify more commands."""
 
 
 class RolloutStrategy(NamedTuple):
@@ -44,14 +43,14 @@ class RolloutStrategy(NamedTuple):
         return compute_cost(self.middle)[0], sum(waits) / len(waits)
 
 
-def compute_cost(course: RolloutResult) -> tuple[bool, float]:
+def compute_cost(trial: RolloutResult) -> tuple[bool, float]:
     """Return whether a trial is unfinished, and its harm, s.
 
     Harm is the time without writes, plus that of lost writes, plus that of split brain.
     """
-    unfinished = course.given_up or not course.served
-    return unfinished, longest_wait_s(course.writes) + course.lost_s + longest_wait_s(
-        course.two_masters
+    unfinished = trial.given_up or not trial.served
+    return unfinished, longest_wait_s(trial.writes) + trial.lost_s + longest_wait_s(
+        trial.two_masters
     )
 
 
@@ -66,19 +65,19 @@ def longest_wait_s(gaps: Iterable[Gap], start_s: float = 0.0, end_s: float = flo
 def simulate_strategy(
     design: DesignSpec,
     work: Work,
-    manner: RolloutPolicy,
+    policy: RolloutPolicy,
     *,
     trials: int,
     seed: int,
     finished: Callable[[int], object] = lambda number: None,
 ) -> RolloutStrategy:
     """Simulate a strategy ``trials`` times, each at another phase of all timers."""
-    courses = []
+    results = []
     for number in range(trials):
-        courses.append(simulate_rollout(design, work, manner, seed=seed, replication=number))
+        results.append(simulate_rollout(design, work, policy, seed=seed, replication=number))
         collect_after_trial()
         finished(1)
-    return RolloutStrategy(manner, tuple(sorted(courses, key=compute_cost)))
+    return RolloutStrategy(policy, tuple(sorted(results, key=compute_cost)))
 
 
 def search_strategies(
@@ -91,43 +90,46 @@ def search_strategies(
 ) -> tuple[RolloutStrategy, RolloutStrategy]:
     """Return the naive rollout and the best one found."""
 
-    def one_way(manner: RolloutPolicy, part: Work = work) -> RolloutStrategy:
-        return simulate_strategy(design, part, manner, trials=trials, seed=seed)
+    def simulate(policy: RolloutPolicy, part: Work = work) -> RolloutStrategy:
+        return simulate_strategy(design, part, policy, trials=trials, seed=seed)
 
-    careless, *ways = [
+    careless, *candidates = [
         simulate_strategy(design, work, manner, trials=trials, seed=seed, finished=finished)
         for manner in (CARELESS, *WITH_CARE)
     ]
     if any(design.hosts[target.rpartition("@")[2]].hands_over for target in work.targets):
-        # A drain would hand over by itself. People do it first, to see it done and to choose when.
-        ways = [way for way in ways if way.manner.hands_over != "no"]
+        # A drain would switch over by itself, but operators prefer to control and watch it.
+        candidates = [strategy for strategy in candidates if strategy.manner.hands_over != "no"]
     parts = _split_by_store(design, work)
     if len(parts) > 1:
         own = tuple(
             (
                 store,
-                choose_cheapest([one_way(manner, part) for manner in WITH_CARE]).manner.hands_over,
+                choose_cheapest([simulate(manner, part) for manner in WITH_CARE]).manner.hands_over,
             )
             for store, part in parts.items()
         )
-        if len({way for _, way in own}) > 1:
-            ways.append(one_way(_IN_PLACE._replace(own=own)))
+        if len({strategy for _, strategy in own}) > 1:
+            candidates.append(simulate(_IN_PLACE._replace(own=own)))
     if all(target.startswith("patroni@") for target in work.targets):
-        ways.append(one_way(_IN_PLACE._replace(paused=True)))
-    best = choose_cheapest(ways)
+        candidates.append(simulate(_IN_PLACE._replace(paused=True)))
+    best = choose_cheapest(candidates)
     if best.cost[0]:
-        # Some clients never find another master, and nobody can wait for them.
+        # Some clients never find the new master, so the rollout cannot wait for them.
         best = choose_cheapest(
-            [best, *(one_way(way.manner._replace(waits="in-step")) for way in ways)]
+            [
+                best,
+                *(simulate(strategy.manner._replace(waits="in-step")) for strategy in candidates),
+            ]
         )
     if choose_cheapest([best, careless]) is careless:
-        # Its order may be the better one. But whoever follows a runbook looks between the steps.
-        best = choose_cheapest([best, one_way(CARELESS._replace(waits=best.manner.waits))])
+        # The naive order may be better, but a runbook still waits between the steps.
+        best = choose_cheapest([best, simulate(CARELESS._replace(waits=best.manner.waits))])
     return careless, best
 
 
 def _split_by_store(design: DesignSpec, work: Work) -> dict[str, Work]:
-    """Return the work on the hosts of each store that has some."""
+    """Split the work by the data store whose hosts it affects."""
     hosts: dict[str, set[str]] = {}
     for program in design.programs():
         if program.system.stores_data:
@@ -139,11 +141,11 @@ def _split_by_store(design: DesignSpec, work: Work) -> dict[str, Work]:
     return {store: work._replace(targets=part) for store, part in parts.items() if part}
 
 
-def choose_cheapest(ways: Sequence[RolloutStrategy]) -> RolloutStrategy:
+def choose_cheapest(strategies: Sequence[RolloutStrategy]) -> RolloutStrategy:
     """Return the cheapest strategy; a later one must save enough to justify its commands."""
-    best = ways[0]
-    for way in ways[1:]:
-        (stays, cost_s), (best_stays, best_s) = way.cost, best.cost
-        if stays < best_stays or (stays == best_stays and cost_s < best_s - _WORTH_S):
-            best = way
+    best = strategies[0]
+    for strategy in strategies[1:]:
+        (stuck, cost_s), (best_stuck, best_s) = strategy.cost, best.cost
+        if stuck < best_stuck or (stuck == best_stuck and cost_s < best_s - _MIN_SAVING_S):
+            best = strategy
     return best

@@ -1,11 +1,13 @@
-"""Tune the time-outs of a design.
+"""Tune the timeouts of a design.
 
 question.py    `sengu.tune` and its command
-answer.py      the values to set, as people read them
-time_outs.py   the time-outs that a design has, and the values to try
-measuring.py   what each choice of values brings, all under the same incidents
-search.py      from today's values to the best ones
-choices.py     which choices to tell of, and when another would be the best
-patch.py       the values as a patch for the files
-wording.py     what is said of them; figure.py: the same as a picture
+answer.py      the recommended values, as text and as JSON
+timeouts.py    the tunable timeouts of a design, and their candidate values
+measuring.py   evaluates each candidate on the same incidents
+waits.py       the outage after the death of a master's host
+search.py      searches from the current values to the best ones
+choices.py     alternatives to report, and the rate at which another one wins
+patch.py       the values as a patch for the configuration files
+wording.py     the sentences and the table
+figure.py      the plot of the trade-off
 """

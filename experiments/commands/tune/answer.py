@@ -1,4 +1,4 @@
-"""The values to set for time-outs, as people read them."""
+"""The result of `sengu.tune`: the recommended timeouts, as text and as JSON."""
 
 from __future__ import annotations
 
@@ -27,9 +27,9 @@ from sengu.experiments.commands.tune.choices import (
     BEST,
     TODAY,
     Silences,
-    silences_of,
-    with_rivals_measured,
-    worth_a_look,
+    estimate_silences,
+    measure_rivals,
+    select_choices,
 )
 from sengu.experiments.commands.tune.measuring import Bench, Measured
 from sengu.experiments.commands.tune.patch import (
@@ -40,13 +40,13 @@ from sengu.experiments.commands.tune.patch import (
     for_people,
     patch_of,
 )
-from sengu.experiments.commands.tune.search import Goal, ends_of, searched
-from sengu.experiments.commands.tune.time_outs import (
+from sengu.experiments.commands.tune.search import Goal, extreme_settings, search_timeouts
+from sengu.experiments.commands.tune.timeouts import (
     TimeOut,
     Values,
+    list_timeouts,
+    option_at,
     settings_of,
-    time_out_at,
-    time_outs_of,
 )
 from sengu.experiments.commands.tune.wording import (
     choice_table,
@@ -68,24 +68,24 @@ if TYPE_CHECKING:
     from sengu.experiments.figures.picture import Picture
     from sengu.models.assembly.design.design import DesignSpec
 
-_RANGED: Final = {
+_INTERVAL_COLUMNS: Final = {
     "downtime_s_per_year": "class_down_s",
     "unserved_s_per_year": "down_s",
     "split_brain_s_per_year": "split_brain_s",
     "failovers_needless_per_year": "needless_failovers",
     "writes_lost_per_year": "writes_lost",
 }
-"""Numbers of a year, with the attribute that has them."""
+"""The yearly metrics that get a confidence interval, by their column."""
 
 BOUNDS: Final = {"needless-failovers": "needless_failovers", "writes-lost": "writes_lost"}
-"""What ``at_most`` can bound, with the attribute that has it."""
+"""The metrics that ``at_most`` can bound, by their name on the command line."""
 
 
 _BOUND: Final = re.compile(r"([0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:/(year|y|month))?")
 
 
-def tuned(
-    given: DesignInput,
+def tune_timeouts(
+    design_input: DesignInput,
     profile: Profile,
     vary: str | Sequence[str],
     keep: str | Sequence[str],
@@ -94,101 +94,117 @@ def tuned(
     workers: int,
 ) -> Tuning:
     """Search the timeouts; the current ones are printed as soon as they are measured."""
-    chosen = given.design
-    time_outs = _varied(given, as_list(vary), as_list(keep))
-    bounds = dict(_bounds(at_most))
-    today = tuple(one.today for one in time_outs)
-    built, first = _Builder(chosen, time_outs), read_integer("seed", seed)
+    design = design_input.design
+    timeouts = _select_timeouts(design_input, as_list(vary), as_list(keep))
+    bounds = dict(_parse_bounds(at_most))
+    today = tuple(timeout.today for timeout in timeouts)
+    builder, first_seed = _DesignBuilder(design, timeouts), read_integer("seed", seed)
     with show_progress(0) as progress, worker_map(read_workers(workers)) as map_over:
         bench = Bench(
-            chosen.spec, built, profile.spec, today, first, map_over, progress.make_counter
+            design.spec, builder, profile.spec, today, first_seed, map_over, progress.make_counter
         )
-        bench.find_sensitive(ends_of(bench, time_outs))
-        (usual,) = bench.measured([today])
-        emit(describe_baseline(usual, leader_of(chosen.spec)))
-        goal = Goal(usual, bounds)
-        best, found = searched(bench, time_outs, goal)
-        tried = with_rivals_measured(bench, best, found)
-        choices = worth_a_look(bench, best, tried)
-        silences = silences_of(chosen.spec, bench, choices, goal)
+        bench.find_sensitive(extreme_settings(bench, timeouts))
+        (baseline,) = bench.measured([today])
+        emit(describe_baseline(baseline, leader_of(design.spec)))
+        goal = Goal(baseline, bounds)
+        best, candidates = search_timeouts(bench, timeouts, goal)
+        tried = measure_rivals(bench, best, candidates)
+        choices = select_choices(bench, best, tried)
+        silences = estimate_silences(design.spec, bench, choices, goal)
     causes = [silences.cause] if silences else []
-    rates = [*describe_rates(chosen.spec, profile.name, profile.spec, causes)]
-    keeps = not goal.excess(best)
-    return Tuning(given, time_outs, choices, tried, silences, keeps_bounds=keeps, rates=rates)
+    rates = [*describe_rates(design.spec, profile.name, profile.spec, causes)]
+    within_bounds = not goal.excess(best)
+    return Tuning(
+        design_input, timeouts, choices, tried, silences, keeps_bounds=within_bounds, rates=rates
+    )
 
 
-def _bounds(at_most: Bounds | None) -> Iterator[tuple[str, float]]:
-    """The yearly harms that have an upper bound, each with its bound."""
-    for what, most in parse_pairs("at_most", at_most or (), "needless-failovers=1/year"):
-        read = _BOUND.fullmatch(most.replace(" ", ""))
-        if read is None:
-            raise ArgumentError("at_most", f"expected WHAT=NUMBER/year, got {format_value(most)}")
-        times = 12 if read[2] == "month" else 1
-        yield BOUNDS[read_choice("at_most", what, tuple(BOUNDS))], float(read[1]) * times
+def _parse_bounds(at_most: Bounds | None) -> Iterator[tuple[str, float]]:
+    """Yield each bounded metric with its maximum per year."""
+    for metric, limit in parse_pairs("at_most", at_most or (), "needless-failovers=1/year"):
+        match = _BOUND.fullmatch(limit.replace(" ", ""))
+        if match is None:
+            raise ArgumentError("at_most", f"expected WHAT=NUMBER/year, got {format_value(limit)}")
+        times = 12 if match[2] == "month" else 1
+        yield BOUNDS[read_choice("at_most", metric, tuple(BOUNDS))], float(match[1]) * times
 
 
-class _Builder:
-    """Makes designs with other values, if the programs take them as they are.
+class _DesignBuilder:
+    """Builds the design with other values, unless they are invalid.
 
-    That is if nothing is wrong or corrected, and `sengu check` finds nothing that it does not find
-    with today's values.
+    Values are invalid if a program rejects or adjusts them, or if they add a finding of `sengu
+    check`.
     """
 
-    def __init__(self, chosen: Design, time_outs: Sequence[TimeOut]) -> None:
-        self.chosen, self.time_outs = chosen, time_outs
-        self.found = self._found(chosen)
+    def __init__(self, design: Design, timeouts: Sequence[TimeOut]) -> None:
+        self.design, self.timeouts = design, timeouts
+        self.baseline_findings = self._list_findings(design)
 
     def __call__(self, values: Values) -> DesignSpec | None:
-        """The design with these values, or None."""
-        settings = settings_of(self.time_outs, values) or self._as_it_is
+        """Return the design with these values, or None if they are invalid."""
+        settings = settings_of(self.timeouts, values) or self._noop_override
         try:
             with warnings.catch_warnings():
                 warnings.simplefilter("error")
-                made = Design.of(self.chosen, settings)
+                candidate = Design.of(self.design, settings)
         except (SpecError, UserWarning):
             return None
-        return made.spec if self._found(made) <= self.found else None
+        return candidate.spec if self._list_findings(candidate) <= self.baseline_findings else None
 
     @property
-    def _as_it_is(self) -> list[str]:
-        """One of today's values, set anew: so the program's word on them is heard."""
-        pairs = ((one.paths[0], one.today) for one in self.time_outs if "," not in one.today)
+    def _noop_override(self) -> list[str]:
+        """An override that repeats a current value, so that the design is validated again."""
+        pairs = (
+            (timeout.paths[0], timeout.today)
+            for timeout in self.timeouts
+            if "," not in timeout.today
+        )
         return [f"{'.'.join(path)}={value}" for path, value in pairs][:1]
 
-    def _found(self, made: Design) -> set[str]:
-        return {one.rule.name for one in check_design(made)}
+    def _list_findings(self, design: Design) -> set[str]:
+        return {finding.rule.name for finding in check_design(design)}
 
 
-def _is_written(given: DesignInput, time_out: TimeOut) -> bool:
-    """Whether there is a place for other values: what is assumed has none."""
-    if given.deployment is None or time_out.system == "patroni":
+def _is_editable(design_input: DesignInput, timeout: TimeOut) -> bool:
+    """Return whether the timeout can be set in the files; an assumed program has no file."""
+    if design_input.deployment is None or timeout.system == "patroni":
         return True
-    return any(edits_of(given.deployment, path, time_out.tried[0]) for path in time_out.paths)
+    return any(edits_of(design_input.deployment, path, timeout.tried[0]) for path in timeout.paths)
 
 
-def _varied(given: DesignInput, vary: Sequence[str], keep: Sequence[str]) -> list[TimeOut]:
-    """The time-outs that may change; raises ArgumentError for a name that none has."""
-    found = [one for one in time_outs_of(given.design.spec) if _is_written(given, one)]
-    names = tuple(name for one in found for name in one.names)
+def _select_timeouts(
+    design_input: DesignInput, vary: Sequence[str], keep: Sequence[str]
+) -> list[TimeOut]:
+    """Return the timeouts to vary; raise ArgumentError for an unknown name."""
+    available = [
+        timeout
+        for timeout in list_timeouts(design_input.design.spec)
+        if _is_editable(design_input, timeout)
+    ]
+    names = tuple(name for timeout in available for name in timeout.names)
     wanted: list[TimeOut] = []
     for text in vary:
         name, equals, _ = text.partition("=")
-        tried = _values(text) if equals else ()
+        tried = _parse_values(text) if equals else ()
         if name.replace("_", "-") in names:
             name = read_choice("vary", name, names)
-        named = [one._replace(tried=tried or one.tried) for one in found if name in one.names]
-        other = None if named else time_out_at(given.design.spec, name, tried)
+        named = [
+            timeout._replace(tried=tried or timeout.tried)
+            for timeout in available
+            if name in timeout.names
+        ]
+        other = None if named else option_at(design_input.design.spec, name, tried)
         if not named and (other is None or not tried):
             read_choice("vary", name, names)
         wanted += named or filter(None, [other])
-    kept = {read_choice("keep", one, names) for one in keep}
-    varied = [one for one in wanted or found if not kept & {*one.names}]
+    fixed = {read_choice("keep", timeout, names) for timeout in keep}
+    varied = [timeout for timeout in wanted or available if not fixed & {*timeout.names}]
     if not varied:
-        raise ArgumentError("", "there is no time-out to choose")
+        raise ArgumentError("", "there is no timeout to tune")
     return varied
 
 
-def _values(text: str) -> tuple[str, ...]:
+def _parse_values(text: str) -> tuple[str, ...]:
     try:
         return read_variation(text).values
     except ValueError as error:
@@ -196,15 +212,15 @@ def _values(text: str) -> tuple[str, ...]:
 
 
 class Tuning(Rows):
-    """The recommended values of the time-outs.
+    """The recommended timeouts.
 
     Attributes:
-        design: what was tuned.
-        time_outs: what was varied.
-        choices: by name (today, best, fastest, calmest) what is worth a look.
-        silences: how often a master falls silent, and from when on other values are better.
-        keeps_bounds: whether the best values keep the bounds that were given.
-        rates: the kind of sites and links that the rates assume, and the rate that decides.
+        design: the design that was tuned.
+        time_outs: the timeouts that were varied.
+        choices: the reported candidates, by name: today, best, fastest and calmest.
+        silences: how often a master goes silent, and the rate at which other values win.
+        keeps_bounds: whether the best values meet the requested bounds.
+        rates: notes on the assumed kinds of sites and links, and on the decisive fault rate.
     """
 
     def __init__(
@@ -230,7 +246,7 @@ class Tuning(Rows):
         return self.choices.get(BEST, self.choices[TODAY])
 
     @property
-    def _said(self) -> list[str]:
+    def _summary(self) -> list[str]:
         leader = leader_of(self.design.spec)
         return describe_result(self.time_outs, self.choices, self.silences, leader)
 
@@ -242,18 +258,23 @@ class Tuning(Rows):
     @property
     def _changes(self) -> dict[tuple[str, ...], str]:
         pairs = zip(self.time_outs, self.best.values, strict=True)
-        return {path: value for one, value in pairs if value != one.today for path in one.paths}
+        return {
+            path: value
+            for timeout, value in pairs
+            if value != timeout.today
+            for path in timeout.paths
+        }
 
     @cached_property
     def patch(self) -> Patch | None:
-        """The best values as a patch for the files; None if it was a design that was tuned."""
+        """The best values as a patch for the files; None if the input was a design."""
         if self._deployment is None:
             return None
         return patch_of(edits_for(self._deployment, self._changes))
 
     @property
     def patch_text(self) -> bytes:
-        """The patch as a file has it."""
+        """The content of the patch file."""
         return b"" if self.patch is None else self.patch.text
 
     @property
@@ -268,30 +289,30 @@ class Tuning(Rows):
 
     @property
     def rows(self) -> list[dict[str, Any]]:
-        """A row for each choice: its values, what they bring, and what chance may make of it."""
-        return [self._row(name, found) for name, found in self.choices.items()]
+        """One row per choice: its values, its results and their confidence intervals."""
+        return [self._row(name, result) for name, result in self.choices.items()]
 
-    def _row(self, name: str, found: Measured) -> dict[str, object]:
+    def _row(self, name: str, result: Measured) -> dict[str, object]:
         row: dict[str, object] = {"choice": name}
-        for one, value in zip(self.time_outs, found.values, strict=True):
-            row[f"{one.system}.{one.key}"] = value
+        for timeout, value in zip(self.time_outs, result.values, strict=True):
+            row[f"{timeout.system}.{timeout.key}"] = value
         row |= {
-            "wait_median_s": round(found.wait_s, 3),
-            "wait_p90_s": round(found.long_wait_s, 3),
-            "downtime_s_per_year": round(found.mean_of("class_down_s"), 3),
-            "unserved_s_per_year": round(found.mean_of("down_s"), 3),
-            "split_brain_s_per_year": round(found.mean_of("split_brain_s"), 3),
-            "failovers_needless_per_year": round(found.mean_of("needless_failovers"), 4),
-            "writes_lost_per_year": round(found.mean_of("writes_lost"), 1),
+            "wait_median_s": round(result.wait_s, 3),
+            "wait_p90_s": round(result.long_wait_s, 3),
+            "downtime_s_per_year": round(result.mean_of("class_down_s"), 3),
+            "unserved_s_per_year": round(result.mean_of("down_s"), 3),
+            "split_brain_s_per_year": round(result.mean_of("split_brain_s"), 3),
+            "failovers_needless_per_year": round(result.mean_of("needless_failovers"), 4),
+            "writes_lost_per_year": round(result.mean_of("writes_lost"), 1),
         }
-        for number, what in _RANGED.items():
-            mean = found.interval_of(what)
+        for column, metric in _INTERVAL_COLUMNS.items():
+            mean = result.interval_of(metric)
             for end, bound in (("low", mean.low), ("high", mean.high)):
-                row[f"{number}_{end}"] = round(bound or 0.0, 4)
+                row[f"{column}_{end}"] = round(bound or 0.0, 4)
         return row
 
     def json(self) -> object:
-        """The settings, the steps that apply them, and the rows."""
+        """Return the settings, the steps that apply them, and the rows."""
         typed = {"commands": self.commands, "steps": self.steps}
         return {"set": self.settings, **typed, "choices": self.rows}
 
@@ -304,23 +325,23 @@ class Tuning(Rows):
     def figure(
         self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
     ) -> Picture:
-        """The wait after a death against needless failovers, a point a choice.
+        """Plot the outage after a master's death against needless failovers.
 
         ``ax`` and ``size`` are those of :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.commands.tune.figure import plot_choices
         from sengu.experiments.figures.picture import picture_on, place_of
 
-        title, *_ = self._said
-        on = place_of(ax, size).axes()
-        plot_choices(self.choices, self._tried, on, title=title.rstrip("."))
-        return picture_on(on, title)
+        title, *_ = self._summary
+        axes = place_of(ax, size).axes()
+        plot_choices(self.choices, self._tried, axes, title=title.rstrip("."))
+        return picture_on(axes, title)
 
     def parts(self) -> Iterable[Table | str]:
-        """The values, what they change, the table of what else is worth a look, what to write."""
+        """Yield the summary, the table of alternatives, and the changes to make."""
         if not self.keeps_bounds:
-            yield "No values that were tried keep the bound. These come nearest:"
-        yield from self._said
+            yield "None of the tried values meets the bound. These come closest:"
+        yield from self._summary
         yield from self.rates
         yield choice_table(self.time_outs, self.choices)
         if self.patch is not None and self._changes:
@@ -328,18 +349,18 @@ class Tuning(Rows):
             if self.patch.by_hand:
                 yield "\n".join(["By hand:", *(f"  {line}" for line in self.patch.by_hand)])
             if self.steps:
-                typed = (f"  {for_people(one)}" for one in self.steps)
-                yield "\n".join(["Where it runs already:", *typed])
+                typed = (f"  {for_people(step)}" for step in self.steps)
+                yield "\n".join(["On a running system:", *typed])
 
     def __repr__(self) -> str:
-        return f"<time-outs of {self.design.name}: {', '.join(self.settings) or 'as today'}>"
+        return f"<timeouts of {self.design.name}: {', '.join(self.settings) or 'as today'}>"
 
 
 def _describe_file(patch: Patch, place: Path) -> Iterator[str]:
     if not patch.text:
-        yield f"{place}: empty, as there is nothing to change"
+        yield f"{place}: empty, because there is nothing to change"
         return
     where = "" if patch.folder == Path() else f" -d {quote(str(patch.folder))}"
-    yield f"to put the values into your files: patch -p0{where} < {quote(str(place))}"
+    yield f"apply it with: patch -p0{where} < {quote(str(place))}"
     if patch.shows_secrets:
-        yield f"{place}: a line that changes has a password in it; keep the patch to yourself"
+        yield f"{place}: a changed line contains a password; do not share the patch"

@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.commands.tune.measuring import Bench, Measured
-from sengu.experiments.commands.tune.search import LEAST_S, Goal
-from sengu.experiments.commands.tune.time_outs import STEPS
+from sengu.experiments.commands.tune.search import MIN_GAIN_S, Goal
+from sengu.experiments.commands.tune.timeouts import STEPS
 from sengu.experiments.commands.tune.waits import masters_of
 from sengu.experiments.simulation.recording.failovers import SHORT_NS
 from sengu.models.assembly.design.design import DesignSpec
@@ -15,26 +15,26 @@ from sengu.sim.clock import to_seconds
 
 TODAY, BEST, FASTEST, CALMEST = "today", "best", "fastest", "calmest"
 
-_FEWER: Final = 0.3
+_CALMER_SHARE: Final = 0.3
 """Chosen: a calmer choice has less than this share of the needless failovers."""
 
 
-_RARE: Final = 0.01
-"""Chosen: what comes less than once in a hundred years is not reported."""
+_MIN_RATE_PER_YEAR: Final = 0.01
+"""Chosen: events that occur less than once a century are not reported."""
 
 
-_FASTER: Final = 0.9
+_FASTER_SHARE: Final = 0.9
 """Chosen: a faster choice has less than this share of the wait."""
 
 
 class Silences(NamedTuple):
-    """The rate at which a master goes silent, which decides the answer and can be counted.
+    """The rate at which a master goes silent, which determines the best timeouts.
 
     Attributes:
-        longer_s: only silences that are longer than this count; they may replace the master.
-        a_year: so many of them come in a year by the profile, to each master.
-        most_a_year: from so many on another choice is better; None if that never comes.
-        cause: what of the profile brings most of them.
+        longer_s: only longer silences count, since they may trigger a failover.
+        a_year: their number per master and year, according to the profile.
+        most_a_year: the rate from which another choice is better; None if there is no such rate.
+        cause: the fault of the profile that causes most of them.
     """
 
     longer_s: float
@@ -43,45 +43,49 @@ class Silences(NamedTuple):
     cause: str = ""
 
 
-def with_rivals_measured(bench: Bench, best: Measured, tried: Sequence[Measured]) -> list[Measured]:
-    """The same choices; those that look no worse than the best one are measured as well as it."""
+def measure_rivals(bench: Bench, best: Measured, tried: Sequence[Measured]) -> list[Measured]:
+    """Return the candidates, with a precise measurement of those that seem to match the best."""
 
-    def rivals(one: Measured) -> bool:
-        fewer = one.mean_of("needless_failovers") <= best.mean_of("needless_failovers")
-        return fewer and one.wait_s <= best.wait_s
+    def is_rival(candidate: Measured) -> bool:
+        fewer = candidate.mean_of("needless_failovers") <= best.mean_of("needless_failovers")
+        return fewer and candidate.wait_s <= best.wait_s
 
-    return [bench.measured([one.values])[0] if rivals(one) else one for one in tried]
+    return [
+        bench.measured([candidate.values])[0] if is_rival(candidate) else candidate
+        for candidate in tried
+    ]
 
 
-def worth_a_look(bench: Bench, best: Measured, tried: Sequence[Measured]) -> dict[str, Measured]:
-    """Today's values, the best, those with the shortest wait, and those that replace least."""
+def select_choices(bench: Bench, best: Measured, tried: Sequence[Measured]) -> dict[str, Measured]:
+    """Return the current, best and fastest candidates, and that with the fewest failovers."""
 
-    def order(one: Measured) -> tuple[float, ...]:
-        changes = sum(a != b for a, b in zip(one.values, bench.today, strict=True))
-        return round(one.wait_s), changes, one.mean_of("trouble_s")
+    def order(candidate: Measured) -> tuple[float, ...]:
+        changes = sum(a != b for a, b in zip(candidate.values, bench.today, strict=True))
+        return round(candidate.wait_s), changes, candidate.mean_of("trouble_s")
 
     fastest = min(tried, key=order)
     calm = [
-        one
-        for one in tried
-        if one.mean_of("needless_failovers") <= _FEWER * best.mean_of("needless_failovers")
+        candidate
+        for candidate in tried
+        if candidate.mean_of("needless_failovers")
+        <= _CALMER_SHARE * best.mean_of("needless_failovers")
     ]
     calmest = min(calm, key=order, default=best)
     chosen = {TODAY: bench.today, BEST: best.values}
-    if fastest.wait_s < _FASTER * best.wait_s:
+    if fastest.wait_s < _FASTER_SHARE * best.wait_s:
         chosen[FASTEST] = fastest.values
     chosen[CALMEST] = calmest.values
-    found: dict[str, Measured] = {}
+    choices: dict[str, Measured] = {}
     for name, values in chosen.items():
-        if all(one.values != values for one in found.values()):
-            (found[name],) = bench.measured([values])
-    return found
+        if all(candidate.values != values for candidate in choices.values()):
+            (choices[name],) = bench.measured([values])
+    return choices
 
 
-def silences_of(
+def estimate_silences(
     design: DesignSpec, bench: Bench, choices: Mapping[str, Measured], goal: Goal
 ) -> Silences | None:
-    """How often masters fall silent, and up to when the best choice stays so; None for never."""
+    """Estimate how often masters go silent; return None if that is negligible."""
     best = choices.get(BEST, choices[TODAY])
     short_s = min(*best.waits_s, to_seconds(SHORT_NS))
     longer_s = max((step for step in STEPS if step <= short_s), default=STEPS[0])
@@ -95,19 +99,19 @@ def silences_of(
             longer = source.per_year * (1 - duration.cdf(longer_s))
             by_cause[source.cause] = by_cause.get(source.cause, 0.0) + longer
     a_year = sum(by_cause.values()) / len(masters)
-    if a_year < _RARE:
+    if a_year < _MIN_RATE_PER_YEAR:
         return None
     if goal.at_most:
-        rank_by_harm = {most: best.mean_of(what) for what, most in goal.at_most.items()}
-        factors = [most / one for most, one in rank_by_harm.items() if one > 0]
+        means = {limit: best.mean_of(metric) for metric, limit in goal.at_most.items()}
+        factors = [limit / mean for limit, mean in means.items() if mean > 0]
     else:
-        factors = [_overtaken(best, other) for other in choices.values()]
-    factor = min((one for one in factors if one > 1), default=None)
-    most = max(by_cause, key=lambda cause: by_cause[cause])
-    return Silences(longer_s, a_year, factor and factor * a_year, most)
+        factors = [_break_even_factor(best, other) for other in choices.values()]
+    factor = min((value for value in factors if value > 1), default=None)
+    main_cause = max(by_cause, key=lambda cause: by_cause[cause])
+    return Silences(longer_s, a_year, factor and factor * a_year, main_cause)
 
 
-def _overtaken(best: Measured, other: Measured) -> float:
-    """How many times as many silences would make another choice better; 0 if none would."""
+def _break_even_factor(best: Measured, other: Measured) -> float:
+    """Return the factor on the silence rate at which ``other`` wins, or 0 if it never does."""
     without, more = (other.trouble_s(times) - best.trouble_s(times) for times in (0.0, 1.0))
-    return (without + LEAST_S) / (without - more) if more < without else 0.0
+    return (without + MIN_GAIN_S) / (without - more) if more < without else 0.0

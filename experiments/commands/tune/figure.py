@@ -16,55 +16,58 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 _COLOURS: Final = {TODAY: INK, BEST: DESIGNS[0]}
-_ROOM: Final = 0.12
+_MARGIN: Final = 0.12
 """Between the outermost points and the edge, as a share of the axis."""
 
 
 def plot_choices(
     choices: Mapping[str, Measured], tried: Sequence[Measured], ax: Axes, *, title: str
 ) -> Axes:
-    """Draws the wait after a master's death against needless failovers; returns the axes.
+    """Plot the outage after a master's death against needless failovers; return the axes.
 
     Args:
-        choices: those with a name, today's among them.
-        tried: all others, as small dots.
-        ax: where to draw.
-        title: what the answer is.
+        choices: the named candidates, including the current values.
+        tried: all other candidates, drawn as small dots.
+        ax: the axes to draw on.
+        title: the recommendation.
     """
-    named = {one.values for one in choices.values()}
-    others = [one for one in tried if one.values not in named]
+    named = {candidate.values for candidate in choices.values()}
+    others = [candidate for candidate in tried if candidate.values not in named]
     with house_style(em(ax)):
         ax.set_xscale("log")
-        ax.plot(*_places(others), ".", color=MUTED, markersize=0.6 * em(ax), linestyle="none",
+        ax.plot(*_coordinates(others), ".", color=MUTED, markersize=0.6 * em(ax), linestyle="none",
                 gid="tried")  # fmt: skip
-        for name, one in choices.items():
+        for name, candidate in choices.items():
             edge = _COLOURS.get(name, MUTED)
-            ax.plot(*_places([one]), "o", color=_COLOURS.get(name, WHITE), markersize=em(ax),
-                    markeredgecolor=edge, markeredgewidth=2.2, gid=name)  # fmt: skip
-        ax.margins(_ROOM)
+            ax.plot(*_coordinates([candidate]), "o", color=_COLOURS.get(name, WHITE),
+                    markersize=em(ax), markeredgecolor=edge, markeredgewidth=2.2,
+                    gid=name)  # fmt: skip
+        ax.margins(_MARGIN)
         ax.set_ylim(bottom=-0.04 * ax.get_ylim()[1])
         ax.set_xlabel("users wait when the master's host dies")
         ax.set_ylabel("needless failovers a year")
         log_ticks(ax.xaxis, unit_s=1)
         ax.grid(True)
         set_heading(ax, title)
-        set_footnote(ax, "Better is left and down. Dots: what else was tried, measured roughly.")
+        set_footnote(ax, "Lower left is better. Dots: rough estimates of other candidates.")
         apply_layout(ax)
-        _name(ax, choices)
+        _label_points(ax, choices)
     return ax
 
 
-def _places(several: Sequence[Measured]) -> tuple[list[float], list[float]]:
-    return [one.wait_s for one in several], [one.mean_of("needless_failovers") for one in several]
+def _coordinates(candidates: Sequence[Measured]) -> tuple[list[float], list[float]]:
+    return [candidate.wait_s for candidate in candidates], [
+        candidate.mean_of("needless_failovers") for candidate in candidates
+    ]
 
 
-def _name(ax: Axes, choices: Mapping[str, Measured]) -> None:
-    """Write each name above its point; of points that are close, the second one below."""
+def _label_points(ax: Axes, choices: Mapping[str, Measured]) -> None:
+    """Label each point above it, or below it if another label is close."""
     taken: list[tuple[float, float]] = []
-    for name, one in choices.items():
-        x, y = ax.transData.transform((one.wait_s, one.mean_of("needless_failovers")))
+    for name, candidate in choices.items():
+        x, y = ax.transData.transform((candidate.wait_s, candidate.mean_of("needless_failovers")))
         near = any(abs(x - a) < 6 * em(ax) and abs(y - b) < 3 * em(ax) for a, b in taken)
-        ax.annotate(name, (one.wait_s, one.mean_of("needless_failovers")), ha="center",
+        ax.annotate(name, (candidate.wait_s, candidate.mean_of("needless_failovers")), ha="center",
                     xytext=(0, (-1.2 if near else 1.0) * em(ax)), textcoords="offset points",
                     va="top" if near else "bottom", zorder=5)  # fmt: skip
         taken.append((x, y))

@@ -15,7 +15,7 @@ from typing import Any, Final
 
 import numpy as np
 
-from sengu.experiments.commands.tune.time_outs import Values
+from sengu.experiments.commands.tune.timeouts import Values
 from sengu.experiments.commands.tune.waits import measure_wait_s
 from sengu.experiments.fmea.annual.estimate import YearlyTotal, rank_by_harm
 from sengu.experiments.fmea.annual.estimator import estimate_year

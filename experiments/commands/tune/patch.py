@@ -1,6 +1,6 @@
-"""Edits of several files as one patch, in the format that ``patch`` takes.
+"""Turn edits of configuration files into a unified diff for ``patch``.
 
-Files are taken as bytes, so that line ends and letters of any encoding stay as they are.
+Files are handled as bytes, which preserves their line endings and encoding.
 """
 
 from __future__ import annotations
@@ -20,18 +20,18 @@ from sengu.models.base.files.errors import without_secrets
 from sengu.models.patroni.config import PATRONI_FILES
 
 _LINE_END: Final = re.compile("\r\n|\r|\n")
-_LETTERS: Final = "latin-1"
-"""Each byte is one letter of it, and each letter one byte."""
+_BYTE_ENCODING: Final = "latin-1"
+"""An encoding that maps each byte to one character and back."""
 
 
 class Patch(NamedTuple):
-    """A patch, and what it cannot hold.
+    """A patch, and the changes that it cannot make.
 
     Attributes:
-        text: the patch itself; empty if nothing changes.
-        folder: where ``patch -p0`` is to be called.
-        changes: each place, and what is to stand there.
-        by_hand: places and what to write there, where a placeholder stands, for example.
+        text: the unified diff; empty if nothing changes.
+        folder: the directory in which to run ``patch -p0``.
+        changes: the location and new content of each change.
+        by_hand: the same for changes that need manual editing, such as template placeholders.
     """
 
     text: bytes
@@ -41,53 +41,57 @@ class Patch(NamedTuple):
 
     @property
     def shows_secrets(self) -> bool:
-        """Whether a line that changes has a password in it."""
-        text = self.text.decode(_LETTERS)
+        """Whether a changed line contains a password."""
+        text = self.text.decode(_BYTE_ENCODING)
         return without_secrets(text) != text
 
 
 def patch_of(edits: Iterable[Edit]) -> Patch:
-    """Return the patch for all files that these edits are of."""
+    """Return one patch for all files that the edits affect."""
     files: dict[str, list[Edit]] = {}
     for edit in edits:
         files.setdefault(edit.mark.source, []).append(edit)
-    folder = _folder([Path(file) for file in files])
+    folder = _patch_directory([Path(file) for file in files])
     text = b""
     changes: list[str] = []
     by_hand: list[str] = []
-    for file, of_file in files.items():
+    for file, file_edits in files.items():
         before = Path(file).read_bytes()
-        after, left = edited(before, of_file)
+        after, rejected = edited(before, file_edits)
         name = os.path.relpath(file, folder)
-        text += _difference(name, before.decode(_LETTERS), after.decode(_LETTERS))
-        for one in of_file:
-            (by_hand if one in left else changes).append(f"{file}:{one.mark.line}: {one.wanted}")
+        text += _make_diff(name, before.decode(_BYTE_ENCODING), after.decode(_BYTE_ENCODING))
+        for one in file_edits:
+            (by_hand if one in rejected else changes).append(
+                f"{file}:{one.mark.line}: {one.wanted}"
+            )
     return Patch(text, folder, tuple(dict.fromkeys(changes)), tuple(dict.fromkeys(by_hand)))
 
 
 def edited(content: bytes, edits: Sequence[Edit]) -> tuple[bytes, list[Edit]]:
-    """The content of a file with the edits, and those that cannot be made."""
+    """Return the edited content of a file, and the edits that could not be applied."""
     if b"\0" in content:  # UTF-16
         return content, [*edits]
-    text = content.decode(_LETTERS)
+    text = content.decode(_BYTE_ENCODING)
     ends = _LINE_END.findall(text)
-    lines, left = _LINE_END.split(text), []
+    lines, rejected = _LINE_END.split(text), []
     for edit in edits:
         place = edit.mark.line - 1
         changed = edit.change(lines[place]) if place < len(lines) else None
         if changed is None:
-            left.append(edit)
+            rejected.append(edit)
         else:
             lines[place] = changed
-    usual = ends[0] if ends else "\n"
-    lines = [line.replace("\n", usual) for line in lines]
-    return "".join(map("".join, zip(lines, [*ends, ""], strict=True))).encode(_LETTERS), left
+    line_end = ends[0] if ends else "\n"
+    lines = [line.replace("\n", line_end) for line in lines]
+    return "".join(map("".join, zip(lines, [*ends, ""], strict=True))).encode(
+        _BYTE_ENCODING
+    ), rejected
 
 
-def _folder(files: Sequence[Path]) -> Path:
-    """The current folder if all files are in it, else the nearest one that has them all.
+def _patch_directory(files: Sequence[Path]) -> Path:
+    """Return the working directory if it contains all files, else their common parent.
 
-    ``patch`` refuses names that lead out of the folder in which it works.
+    ``patch`` rejects paths outside its directory.
     """
     here = Path.cwd()
     if all(file.resolve().is_relative_to(here) for file in files):
@@ -95,24 +99,21 @@ def _folder(files: Sequence[Path]) -> Path:
     return Path(os.path.commonpath([file.resolve().parent for file in files]))
 
 
-def _difference(name: str, before: str, after: str) -> bytes:
-    """The changes with the lines around them, as far as no password is among these.
-
-    People show patches to others.
-    """
-    told: list[str] = []
-    for around in (3, 2, 1, 0):
-        told = [*unified_diff(_lines(before), _lines(after), name, name, n=around)]
-        if not any(line[0] == " " and without_secrets(line) != line for line in told):
+def _make_diff(name: str, before: str, after: str) -> bytes:
+    """Return a unified diff, with less context where that would reveal a password."""
+    diff: list[str] = []
+    for context in (3, 2, 1, 0):
+        diff = [*unified_diff(_lines(before), _lines(after), name, name, n=context)]
+        if not any(line[0] == " " and without_secrets(line) != line for line in diff):
             break
-    whole = (
-        line if line.endswith("\n") else f"{line}\n\\ No newline at end of file\n" for line in told
+    terminated = (
+        line if line.endswith("\n") else f"{line}\n\\ No newline at end of file\n" for line in diff
     )
-    return "".join(whole).encode(_LETTERS, "replace")
+    return "".join(terminated).encode(_BYTE_ENCODING, "replace")
 
 
 def _lines(text: str) -> list[str]:
-    """The lines as ``patch`` counts them."""
+    """Split the text into lines as ``patch`` does."""
     return re.findall(r"[^\n]*\n|[^\n]+", text)
 
 
@@ -122,8 +123,8 @@ Edits = Iterator[Edit]
 def edits_of(deployment: Deployment, path: Sequence[str], value: str) -> list[Edit]:
     """Return the file edits that give a timeout of the design this value.
 
-    Nothing for what no file has, and for a value that the program cannot have, as half a second of
-    one that counts whole ones.
+    The list is empty if no file has the option, or if the program cannot express the value, such
+    as half a second for an option in whole seconds.
     """
     program = PROGRAMS.get(path[0])
     if program is None or path[-1] not in program.tuned:
@@ -135,39 +136,38 @@ def edits_of(deployment: Deployment, path: Sequence[str], value: str) -> list[Ed
     # Instances share files, and a line of my.cnf cannot go into a Compose file.
     instances = (config.instance for config in deployment.configs if config.program.images)
     declaring = {instance.mark.source for instance in instances if instance}
-    once = {(edit.mark, edit.wanted): edit for edit in edits}.values()
+    unique = {(edit.mark, edit.wanted): edit for edit in edits}.values()
     return [
-        edit._replace(change=by_hand) if edit.mark.source in declaring else edit for edit in once
+        edit._replace(change=by_hand) if edit.mark.source in declaring else edit for edit in unique
     ]
 
 
 def edits_for(deployment: Deployment, values: Mapping[tuple[str, ...], str]) -> Edits:
-    """The edits for several values; what has no place in the files is left to an operator."""
+    """Yield the edits for several values; an option that no file has is left to the operator."""
     for path, value in values.items():
-        found = edits_of(deployment, path, value)
-        yield from found
-        if not found and not (
-            path[0] == "patroni" and path[-1] in PATRONI_FILES.tuned
-        ):  # by a command
+        edits = edits_of(deployment, path, value)
+        yield from edits
+        is_set_by_command = path[0] == "patroni" and path[-1] in PATRONI_FILES.tuned
+        if not edits and not is_set_by_command:
             first = deployment.configs[0].root.mark
-            yield Edit(first, by_hand, f"what the design has as {'.'.join(path)}: {value}")
+            yield Edit(first, by_hand, f"the option that corresponds to {'.'.join(path)}: {value}")
 
 
-PROGRAMS: Final = {one.block: one for one in configured.PROGRAMS if one.tuned}
-"""By the block of the design."""
+PROGRAMS: Final = {program.block: program for program in configured.PROGRAMS if program.tuned}
+"""The tunable programs, by their block in the design."""
 
 
 def commands(
     values: Mapping[tuple[str, ...], str], deployment: Deployment | None = None
 ) -> Iterator[str]:
-    """The commands that change time-outs of running programs, by their paths in the design.
+    """Yield the commands that set these timeouts, given by design path, on running programs.
 
-    A line that begins with # says where the next one is to be typed, or what no command does.
+    Comment lines say where to run the next command, or what has to be done by hand.
     """
     for program in IN_ORDER:
         yield from program.commands(values, deployment)
 
 
 def for_people(command: str) -> str:
-    """A command as it is shown: a narrow terminal would break a long line in two commands."""
+    """Wrap a long command, which a narrow terminal would otherwise split into two."""
     return command.replace(" sentinel set ", " \\\n    sentinel set ")

@@ -1,4 +1,4 @@
-"""`sengu.tune` and ``sengu tune``: which values to set for the time-outs."""
+"""`sengu.tune` and ``sengu tune``: recommend values for timeouts."""
 
 from __future__ import annotations
 
@@ -29,11 +29,11 @@ Bounds = Mapping[str, float] | Sequence[str]
     },
     writes=(
         FileOption(
-            "--figure FILE", "Draw all choices: .png, .svg or .pdf.", "figure", Output.PICTURE
+            "--figure FILE", "Plot all candidates: .png, .svg or .pdf.", "figure", Output.PICTURE
         ),
         FileOption(
             "--patch FILE",
-            "Write a patch that puts the values into your files.",
+            "Write a patch that applies the values to your files.",
             "patch_text",
             of_files=True,
         ),
@@ -53,38 +53,36 @@ def tune(
     workers: int = 0,
     settings: Sequence[str] = (),
 ) -> Tuning:
-    """Find out which time-outs to set, in your own files.
+    """Recommend timeouts, and write them into your configuration files.
 
-    A short time-out brings users back sooner when something really dies, and replaces more masters
-    that were only silent for a while. sengu tries values on single incidents, the same for all, and
-    says which to set, what they change, and how often the network may fall silent until others are
-    better.
+    A short timeout restores service sooner after a real failure, but also replaces masters that
+    were only briefly unreachable. sengu simulates candidate values on the same incidents. It
+    reports the best values, their effect, and the fault rate at which other values would win.
 
-    Exit code 1 of the command: no values keep a bound of ``--at-most``.
+    The command exits with 1 if no values meet a bound of ``--at-most``.
 
     Args:
         files: configuration files, or a design.
-        profile: what goes wrong, and how often. None takes that for the sites and links of the
-            design.
-        vary: choose only this: a time-out such as ``ttl``, or any value of the design with those to
-            try, such as ``sentinel.shop.quorum=2,3``.
-        keep: leave this time-out as it is.
-        at_most: find the shortest outage that keeps this bound: ``needless-failovers=1/year``,
+        profile: the faults and their rates. None selects the profile that matches the design's
+            sites and links.
+        vary: tune only this: a timeout such as ``ttl``, or any design value with its candidates,
+            such as ``sentinel.shop.quorum=2,3``.
+        keep: leave this timeout unchanged.
+        at_most: find the shortest outage within this bound: ``needless-failovers=1/year``,
             ``writes-lost=0``.
         sites, versions, clients, places: as for :func:`check`.
         seed: the same seed gives the same numbers.
-        workers: processes; 0 means one for each processor.
-        settings: values to change, each as ``path=value``; those of the profile begin with
-            ``profile.``
+        workers: the number of processes; 0 means one per processor.
+        settings: overrides, each as ``path=value``; those of the profile start with ``profile.``
 
-    Raises SpecError for a file that cannot be read or a design that is not sound, ValueError for
-    any other argument.
+    Raises SpecError for an unreadable file or an invalid design, and ValueError for any other
+    invalid argument.
     """
     from sengu.experiments.api.design_input import DesignInput, choose_profile
-    from sengu.experiments.commands.tune.answer import tuned
+    from sengu.experiments.commands.tune.answer import tune_timeouts
     from sengu.experiments.spec.catalogue import split_overrides
 
     for_design, for_profile = split_overrides(settings)
-    given = DesignInput.of(files, sites, versions, for_design, clients, places=places)
-    under = choose_profile(given.design, profile, for_profile)
-    return tuned(given, under, vary, keep, at_most, seed, workers)
+    design_input = DesignInput.of(files, sites, versions, for_design, clients, places=places)
+    chosen_profile = choose_profile(design_input.design, profile, for_profile)
+    return tune_timeouts(design_input, chosen_profile, vary, keep, at_most, seed, workers)

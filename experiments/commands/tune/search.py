@@ -1,9 +1,8 @@
-"""From today's values to the best ones, one time-out after the other.
+"""Coordinate search from the current timeouts to the best ones.
 
-Values of a time-out are tried while the others stay, and the best is kept if it is better by more
-than chance. The first round has values far apart, the others those around the best, until nothing
-changes. Where a program does not take a value beside the others, these change too, as little as it
-takes.
+One timeout is varied at a time, and its best value is kept if it is significantly better. The
+first round tries widely spaced values, later rounds the neighbours of the best, until nothing
+changes. If a program rejects a combination, its other timeouts are adjusted as little as possible.
 """
 
 from __future__ import annotations
@@ -16,24 +15,24 @@ from statistics import fmean, stdev
 from typing import Final
 
 from sengu.experiments.commands.tune.measuring import Bench, Measured
-from sengu.experiments.commands.tune.time_outs import TimeOut, Values, distance
+from sengu.experiments.commands.tune.timeouts import TimeOut, Values, distance
 
-LEAST_S: Final = 2.0
-"""Chosen: who waits two seconds less, or has two less of trouble a year, has gained nothing."""
+MIN_GAIN_S: Final = 2.0
+"""Chosen: a smaller gain, per outage or per year, is not worth a change."""
 
-MOST_ROUNDS: Final = 4
+MAX_ROUNDS: Final = 4
 
-_FEW: Final = 4
-"""So many values are all tried at once."""
+_MAX_EXHAUSTIVE: Final = 4
+"""A timeout with at most this many candidates has all of them tried in the first round."""
 
-_AS_MANY: Final = 1.1
-"""Chosen: so many times as many lost writes are as many."""
+_LOST_WRITES_TOLERANCE: Final = 1.1
+"""Chosen: lost writes may grow by this factor without counting as worse."""
 
-_LITTLE: Final = 0.2
-"""Chosen: a change that brings less than this share of the whole gain is left out."""
+_MIN_GAIN_SHARE: Final = 0.2
+"""Chosen: a change that contributes less than this share of the total gain is dropped."""
 
 
-_CHANCE: Final = 2.5
+_SIGNIFICANCE_Z: Final = 2.5
 """Chosen: a difference of this many standard errors is significant."""
 
 
@@ -41,128 +40,137 @@ _CHANCE: Final = 2.5
 class Goal:
     """The objective: least yearly harm, or the shortest outage within some bounds.
 
-    Whatever it gains, a choice that loses more acknowledged writes than today's is none.
-
-    ``at_most``: by the name of a harm, the greatest mean a year.
+    A candidate that loses more acknowledged writes than the current values is never accepted.
+    ``at_most`` holds the maximum yearly mean of each bounded metric.
     """
 
     today: Measured
     at_most: Mapping[str, float] = field(default_factory=dict)
 
-    def excess(self, one: Measured) -> float:
-        """By how much the bounds are exceeded; 0 if they are kept."""
-        excess = sum(max(0.0, one.mean_of(what) - most) for what, most in self.at_most.items())
+    def excess(self, candidate: Measured) -> float:
+        """Return by how much the candidate exceeds the bounds, or 0 if it meets them."""
+        excess = sum(
+            max(0.0, candidate.mean_of(metric) - limit) for metric, limit in self.at_most.items()
+        )
         if "writes_lost" in self.at_most:
             return excess
-        surely_more = -(one.reduction("writes_lost", self.today).high or 0.0)
-        tolerated = (_AS_MANY - 1) * self.today.mean_of("writes_lost") + 1
+        surely_more = -(candidate.reduction("writes_lost", self.today).high or 0.0)
+        tolerated = (_LOST_WRITES_TOLERANCE - 1) * self.today.mean_of("writes_lost") + 1
         return excess + max(0.0, surely_more - tolerated)
 
-    def order(self, one: Measured) -> tuple[float, float]:
+    def order(self, candidate: Measured) -> tuple[float, float]:
         """Return a sort key that is smaller for the better candidate."""
-        return self.excess(one), fmean(one.waits_s) if self.at_most else one.trouble_s()
+        return self.excess(candidate), fmean(
+            candidate.waits_s
+        ) if self.at_most else candidate.trouble_s()
 
-    def is_better(self, one: Measured, other: Measured) -> bool:
+    def is_better(self, candidate: Measured, other: Measured) -> bool:
         """Return whether a candidate is significantly better than another, by enough to matter."""
-        if self.excess(one) != self.excess(other):
-            return self.excess(one) < self.excess(other)
+        if self.excess(candidate) != self.excess(other):
+            return self.excess(candidate) < self.excess(other)
         if not self.at_most:
-            gain = one.reduction("trouble_s", other)
-            return gain.surely_more and gain.estimate > LEAST_S
-        less = [b - a for a, b in zip(one.waits_s, other.waits_s, strict=True)]
-        return fmean(less) > max(LEAST_S, _CHANCE * stdev(less) / sqrt(len(less)))
+            gain = candidate.reduction("trouble_s", other)
+            return gain.surely_more and gain.estimate > MIN_GAIN_S
+        savings = [b - a for a, b in zip(candidate.waits_s, other.waits_s, strict=True)]
+        return fmean(savings) > max(
+            MIN_GAIN_S, _SIGNIFICANCE_Z * stdev(savings) / sqrt(len(savings))
+        )
 
 
-def searched(
-    bench: Bench, time_outs: Sequence[TimeOut], goal: Goal
+def search_timeouts(
+    bench: Bench, timeouts: Sequence[TimeOut], goal: Goal
 ) -> tuple[Measured, list[Measured]]:
-    """The best values, and a rough measure of all that were tried, today's first."""
-    bench.expect(sum(len(one.tried) + 1 for one in time_outs))
-    ends = bench.measured([bench.today, *ends_of(bench, time_outs)], roughly=True)
-    found = {one.values: one for one in ends}
+    """Return the best candidate, and rough results of all that were tried, the current first."""
+    bench.expect(sum(len(timeout.tried) + 1 for timeout in timeouts))
+    ends = bench.measured([bench.today, *extreme_settings(bench, timeouts)], roughly=True)
+    screened = {result.values: result for result in ends}
     best = goal.today
-    if not bench.takes(bench.today) and (nearest := _taken(bench, time_outs, bench.today, None)):
+    if not bench.takes(bench.today) and (
+        nearest := _nearest_valid(bench, timeouts, bench.today, None)
+    ):
         (best,) = bench.measured([nearest])
-        found |= {one.values: one for one in bench.measured([nearest], roughly=True)}
+        screened |= {result.values: result for result in bench.measured([nearest], roughly=True)}
     start = best
-    for number in range(MOST_ROUNDS):
+    for number in range(MAX_ROUNDS):
         before = best
-        for place, one in enumerate(time_outs):
-            wanted = _near(one, best.values[place]) if number else _apart(one)
-            moves = [*_moves(bench, time_outs, best.values, place, wanted)]
+        for place, timeout in enumerate(timeouts):
+            wanted = _neighbours(timeout, best.values[place]) if number else _spread_values(timeout)
+            moves = [*_moves(bench, timeouts, best.values, place, wanted)]
             tried = bench.measured(moves, roughly=True)
-            found |= {one.values: one for one in tried}
-            leader = min([found[best.values], *tried], key=goal.order)
+            screened |= {result.values: result for result in tried}
+            leader = min([screened[best.values], *tried], key=goal.order)
             if leader.values != best.values:
                 (leader,) = bench.measured([leader.values])
                 best = leader if goal.is_better(leader, best) else best
         if number and best is before:
             break
-    return _simplest(bench, goal, start, best), [*found.values()]
+    return _simplify(bench, goal, start, best), [*screened.values()]
 
 
-def _simplest(bench: Bench, goal: Goal, start: Measured, best: Measured) -> Measured:
-    """The best values without the changes that bring little of the gain."""
+def _simplify(bench: Bench, goal: Goal, start: Measured, best: Measured) -> Measured:
+    """Revert the changes that contribute little to the gain."""
     gain_s = goal.order(start)[1] - goal.order(best)[1]
-    enough_s = max(LEAST_S, _LITTLE * gain_s)
+    enough_s = max(MIN_GAIN_S, _MIN_GAIN_SHARE * gain_s)
     for place, value in enumerate(start.values):
         plain = (*best.values[:place], value, *best.values[place + 1 :])
         if plain != best.values and bench.takes(plain):
-            (found,) = bench.measured([plain])
-            worse = [a - b for a, b in zip(goal.order(found), goal.order(best), strict=True)]
-            best = found if worse[0] <= 0 and worse[1] < enough_s else best
+            (reverted,) = bench.measured([plain])
+            worse = [a - b for a, b in zip(goal.order(reverted), goal.order(best), strict=True)]
+            best = reverted if worse[0] <= 0 and worse[1] < enough_s else best
     return best
 
 
-def _apart(time_out: TimeOut) -> Sequence[str]:
-    """Every second value, and both ends."""
-    tried = time_out.tried
-    return tried if len(tried) <= _FEW else (*tried[:-1:2], tried[-1])
+def _spread_values(timeout: TimeOut) -> Sequence[str]:
+    """Return every second candidate value, including both ends."""
+    tried = timeout.tried
+    return tried if len(tried) <= _MAX_EXHAUSTIVE else (*tried[:-1:2], tried[-1])
 
 
-def _near(time_out: TimeOut, value: str) -> Sequence[str]:
-    """The two values that are next to one."""
-    others = (one for one in time_out.tried if one != value)
-    return sorted(others, key=lambda one: distance(one, value))[:2]
+def _neighbours(timeout: TimeOut, value: str) -> Sequence[str]:
+    """Return the two candidate values that are closest to ``value``."""
+    others = (other for other in timeout.tried if other != value)
+    return sorted(others, key=lambda other: distance(other, value))[:2]
 
 
 def _moves(
-    bench: Bench, time_outs: Sequence[TimeOut], values: Values, place: int, wanted: Sequence[str]
+    bench: Bench, timeouts: Sequence[TimeOut], values: Values, place: int, wanted: Sequence[str]
 ) -> Iterator[Values]:
-    """The same values with another one for one time-out."""
+    """Yield the valid settings that give one timeout each of the wanted values."""
     for value in wanted:
         if value != values[place]:
-            moved = _taken(bench, time_outs, (*values[:place], value, *values[place + 1 :]), place)
+            moved = _nearest_valid(
+                bench, timeouts, (*values[:place], value, *values[place + 1 :]), place
+            )
             if moved is not None:
                 yield moved
 
 
-def _taken(
-    bench: Bench, time_outs: Sequence[TimeOut], values: Values, kept: int | None
+def _nearest_valid(
+    bench: Bench, timeouts: Sequence[TimeOut], values: Values, fixed: int | None
 ) -> Values | None:
-    """The nearest values that the programs take as they are, with that of ``kept``."""
-    system = None if kept is None else time_outs[kept].system
-    beside = [
-        {value, *one.tried} if system in (None, one.system) and at != kept else {value}
-        for at, (one, value) in enumerate(zip(time_outs, values, strict=True))
+    """Return the nearest valid setting that keeps the timeout at index ``fixed``."""
+    system = None if fixed is None else timeouts[fixed].system
+    options = [
+        {value, *timeout.tried} if system in (None, timeout.system) and index != fixed else {value}
+        for index, (timeout, value) in enumerate(zip(timeouts, values, strict=True))
     ]
-    near = sorted(product(*beside), key=lambda one: (_distance(one, values), one))
-    return next((one for one in near if bench.takes(one)), None)
+    near = sorted(product(*options), key=lambda setting: (_distance(setting, values), setting))
+    return next((setting for setting in near if bench.takes(setting)), None)
 
 
-def _distance(one: Values, other: Values) -> float:
-    return sum(distance(a, b) for a, b in zip(one, other, strict=True))
+def _distance(values: Values, other: Values) -> float:
+    return sum(distance(a, b) for a, b in zip(values, other, strict=True))
 
 
-def ends_of(bench: Bench, time_outs: Sequence[TimeOut]) -> list[Values]:
-    """The shortest and the longest of all values that are tried."""
-    return [_end(bench, time_outs, last) for last in (0, -1)]
+def extreme_settings(bench: Bench, timeouts: Sequence[TimeOut]) -> list[Values]:
+    """Return the valid settings with the shortest and with the longest timeouts."""
+    return [_end(bench, timeouts, last) for last in (0, -1)]
 
 
-def _end(bench: Bench, time_outs: Sequence[TimeOut], last: int) -> Values:
-    values = tuple(one.tried[last] for one in time_outs)
-    for place in (*range(len(time_outs)), None):
-        taken = _taken(bench, time_outs, values, place)
+def _end(bench: Bench, timeouts: Sequence[TimeOut], last: int) -> Values:
+    values = tuple(timeout.tried[last] for timeout in timeouts)
+    for place in (*range(len(timeouts)), None):
+        taken = _nearest_valid(bench, timeouts, values, place)
         if taken is not None:
             return taken
     return bench.today

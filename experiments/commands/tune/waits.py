@@ -1,4 +1,4 @@
-"""How long users wait when the host of a master dies."""
+"""Measure the outage after the death of a master's host."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from sengu.sim.clock import from_seconds
 from sengu.sim.streams import Streams
 
 DEAD_S: Final = 1800.0
-"""How long a host stays dead; mysqlfailover notices a silent one after 15 to 22 min."""
+"""The duration of the failure; mysqlfailover notices a silent host after 15 to 22 min."""
 
 
 def masters_of(design: DesignSpec) -> list[str]:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.commands.tune.choices import BEST, TODAY, Silences
 from sengu.experiments.commands.tune.measuring import Measured
-from sengu.experiments.commands.tune.time_outs import TimeOut
+from sengu.experiments.commands.tune.timeouts import TimeOut
 from sengu.experiments.commands.tune.waits import DEAD_S
 from sengu.experiments.fmea.annual.table import format_estimate, format_mean
 from sengu.experiments.fmea.clauses import hosts_of_masters
@@ -20,49 +20,49 @@ if TYPE_CHECKING:
 
     from sengu.models.assembly.design.design import DesignSpec
 
-_MOST_S: Final = 0.95 * DEAD_S
-"""Who waits longer than this waits to the end of the trial."""
+_UNTIL_REPAIR_S: Final = 0.95 * DEAD_S
+"""A longer outage is taken to last until the end of the trial."""
 
 _NOTE: Final = (
-    "Needless: the master would have been back by itself within 2 min. In brackets: the range in\n"
-    "which the mean lies, with 95 % confidence. All values have the same incidents, so that their\n"
-    "differences are surer."
+    "Needless: the master would have recovered within 2 min. In brackets: 95 % confidence\n"
+    "intervals of the means. All candidates see the same incidents, so their differences are\n"
+    "more precise."
 )
 
 
-def waited(seconds: float) -> str:
-    """How long users wait after a death: that long, or for the repair."""
-    return "until it is back" if seconds > _MOST_S else format_seconds(seconds)
+def format_wait(seconds: float) -> str:
+    """Format the outage after a master's death, which may last until the repair."""
+    return "until it is back" if seconds > _UNTIL_REPAIR_S else format_seconds(seconds)
 
 
-def _waits(one: Measured, when: str = "") -> str:
-    """The usual wait and the longest, as other commands tell them: their trials are others."""
-    usual, worst = waited(one.wait_s), waited(max(one.waits_s))
+def _describe_waits(result: Measured, when: str = "") -> str:
+    """Describe the median and the longest outage."""
+    usual, worst = format_wait(result.wait_s), format_wait(max(result.waits_s))
     if usual == worst:
         return f"{usual}{when}"
-    return f"{usual}{when}, {'up to' if max(one.waits_s) <= _MOST_S else 'or'} {worst}"
+    return f"{usual}{when}, {'up to' if max(result.waits_s) <= _UNTIL_REPAIR_S else 'or'} {worst}"
 
 
 def leader_of(design: DesignSpec) -> str:
-    """What the data stores call a master, if they all call it the same."""
+    """Return the data stores' term for a master, or "master" if their terms differ."""
     called = {*hosts_of_masters(design).values()}
     return called.pop() if len(called) == 1 else "master"
 
 
 def describe_baseline(today: Measured, leader: str = "master") -> str:
-    """What is known first."""
-    return f"When the {leader}'s host dies, users wait {_waits(today, ' today')}."
+    """Describe the outage with the current values."""
+    return f"When the {leader}'s host dies, users wait {_describe_waits(today, ' today')}."
 
 
 def describe_result(
-    time_outs: Sequence[TimeOut],
+    timeouts: Sequence[TimeOut],
     choices: Mapping[str, Measured],
     silences: Silences | None,
     leader: str = "master",
 ) -> list[str]:
-    """The values to set, what they change, what that costs, and up to when it holds."""
+    """Describe the recommended values, their effect, and the fault rates for which they hold."""
     today, best = choices[TODAY], choices.get(BEST, choices[TODAY])
-    wait = f"When the {leader}'s host dies, users wait {_waits(best)}"
+    wait = f"When the {leader}'s host dies, users wait {_describe_waits(best)}"
     two = best.mean_of("split_brain_s") >= 1 or today.mean_of("split_brain_s") >= 1
     of_two = f", {format_mean(best, 'split_brain_s')} with two masters" if two else ""
     year = (
@@ -70,62 +70,66 @@ def describe_result(
         f"{format_mean(best, 'needless_failovers')} needless failovers"
     )
     if best is today:
-        told = f"Today's values are as good as any tried: {_named(time_outs, today)}."
-        return [told, f"{wait}.", f"{year}.", *_until(silences)]
-    before = _waits(today)
+        verdict = f"Today's values are as good as any tried: {_describe_values(timeouts, today)}."
+        return [verdict, f"{wait}.", f"{year}.", *_describe_validity(silences)]
+    before = _describe_waits(today)
     return [
-        f"Set {_named(time_outs, best, today)}.",
+        f"Set {_describe_values(timeouts, best, today)}.",
         f"{wait}, as today." if wait.endswith(f" {before}") else f"{wait}; today {before}.",
-        f"{year}; today {join_words(_year_of(today, two=two))}.",
-        *_until(silences),
+        f"{year}; today {join_words(_format_yearly(today, two=two))}.",
+        *_describe_validity(silences),
     ]
 
 
-def _year_of(one: Measured, *, two: bool) -> list[str]:
+def _format_yearly(result: Measured, *, two: bool) -> list[str]:
     harms = ("down_s", *(["split_brain_s"] * two), "needless_failovers")
-    return [format_mean(one, harm) for harm in harms]
+    return [format_mean(result, harm) for harm in harms]
 
 
-def _named(time_outs: Sequence[TimeOut], one: Measured, unlike: Measured | None = None) -> str:
-    """The values in a sentence, each program named once; of two choices those that differ."""
-    before = unlike.values if unlike else [""] * len(one.values)
+def _describe_values(
+    timeouts: Sequence[TimeOut], result: Measured, unlike: Measured | None = None
+) -> str:
+    """List the values, naming each program once; omit those that equal ``unlike``."""
+    before = unlike.values if unlike else [""] * len(result.values)
     pairs: list[str] = []
     system = ""
-    for time_out, value, old in zip(time_outs, one.values, before, strict=True):
+    for timeout, value, old in zip(timeouts, result.values, before, strict=True):
         if value != old:
-            program = "" if time_out.system == system else f"{time_out.system} "
-            pairs.append(f"{program}{time_out.key} {value}")
-            system = time_out.system
+            program = "" if timeout.system == system else f"{timeout.system} "
+            pairs.append(f"{program}{timeout.key} {value}")
+            system = timeout.system
     return join_words(pairs)
 
 
-def _until(silences: Silences | None) -> Iterator[str]:
+def _describe_validity(silences: Silences | None) -> Iterator[str]:
     if silences is None:
         return
     yield (
-        f"Assumed: {format_rate(silences.a_year)} the master falls silent for over "
+        f"Assumed: {format_rate(silences.a_year)} the master goes silent for over "
         f"{silences.longer_s:g} s."
     )
     if silences.most_a_year is None:
-        yield "If it does so more often, the answer is the same."
+        yield "A higher rate gives the same answer."
     else:
-        yield f"From {format_rate(silences.most_a_year)} on, others are better."
+        yield f"From {format_rate(silences.most_a_year)} on, other values are better."
 
 
-def choice_table(time_outs: Sequence[TimeOut], choices: Mapping[str, Measured]) -> Table:
-    """A column for each choice: its values, then what they bring."""
+def choice_table(timeouts: Sequence[TimeOut], choices: Mapping[str, Measured]) -> Table:
+    """Build a table with one column per choice: its values, then its results."""
     table = number_table("", choices, _NOTE)
-    for place, one in enumerate(time_outs):
-        last = place == len(time_outs) - 1
-        values = (found.values[place] for found in choices.values())
-        table.add_row(f"{one.system} {one.key}", *values, end_section=last)
+    for place, timeout in enumerate(timeouts):
+        last = place == len(timeouts) - 1
+        values = (result.values[place] for result in choices.values())
+        table.add_row(f"{timeout.system} {timeout.key}", *values, end_section=last)
     rows = {
-        "outage after the death of the master's host": lambda one: waited(one.wait_s),
-        "  9 of 10 are shorter than": lambda one: waited(one.long_wait_s),
-        "downtime a year": lambda one: format_estimate(one, "down_s"),
-        "two masters accept writes, a year": lambda one: format_estimate(one, "split_brain_s"),
-        "needless failovers a year": lambda one: format_estimate(one, "needless_failovers"),
-        "acknowledged writes lost a year": lambda one: format_estimate(one, "writes_lost"),
+        "outage after the death of the master's host": lambda result: format_wait(result.wait_s),
+        "  9 of 10 are shorter than": lambda result: format_wait(result.long_wait_s),
+        "downtime a year": lambda result: format_estimate(result, "down_s"),
+        "two masters accept writes, a year": lambda result: format_estimate(
+            result, "split_brain_s"
+        ),
+        "needless failovers a year": lambda result: format_estimate(result, "needless_failovers"),
+        "acknowledged writes lost a year": lambda result: format_estimate(result, "writes_lost"),
     }
     for name, cell in rows.items():
         table.add_row(name, *map(cell, choices.values()))

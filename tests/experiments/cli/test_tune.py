@@ -24,7 +24,7 @@ faults:
 
 @pytest.fixture
 def quick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[str]:
-    """A file of Sentinel, and words with which the search takes a second."""
+    """Write a Sentinel configuration, and return arguments for a one-second search."""
     monkeypatch.chdir(tmp_path)
     Path("sentinel.conf").write_text(SENTINEL, encoding="utf-8")
     Path("deaths.yaml").write_text(PROFILE, encoding="utf-8")
@@ -35,7 +35,7 @@ def quick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[str]:
 def test_the_answer_comes_first(
     quick: list[str], capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
-    """People would have to look for the values, and to write them into their files themselves."""
+    """Users would have to search for the values, and edit their files by hand."""
     assert main([*quick, "--patch", "tune.patch", "--figure", "tune.png"]) == 0
     out, err = capsys.readouterr()
     lines = out.splitlines()
@@ -44,7 +44,7 @@ def test_the_answer_comes_first(
     assert "  sentinel.conf:3: sentinel down-after-milliseconds shop 5000" in lines
     typed = "  redis-cli -p 26379 \\\n    sentinel set shop down-after-milliseconds 5000\n"
     assert f"  # on the host of each Sentinel:\n{typed}" in out
-    assert err.endswith("to put the values into your files: patch -p0 < tune.patch\n")
+    assert err.endswith("apply it with: patch -p0 < tune.patch\n")
     patch = (tmp_path / "tune.patch").read_text(encoding="utf-8")
     assert patch.startswith("--- sentinel.conf\n+++ sentinel.conf\n")
     assert "\n-sentinel down-after-milliseconds shop 30000\n" in patch
@@ -55,25 +55,25 @@ def test_the_answer_comes_first(
 def test_programs_get_json(quick: list[str], capsys: pytest.CaptureFixture[str]) -> None:
     """A script would have to read sentences."""
     assert main([*quick, "--json"]) == 0
-    told = json.loads(capsys.readouterr().out)
-    assert told["set"] == ["sentinel.shop.down-after-milliseconds=5s"]
+    output = json.loads(capsys.readouterr().out)
+    assert output["set"] == ["sentinel.shop.down-after-milliseconds=5s"]
     command = "redis-cli -p 26379 sentinel set shop down-after-milliseconds 5000"
-    assert told["commands"] == [command]
-    assert told["steps"] == ["# on the host of each Sentinel:", command]
-    assert [one["choice"] for one in told["choices"]][:2] == ["today", "best"]
+    assert output["commands"] == [command]
+    assert output["steps"] == ["# on the host of each Sentinel:", command]
+    assert [row["choice"] for row in output["choices"]][:2] == ["today", "best"]
 
 
 @pytest.mark.slow
-def test_a_bound_that_cannot_be_kept_is_told(
+def test_an_unreachable_bound_is_reported(
     quick: list[str], capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A script would go on as if the writes were safe."""
+    """A script would continue as if the writes were safe."""
     assert main([*quick, "--at-most", "writes-lost=0"]) == 1
-    assert "No values that were tried keep the bound." in capsys.readouterr().out
+    assert "None of the tried values meets the bound." in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(
-    ("words", "told"),
+    ("words", "expected"),
     [
         (["deck-redis", "--patch", "x.patch"], "--patch: applies to configuration files"),
         (
@@ -84,9 +84,9 @@ def test_a_bound_that_cannot_be_kept_is_told(
         (["deck-redis", "--vary", "ttl"], "--vary: expected one of down-after-milliseconds"),
     ],
 )
-def test_mistakes_are_told_before_the_search(
-    words: list[str], told: str, capsys: pytest.CaptureFixture[str]
+def test_mistakes_are_reported_before_the_search(
+    words: list[str], expected: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A minute would pass until somebody learns that they mistyped a word."""
+    """The user would learn of a typo only after a minute."""
     assert main(["tune", *words]) == 2
-    assert told in capsys.readouterr().err
+    assert expected in capsys.readouterr().err

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.commands.tune.time_outs import time_outs_of
+from sengu.experiments.commands.tune.timeouts import list_timeouts
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.configs.drafts.every import drafted
 from sengu.experiments.spec.profile import PeopleSpec
@@ -214,7 +214,7 @@ def test_proxysql_follows_the_primary_of_a_group() -> None:
 
 def test_tune_includes_the_replica_timeout() -> None:
     """Only the poll interval would be tuned, which has little effect."""
-    current = {timeout.key: timeout.today for timeout in time_outs_of(sengu.design(SHORT).spec)}
+    current = {timeout.key: timeout.today for timeout in list_timeouts(sengu.design(SHORT).spec)}
     assert current == {
         "instance-poll-seconds": "5s",
         "slave-net-timeout": "4s",

@@ -1,4 +1,4 @@
-"""The run-sheet of planned work: its order, its commands, its price, and its dangers."""
+"""Maintenance runbooks: their order, commands, user impact and risks."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ MEASURED = TESTS / "fidelity/data/planned-real/redis.yaml"
 
 
 def test_the_master_is_handed_over_and_rebooted_last() -> None:
-    """If this fails, a run-sheet moves the master more than once, or names no command for it."""
+    """If this fails, a runbook moves the master more than once, or names no command for it."""
     plan = sengu.plan(str(MEASURED), hosts=["db1", "db2", "db3"], trials=2)
     *others, hand_over, last = [line.what for line in plan.steps]
     assert others == ["reboot db2", "reboot db3"]
@@ -33,16 +33,16 @@ def test_the_master_is_handed_over_and_rebooted_last() -> None:
         "redis-cli -h db1 CONFIG SET min-replicas-to-write 0",
         "redis-cli -h db1 CONFIG REWRITE",
     )
-    # However long a command is, it stands on one line, to be copied.
-    assert all(f" 3  {one}\n" in str(plan) for one in commands)
+    # A command stays on one line however long it is, so that it can be copied.
+    assert all(f" 3  {command}\n" in str(plan) for command in commands)
     assert plan.writes_stop_s < plan.careless_s
     assert plan.writes_lost == 0
-    assert "First see that the masters are here: shop on db1." in str(plan)
+    assert "Check the masters: shop on db1." in str(plan)
     assert plan.dangers == {"db1": ("db2", "db3"), "db2": ("db1",), "db3": ("db1",)}
 
 
 def test_patroni_is_upgraded_while_it_is_paused() -> None:
-    """Its own manual's way costs no write; a switchover costs some 8 s."""
+    """The procedure in Patroni's manual costs no writes; a switchover costs about 8 s."""
     plan = sengu.plan("patroni-haproxy", upgrade="patroni", trials=1)
     assert [line.what for line in plan.steps] == [
         "pause pg: no failover meanwhile",
@@ -64,18 +64,18 @@ def test_an_upgrade_of_sentinel_counts_the_restart_of_redis() -> None:
     assert plan.writes_stop_s > 0
 
 
-def test_the_command_says_the_same(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, a script gets no steps out of sengu plan, or a wrong word is no error."""
+def test_the_command_prints_the_plan(capsys: pytest.CaptureFixture[str]) -> None:
+    """Scripts would get no steps from --json, or a misspelt program would be accepted."""
     words = ["plan", "patroni-haproxy", "--host", "b", "--repeat", "1"]
     assert main([*words, "--json"]) == 0
-    said = json.loads(capsys.readouterr().out)
-    (line,) = said["steps"]
+    output = json.loads(capsys.readouterr().out)
+    (line,) = output["steps"]
     assert line["commands"][0].startswith("ssh b etcdctl move-leader $(ssh c etcdctl ")
     assert line["commands"][1] == "ssh b systemctl reboot"
     assert line["commands"][2].endswith("# until it answers running or degraded")
     assert main(words) == 0
-    # Of a single trial the worst is the usual one, to the digit.
-    assert "Users cannot write for 0 s in all (at worst 0 s)" in capsys.readouterr().out
+    # With one trial, the worst and the median are identical.
+    assert "Users cannot write for 0 s in total (at worst 0 s)" in capsys.readouterr().out
     assert main(["plan", "patroni-haproxy", "--upgrade", "patrony"]) == 2
     assert "did you mean 'patroni'" in capsys.readouterr().err
 
@@ -113,58 +113,60 @@ def test_the_command_says_the_same(capsys: pytest.CaptureFixture[str]) -> None:
 def test_an_upgrade_names_units_and_packages_of_debian(
     design: str, process: str, commands: list[str]
 ) -> None:
-    """If this fails, systemctl knows no such unit, or a program is away while apt fetches files."""
+    """The unit would not exist, or a program would be down while apt downloads."""
     assert [*upgrade_commands(sengu.design(design).spec, process)] == commands
 
 
 def typed(design: str, store: str, *sets: str, fenced: str = " fenced") -> tuple[str, ...]:
-    """Return what people type while they hand a store over in a simulated world."""
+    """Return the commands of a simulated switchover."""
     fault = f"switchover {store} at 60s{fenced}"
     world = PeopleWorld(design, *sets, faults=(fault,), on_call=False)
     world.run_until(120.0)
     return world.world.runbooks[store].take_commands()
 
 
-def test_patronictl_is_told_where_its_cluster_is() -> None:
-    """If this fails, patronictl says that it finds no configuration, or it is not installed."""
+def test_patronictl_gets_its_configuration_file() -> None:
+    """The command would find no configuration, or would not be installed on that host."""
     (command,) = typed("patroni-3-hosts", "pg", fenced="")
     assert command.startswith("ssh b patronictl -c /etc/patroni/config.yml switchover pg ")
 
 
-def test_each_master_is_asked_for_by_its_own_sentinels() -> None:
-    """SENTINEL SLAVES takes one name, and knows no store of another kind."""
-    told = [one for one in list_health_checks(sengu.design("deck-full").spec) if "SENTINEL" in one]
-    assert [one.partition(" slaves ")[2].partition(" |")[0] for one in told] == ["foo", "bar"]
+def test_each_sentinel_group_has_its_own_health_check() -> None:
+    """SENTINEL SLAVES takes one name, and only that of a Redis master."""
+    checks = [
+        check for check in list_health_checks(sengu.design("deck-full").spec) if "SENTINEL" in check
+    ]
+    assert [one.partition(" slaves ")[2].partition(" |")[0] for one in checks] == ["foo", "bar"]
 
 
-def test_a_redis_cluster_is_asked_for_its_slots() -> None:
-    """If this fails, people go on while a shard of the cluster has no master."""
-    (told,) = list_health_checks(sengu.design("redis-cluster-3-hosts").spec)
-    assert told.startswith("redis-cli --cluster call a:6379 INFO replication")
+def test_a_redis_cluster_has_a_health_check() -> None:
+    """Operators would continue while a shard has no master."""
+    (check,) = list_health_checks(sengu.design("redis-cluster-3-hosts").spec)
+    assert check.startswith("redis-cli --cluster call a:6379 INFO replication")
 
 
-def test_an_old_redis_is_spoken_to_in_its_own_words() -> None:
-    """If this fails, a run-sheet has commands that the server does not know."""
+def test_an_old_redis_gets_the_old_command_names() -> None:
+    """The runbook would have commands that the server does not know."""
     commands = typed("deck-redis", "foo")
     assert commands[0] == "redis-cli -h a01 CONFIG SET min-slaves-to-write 100"
     asks = "redis-cli -h a01 -p 26379 SENTINEL get-master-addr-by-name foo"
     assert f"redis-cli -h a01 SLAVEOF $({asks})" in commands
 
 
-def test_without_a_manager_all_other_servers_are_told_of_the_new_master() -> None:
-    """If this fails, a third server copies from the old master, or a reboot makes two masters."""
+def test_a_manual_switchover_repoints_all_replicas() -> None:
+    """A third server would follow the old master, or a reboot would create two masters."""
     sets = ("sentinel={}", "redis.shop.min-replicas-to-write=1")
     sets += ("applications.direct.stores.shop.resolver=fixed", "redis.shop.version=6.0.16")
     commands = typed(str(MEASURED), "shop", *sets)
     assert "redis-cli -h db3 REPLICAOF db2 6379" in commands
     assert "redis-cli -h db1 CONFIG SET min-replicas-to-write 1" in commands
-    assert {one for one in commands if one.endswith("CONFIG REWRITE")} == {
+    assert {command for command in commands if command.endswith("CONFIG REWRITE")} == {
         f"redis-cli -h {host} CONFIG REWRITE" for host in ("db2", "db1", "db3")
     }
 
 
-def test_mysql_is_handed_over_whole() -> None:
-    """If this fails, a slave that lags loses writes, or clients stay with the old master."""
+def test_a_mysql_switchover_is_complete() -> None:
+    """A lagging replica would lose writes, or clients would stay with the old master."""
     commands = typed("deck-mysql", "foo-db")
     words = (
         '-h db01 -e "SET GLOBAL read_only = 1',
@@ -178,14 +180,14 @@ def test_mysql_is_handed_over_whole() -> None:
         "--master=db02 --slaves=db01",
         "start mysqlfailover",
     )
-    places = [next(n for n, one in enumerate(commands) if word in one) for word in words]
+    places = [next(n for n, command in enumerate(commands) if word in command) for word in words]
     assert places[2:] == sorted(places[2:]) and places[0] == 0
 
 
-def test_mysql_without_gtids_is_told_the_place() -> None:
-    """MASTER_AUTO_POSITION is refused there (error 1777), in the middle of the hand-over."""
+def test_mysql_without_gtids_gets_a_binlog_position() -> None:
+    """MASTER_AUTO_POSITION would fail with error 1777 in the middle of the switchover."""
     commands = typed("deck-mysql", "foo-db", "mysql.foo-db.gtid-mode=no", "mysqlfailover={}")
-    assert not any("AUTO_POSITION" in one or "GTIDS" in one for one in commands)
+    assert not any("AUTO_POSITION" in command or "GTIDS" in command for command in commands)
     reads, lets_write, follows = (
         next(n for n, one in enumerate(commands) if word in one)
         for word in ("AT=$(mysql -h db02", 'db02 -e "SET GLOBAL read_only = 0', "PASSWORD', $AT;")
@@ -197,7 +199,7 @@ def test_postgresql_alone_leaves_its_old_primary_a_standby() -> None:
     """If this fails, the old primary stays down, or waits for ever as a standby of nobody."""
     commands = typed("patroni-3-hosts", "pg", "patroni={}", "etcd=null")
     stops, promotes, follows, starts, other = commands
-    # Not postgresql.service, whose stop does not wait until the log is sent.
+    # Stopping postgresql.service would not wait until the WAL is sent.
     assert stops == "ssh a \"systemctl stop 'postgresql@*'\""
     assert promotes == 'ssh b runuser -u postgres psql <<< "SELECT pg_promote()"'
     assert "touch standby.signal" in follows and "host=b " in follows
@@ -213,7 +215,7 @@ def test_a_redis_master_behind_haproxy_is_handed_over_before_its_reboot() -> Non
     """Its file has no replicaof: it boots as a master, and HAProxy sends clients to both.
 
     On real servers (Redis 7.0.15, HAProxy 2.6.12) two masters took writes for 10 s, and 221 writes
-    were lost, where the sheet had promised none.
+    were lost, where the runbook had predicted none.
     """
     plan = sengu.plan(str(PATCH_NIGHT), hosts=["redis1", "lb2"], trials=1)
     *_, hands_over, reboots = plan.steps
@@ -224,11 +226,11 @@ def test_a_redis_master_behind_haproxy_is_handed_over_before_its_reboot() -> Non
         "   # until redis1 is DOWN",
     )
     assert (plan.two_masters_s, plan.writes_lost) == (0.0, 0)
-    assert "Then two masters take writes for" in str(plan)
+    assert "lets two masters accept writes for" in str(plan)
 
 
-def test_a_folder_of_files_has_a_sheet_to_type() -> None:
-    """If this fails, a host is missing, or the backup of an address reboots after its holder."""
+def test_a_directory_of_files_yields_a_runbook() -> None:
+    """A host would be missing, or the backup of a virtual IP would reboot after its holder."""
     plan = sengu.plan(PATCH_NIGHT.parent / "hosts", hosts=["lb1", "lb2"], trials=1)
     assert [line.what for line in plan.steps] == ["reboot lb2", "reboot lb1"]
     assert "- [ ] `ssh lb2 systemctl reboot`\n" in plan.sheet()
@@ -244,27 +246,27 @@ ADDRESS = """vrrp_instance web {{
 """
 
 
-def test_proxies_before_web_servers_are_planned_alone(tmp_path: Path) -> None:
-    """Who has nothing but HAProxy and keepalived would be told to add a file of a database."""
+def test_proxies_without_a_database_can_be_planned(tmp_path: Path) -> None:
+    """A user with only HAProxy and keepalived would be asked for a database's files."""
     lines = "".join(f"  server w{n} 192.0.2.{n}:80 check\n" for n in (1, 2))
     for host, priority in {"lb1": 101, "lb2": 100}.items():
         (tmp_path / host).mkdir()
         (tmp_path / host / "haproxy.cfg").write_text(f"listen web\n  mode http\n{lines}")
         (tmp_path / host / "keepalived.conf").write_text(ADDRESS.format(priority))
     plan = sengu.plan(tmp_path, trials=1)
-    # The web servers have no file here: somebody else looks after them.
+    # The web servers have no files here, so they are skipped.
     assert [line.what for line in plan.steps] == ["reboot lb2", "reboot lb1"]
     assert {"w1", "w2"} < {*plan.left_out}
     assert 0 < plan.writes_stop_s < 5 and "Users are not served for" in str(plan)
-    assert any("ip -br -4 address" in one for one in plan.healthy_again)
+    assert any("ip -br -4 address" in check for check in plan.healthy_again)
 
 
-def test_commands_have_the_names_of_the_files() -> None:
-    """If this fails, patronictl knows neither its file nor the member, and systemctl no unit."""
-    given = DesignInput.of([PATCH_NIGHT.parent / "hosts"])
-    design = given.design
+def test_commands_use_the_names_in_the_files() -> None:
+    """The commands would name a wrong file, member or systemd unit."""
+    design_input = DesignInput.of([PATCH_NIGHT.parent / "hosts"])
+    design = design_input.design
     assert {"db1", "db2", "db3", "lb1", "lb2", "redis1"} < {*design.spec.hosts}
-    names = CommandRewriter(design, given.deployment)
+    names = CommandRewriter(design, design_input.deployment)
     words = "switchover 17-main --candidate {} --force"
     usual = f"ssh db2 patronictl -c /etc/patroni/config.yml {words.format('db2')}"
     own = f"ssh db2 patronictl -c /etc/patroni/17-main.yml {words.format('db2')}"
@@ -273,32 +275,32 @@ def test_commands_have_the_names_of_the_files() -> None:
 
 
 def test_a_managed_database_is_left_to_its_provider() -> None:
-    """There is no shell on hosts of Aurora: not one command of a sheet would work."""
+    """Aurora's hosts have no shell, so no command of the runbook would work."""
     plan = sengu.plan("aurora", trials=1)
     assert {line.what for line in plan.steps} == {"reboot web1", "reboot web2"}
-    assert "Left out, as their provider looks after them: db1, db2." in " ".join(str(plan).split())
-    with pytest.raises(ValueError, match="db1 is looked after by its provider, aurora"):
+    assert "Skipped because their provider manages them: db1, db2." in " ".join(str(plan).split())
+    with pytest.raises(ValueError, match="db1 is managed by its provider, aurora"):
         sengu.plan("aurora", hosts=["db1"])
 
 
 def test_a_file_that_names_no_host_has_a_plan(tmp_path: Path) -> None:
-    """A my.cnf names none: sengu plan would end in a traceback, for nothing was left to reboot."""
+    """A my.cnf names no host; with nothing to reboot, sengu plan would crash."""
     (tmp_path / "my.cnf").write_text("[mysqld]\nserver-id = 1\nlog-bin = mysql-bin\n")
     plan = sengu.plan(tmp_path / "my.cnf", trials=1)
     assert {"reboot db1", "reboot db2"} <= {line.what for line in plan.steps}
 
 
-def test_an_upgrade_says_what_its_guide_warns_of() -> None:
-    """Who upgrades PostgreSQL 14 to 17 by this sheet has no standby, and no way back."""
+def test_an_upgrade_repeats_the_warning_of_its_guide() -> None:
+    """A rolling upgrade of PostgreSQL 14 to 17 would leave no standby and no rollback."""
     plan = sengu.plan("patroni-3-hosts", upgrade="postgresql", hosts=["b"], trials=1)
     assert "pg_upgrade" in str(plan) and "pg_upgrade" in plan.sheet()
 
 
-def test_mysql_8_is_spoken_to_in_its_own_words() -> None:
+def test_mysql_8_gets_the_new_command_names() -> None:
     """8.4 knows neither CHANGE MASTER TO nor SHOW SLAVE STATUS, and stops in the middle."""
     sets = ("mysql.foo-db.version=8.4", "mysqlfailover={}")
     commands = typed("deck-mysql", "foo-db", *sets)
-    assert any("CHANGE REPLICATION SOURCE TO SOURCE_HOST='db02'" in one for one in commands)
+    assert any("CHANGE REPLICATION SOURCE TO SOURCE_HOST='db02'" in command for command in commands)
     assert not any(" SLAVE" in one or "MASTER_" in one for one in commands)
     # Without a program that promotes, the old master must refuse writes after its reboot, too.
     assert 'mysql -h db01 -e "SET PERSIST read_only = 1"' in commands
@@ -325,31 +327,33 @@ applications: {app: {instances: [web], stores: {shop: {resolver: keepalived}}}}
 """
 
 
-def test_an_address_that_no_script_moves_is_moved_by_hand() -> None:
-    """Else users wait for a whole boot, or write to a server that nobody has promoted."""
+def test_an_untracked_virtual_ip_is_moved_by_hand() -> None:
+    """Users would wait for a whole boot, or write to a server that was never promoted."""
     plan = sengu.plan(sengu.parse_design(PAIR), hosts=["db1", "db2"], trials=1)
-    _, there, _, back = plan.steps
-    assert "ssh db1 systemctl stop keepalived" in there.commands
-    assert there.commands[-1] == "ssh db1 systemctl disable keepalived"
+    _, switchover, _, back = plan.steps
+    assert "ssh db1 systemctl stop keepalived" in switchover.commands
+    assert switchover.commands[-1] == "ssh db1 systemctl disable keepalived"
     # Once its keepalived runs, db1 takes the address. So it must have the master by then.
     assert back.what == "hand shop over from db2 to db1"
     assert back.commands[-1] == "ssh db1 systemctl enable keepalived"
     assert plan.writes_stop_s < 10 and plan.writes_lost == 0 < plan.careless_lost
 
 
-def test_one_line_that_saves_the_night_is_told_first() -> None:
-    """If this fails, the setting is not named, or does not bring what the sheet says of it."""
+def test_a_helpful_setting_is_recommended_first() -> None:
+    """The setting would not be named, or would not have the predicted effect."""
     design, hosts = sengu.parse_design(PAIR), ["db1", "db2"]
     plan = sengu.plan(design, hosts=hosts, trials=1)
     assert plan.beside.saving is not None
-    then = sengu.plan(design, hosts=hosts, trials=1, settings=plan.beside.saving.change.settings)
-    assert then.writes_stop_s < plan.writes_stop_s - 3 and then.beside.saving is None
-    told = f"in each keepalived. Then users cannot write for {then.writes_stop_s:g} s."
-    assert f"- [ ] First set this: Set nopreempt and state BACKUP {told}" in plan.sheet()
+    improved = sengu.plan(
+        design, hosts=hosts, trials=1, settings=plan.beside.saving.change.settings
+    )
+    assert improved.writes_stop_s < plan.writes_stop_s - 3 and improved.beside.saving is None
+    effect = f"in each keepalived. Then users cannot write for {improved.writes_stop_s:g} s."
+    assert f"- [ ] Recommended first: Set nopreempt and state BACKUP {effect}" in plan.sheet()
 
 
-def test_each_store_has_its_own_best_way() -> None:
-    """If this fails, a store whose clients find no other master spoils the way of another one."""
+def test_each_store_gets_its_own_strategy() -> None:
+    """A store whose clients cannot fail over would dictate the strategy of the others."""
     design = sengu.parse_design("""
 hosts: {dc: [a, b, r1, r2, web]}
 postgresql: {orders: [a, b]}
@@ -362,7 +366,7 @@ applications:
 
 
 def test_consuls_leader_goes_last_and_failing_calls_count() -> None:
-    """If this fails, there is an election for each server, or the sheet says that it is free."""
+    """Each server would cause an election, or the runbook would predict no impact."""
     plan = sengu.plan(
         MEASURED.parent.parent / "run-sheets/consul.yaml", upgrade="consul", masters="db2", trials=1
     )
@@ -373,7 +377,7 @@ def test_consuls_leader_goes_last_and_failing_calls_count() -> None:
 
 
 def test_a_consul_server_has_its_vote_again_before_the_next_one_stops() -> None:
-    """Autopilot removes one that reboots. Who goes on at once leaves Patroni without a quorum."""
+    """Autopilot removes a rebooting server; continuing at once would cost Patroni its quorum."""
     design = sengu.parse_design("""
 hosts: {dc: [a, b, c, web]}
 postgresql: {orders: [a, b, c]}

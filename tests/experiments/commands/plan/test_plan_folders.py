@@ -1,4 +1,4 @@
-"""Run-sheets of folders as people have them: their own names, ports, units and leaders."""
+"""Runbooks for realistic directories, with their own names, ports, units and leaders."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ PATRONICTL = "patronictl -c /etc/patroni/config.yml"
 
 
 def folder(top: Path, files: Mapping[str, str]) -> Path:
-    """Write files; one with ``{n}`` in its path stands on the hosts 1 to 3."""
+    """Write files; a path with ``{n}`` is written for the hosts 1 to 3."""
     for path, text in files.items():
         for number in "123" if "{n}" in path else "1":
             file = top / path.replace("{n}", number)
@@ -31,14 +31,14 @@ def folder(top: Path, files: Mapping[str, str]) -> Path:
 
 
 def names_of(top: Path) -> CommandRewriter:
-    """Return how commands read for the files in a folder."""
-    given = DesignInput.of([top], copies=find_host_folders([top]))
-    return CommandRewriter(given.design, given.deployment, red_hat=is_red_hat([top]))
+    """Return the command rewriter for the files in a directory."""
+    design_input = DesignInput.of([top], copies=find_host_folders([top]))
+    return CommandRewriter(design_input.design, design_input.deployment, red_hat=is_red_hat([top]))
 
 
 def typed(plan: Plan) -> list[str]:
     """Return all commands."""
-    return [one for line in plan.steps for one in line.commands]
+    return [command for line in plan.steps for command in line.commands]
 
 
 PATRONI = """scope: shop
@@ -50,8 +50,8 @@ postgresql: {listen: "192.0.2.{n}:5432", connect_address: "192.0.2.{n}:5432"}
 LISTED = "| Member | Host | Role |\n| member_3 | 192.0.2.3 | Leader | running |\n"
 
 
-def test_the_sheet_has_the_hosts_and_the_leader_of_the_folder(tmp_path: Path) -> None:
-    """If this fails, ssh is given a member's name, or the leader reboots without a hand-over."""
+def test_the_runbook_uses_the_hosts_and_leader_of_the_directory(tmp_path: Path) -> None:
+    """A member's name would be used as a host, or the leader would reboot without a switchover."""
     files = {"pg{n}/etc/patroni.yml": PATRONI, "list.txt": LISTED, "mail1/etc/motd": "Hello\n"}
     files["pg1/etc/systemd/system/patroni.service.d/override.conf"] = "[Service]\nRestart=no\n"
     plan = sengu.plan(folder(tmp_path, files), trials=1)
@@ -63,14 +63,14 @@ def test_the_sheet_has_the_hosts_and_the_leader_of_the_folder(tmp_path: Path) ->
         "ssh pg1 patronictl -c /etc/patroni.yml switchover shop --candidate member_1 --force"
     )
     assert hands_over in typed(plan)
-    assert "nothing that their files describe: mail1." in plan.sheet()
+    assert "no program that sengu simulates: mail1." in plan.sheet()
 
 
-def test_people_say_who_leads_today(tmp_path: Path) -> None:
+def test_the_current_master_can_be_specified(tmp_path: Path) -> None:
     """After a failover the files are out of date, and there is no design to change."""
     top = folder(tmp_path, {"pg{n}/etc/patroni.yml": PATRONI})
     assert sengu.plan(top, hosts="pg2", masters="pg2", trials=1).masters == ["shop on pg2"]
-    with pytest.raises(ValueError, match="app1 has no server that could be named its master"):
+    with pytest.raises(ValueError, match="app1 has no server that could be the master"):
         sengu.plan(top, masters="app1")
 
 
@@ -87,41 +87,46 @@ def test_units_and_programs_are_those_of_the_hosts(tmp_path: Path) -> None:
     assert installs == "ssh pg1 /opt/venv/bin/pip install --upgrade patroni"
 
 
-def test_etcd_is_asked_where_it_listens_and_upgraded_by_dnf(tmp_path: Path) -> None:
-    """Without options etcdctl asks 127.0.0.1 in the clear; Rocky has no apt."""
+def test_etcd_gets_its_endpoint_and_is_upgraded_with_dnf(tmp_path: Path) -> None:
+    """By default etcdctl uses 127.0.0.1 without TLS, and Rocky Linux has no apt."""
     etcd = (
         "ETCD_INITIAL_ADVERTISE_PEER_URLS=https://192.0.2.{n}:2380\n"
         "ETCD_LISTEN_CLIENT_URLS=https://192.0.2.{n}:2379\nETCD_TRUSTED_CA_FILE=/etc/ca.pem\n"
     )
     files = {"pg{n}/etc/patroni.yml": PATRONI, "pg{n}/etc/etcd/etcd.conf": etcd}
     names = names_of(folder(tmp_path, files | {"pg1/etc/os-release": 'ID_LIKE="rhel fedora"\n'}))
-    told = "ssh pg2 etcdctl --endpoints https://192.0.2.2:2379 --cacert /etc/ca.pem endpoint health"
-    assert names("ssh pg2 etcdctl endpoint health") == told
+    expected = (
+        "ssh pg2 etcdctl --endpoints https://192.0.2.2:2379 --cacert /etc/ca.pem endpoint health"
+    )
+    assert names("ssh pg2 etcdctl endpoint health") == expected
     installs = names("ssh pg1 'apt-get update && apt-get install --only-upgrade etcd-server'")
     assert installs == "ssh pg1 'dnf upgrade etcd && systemctl restart etcd'"
 
 
-def test_what_a_file_says_is_no_command(tmp_path: Path) -> None:
-    """The shell here and that behind ssh would run it."""
+def test_file_contents_are_not_executed(tmp_path: Path) -> None:
+    """The local shell or the one behind ssh would run them."""
     files = {"pg{n}/etc/patroni.yml": PATRONI.replace("member_{n}", "a{n}; reboot")}
     command = names_of(folder(tmp_path, files))(f"ssh pg1 {PATRONICTL} switchover --candidate pg1 ")
     assert shlex.split(" ".join(shlex.split(command)))[-1] == "a1; reboot"
 
 
 def test_redis_hands_over_by_itself_at_its_own_port(tmp_path: Path) -> None:
-    """If this fails, nobody answers redis-cli, or the sheet has the password in it."""
+    """redis-cli would use the wrong port, or the runbook would contain the password."""
     for host in OWN_NAMES.iterdir():  # as people copy them, without etc
         shutil.copytree(host / "etc", tmp_path / host.name)
     plan = sengu.plan(tmp_path, hosts="db1", trials=1)
     cli = 'REDISCLI_AUTH="$REDIS_PASSWORD" redis-cli -h db1 -p 6390'
     assert typed(plan)[0].startswith(f"{cli} FAILOVER TO $(getent ahostsv4 db2")
     assert plan.steps[0].back == f"{cli} FAILOVER ABORT" and plan.steps[0].back in plan.sheet()
-    assert any("/var/lib/haproxy/stats" in one and "first is DOWN" in one for one in typed(plan))
+    assert any(
+        "/var/lib/haproxy/stats" in command and "first is DOWN" in command
+        for command in typed(plan)
+    )
     assert "not-a-secret" not in plan.sheet() and "read -rs REDIS_PASSWORD" in plan.sheet()
 
 
 def test_each_node_of_a_cluster_has_its_port(tmp_path: Path) -> None:
-    """Who must look the port up at night may say CLUSTER FAILOVER to the wrong node."""
+    """An operator who has to look up the port may send CLUSTER FAILOVER to the wrong node."""
     lines = [
         line
         for n in (1, 2, 3)
@@ -131,12 +136,12 @@ def test_each_node_of_a_cluster_has_its_port(tmp_path: Path) -> None:
         )
     ]
     names = names_of(folder(tmp_path, {"nodes.txt": "\n".join(lines)}))
-    said = names("redis-cli -h 192.0.2.2 -p PORT CLUSTER FAILOVER   # PORT: of its", "cache-1")
-    assert said == "redis-cli -h 192.0.2.2 -p 7001 CLUSTER FAILOVER"
+    command = names("redis-cli -h 192.0.2.2 -p PORT CLUSTER FAILOVER   # PORT: of its", "cache-1")
+    assert command == "redis-cli -h 192.0.2.2 -p 7001 CLUSTER FAILOVER"
 
 
 def test_postgresql_alone_is_planned_from_its_standbys(tmp_path: Path) -> None:
-    """If this fails, Patroni is assumed, or the copy that is an hour behind is promoted."""
+    """Patroni would be assumed, or the delayed replica would be promoted."""
     follows = "primary_conninfo = 'host=one user=copies port=5433'\nprimary_slot_name = '{}'\n"
     files = {
         f"{host}/var/lib/postgresql/16/shop/postgresql.auto.conf": follows.format(host)
@@ -152,7 +157,7 @@ def test_postgresql_alone_is_planned_from_its_standbys(tmp_path: Path) -> None:
 
 
 def test_consuls_leader_goes_last_of_the_servers(tmp_path: Path) -> None:
-    """If this fails, there is an election more than need be."""
+    """The rollout would cause an unnecessary election."""
     server = 'server = true\nbootstrap_expect = 3\nnode_name = "n{n}"\nbind_addr = "192.0.2.{n}"\n'
     peers = "Node ID Address State Voter\nn2 1-2-3 192.0.2.2:8300 leader true 3\n"
     top = folder(tmp_path, {"n{n}/consul.hcl": server, "peers.txt": peers})
@@ -185,8 +190,10 @@ def test_a_script_of_keepalived_is_read(script: str, asks: str, tmp_path: Path) 
 
 
 @pytest.mark.parametrize(("file", "rpms"), [("etc/my.cnf", True), ("etc/mysql/my.cnf", False)])
-def test_the_place_of_my_cnf_tells_the_packages(tmp_path: Path, file: str, rpms: bool) -> None:
-    """Without a copy of os-release, a sheet for Rocky Linux would have apt-get."""
+def test_the_location_of_my_cnf_identifies_the_package_format(
+    tmp_path: Path, file: str, rpms: bool
+) -> None:
+    """Without os-release, a runbook for Rocky Linux would use apt-get."""
     (tmp_path / "db1" / file).parent.mkdir(parents=True)
     (tmp_path / "db1" / file).touch()
     assert is_red_hat([tmp_path]) == rpms

@@ -41,7 +41,7 @@ def test_a_word_arrives_unchanged_in_any_quotes(template: str, text: str) -> Non
 
 
 def test_a_runbook_of_odd_files(tmp_path: Path) -> None:
-    """A path would be run, a folder's name become a tag, or ssh get a host that nobody has."""
+    """A path would be executed, a directory name become a tag, or ssh get an unknown host."""
     addresses = {"=1+1": "192.0.2.1", "db 2'": "192.0.2.2", "db3": "192.0.2.3"}
     files = {
         f"{host}/etc/patroni.yml": f"scope: shop\nname: m{address[-1]}\n"
@@ -67,5 +67,5 @@ def test_a_runbook_of_odd_files(tmp_path: Path) -> None:
     commands = " ".join(command for step in plan.steps for command in step.commands)
     assert {*re.findall(r"ssh (\S+)", commands)} == {"192.0.2.1", "192.0.2.2", "db3", "lb1"}
     prose = re.sub(r"`[^`]*`", "", plan.sheet())
-    assert "their files describe: mail\\<i>." in prose
+    assert "that sengu simulates: mail\\<i>." in prose
     assert not re.search(r"(?<!\\)<", prose)

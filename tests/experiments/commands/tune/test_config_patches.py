@@ -1,4 +1,4 @@
-"""Other values for time-outs, written into configuration files: nothing else may change."""
+"""Patching timeouts into configuration files must change nothing else."""
 
 from __future__ import annotations
 
@@ -53,27 +53,27 @@ MONITOR = "exec mysqlfailover --master=me@db1 --slaves=me@db2\n"
 
 
 def patched(folder: Path, files: dict[str, str], changes: dict[str, str]) -> Patch:
-    """The patch that makes these changes, already applied to the files."""
+    """Write the files, apply the patch for these changes, and return it."""
     for name, text in files.items():
         (folder / name).write_bytes(text.encode("latin-1"))
     configs = [config for name in files for config in read_configs(str(folder / name))]
     deployment = Deployment(configs)
-    found = patch_of(
+    patch = patch_of(
         edit
         for path, value in changes.items()
         for edit in edits_of(deployment, path.split("."), value)
     )
-    if found.text:
+    if patch.text:
         assert shutil.which("patch"), "the tests need patch"
         subprocess.run(
-            ["patch", "-p0", "--binary"], input=found.text, cwd=found.folder, check=True,
+            ["patch", "-p0", "--binary"], input=patch.text, cwd=patch.folder, check=True,
             capture_output=True,
         )  # fmt: skip
-    return found
+    return patch
 
 
 def lines_changed(folder: Path, name: str, before: str) -> list[str]:
-    """The lines of a file that it did not have before; all others must be as they were."""
+    """Return the lines that are new in a file."""
     after = (folder / name).read_bytes().decode("latin-1")
     old, new = before.splitlines(keepends=True), after.splitlines(keepends=True)
     assert len(new) >= len(old)
@@ -124,7 +124,7 @@ CASES = {
 @pytest.mark.parametrize("name", CASES)
 @pytest.mark.parametrize("end", ["\n", "\r\n"])
 def test_only_the_values_change(tmp_path: Path, name: str, end: str) -> None:
-    """Comments, quotes, units, line ends or letters of somebody's file would be lost."""
+    """The user's comments, quotes, units, line endings or encoding would be lost."""
     text, changes, expected = CASES[name]
     before = text.replace("\n", end)
     assert not patched(tmp_path, {name: before}, changes).by_hand
@@ -145,9 +145,9 @@ def test_a_file_may_end_without_a_line_end(tmp_path: Path) -> None:
 def test_placeholders_stay(tmp_path: Path, variable: str) -> None:
     """The template of all hosts would lose its variable."""
     text = PATRONI.replace("'30'", f"'{variable}'")
-    found = patched(tmp_path, {"patroni.yml.j2": text}, {"patroni.shop.ttl": "20s"})
-    assert not found.text
-    assert found.by_hand == (f"{tmp_path / 'patroni.yml.j2'}:7: ttl: 20",)
+    patch = patched(tmp_path, {"patroni.yml.j2": text}, {"patroni.shop.ttl": "20s"})
+    assert not patch.text
+    assert patch.by_hand == (f"{tmp_path / 'patroni.yml.j2'}:7: ttl: 20",)
 
 
 def test_values_keep_the_unit_of_the_file() -> None:
@@ -162,7 +162,7 @@ def test_values_keep_the_unit_of_the_file() -> None:
 
 
 def test_running_programs_need_commands() -> None:
-    """Patroni and Sentinel go on with the old values, whatever their files say."""
+    """Patroni and Sentinel keep their old values, whatever their files say."""
     values = {
         ("patroni", "pg", "ttl"): "20s",
         ("patroni", "pg", "loop-wait"): "5s",
@@ -188,27 +188,29 @@ sentinel known-sentinel my_shop 192.0.2.13 26380 cc
 
 
 def reached(**texts: str) -> list[str]:
-    """What changes a time-out of all Sentinels, by their files."""
+    """Return the commands that change an option on all Sentinels of these files."""
     configs = [config for name, text in texts.items() for config in parse_configs(text, name)]
     values = {("sentinel", "my_shop", "parallel-syncs"): "2"}
-    return [one.removeprefix("redis-cli ") for one in commands(values, Deployment(configs))]
+    return [line.removeprefix("redis-cli ") for line in commands(values, Deployment(configs))]
 
 
-def test_every_sentinel_is_told() -> None:
+def test_every_sentinel_gets_the_command() -> None:
     """One would wait 5 s and the others 30 s, so the failover would take as long as before."""
-    said = "sentinel set my_shop parallel-syncs 2"
-    others = [f"-h 192.0.2.12 -p 26379 {said}", f"-h 192.0.2.13 -p 26380 {said}"]
-    assert reached(a=KNOWN) == [*others, "# on the host of a:", f"-p 5000 {said}"]
+    setting = "sentinel set my_shop parallel-syncs 2"
+    others = [f"-h 192.0.2.12 -p 26379 {setting}", f"-h 192.0.2.13 -p 26380 {setting}"]
+    assert reached(a=KNOWN) == [*others, "# on the host of a:", f"-p 5000 {setting}"]
     assert reached(a=f"requirepass x\nbind 192.0.2.11\n{KNOWN}") == [
-        *(one.replace(" sentinel", " --askpass sentinel", 1) for one in others),
-        f"-h 192.0.2.11 -p 5000 --askpass {said}",
+        *(line.replace(" sentinel", " --askpass sentinel", 1) for line in others),
+        f"-h 192.0.2.11 -p 5000 --askpass {setting}",
     ]
-    met = KNOWN.replace("aa", "bb").replace("192.0.2.12 26379 bb", "192.0.2.11 5000 aa")
-    assert sorted(reached(a=KNOWN, b=met)) == sorted([*others, f"-h 192.0.2.11 -p 5000 {said}"])
+    second = KNOWN.replace("aa", "bb").replace("192.0.2.12 26379 bb", "192.0.2.11 5000 aa")
+    assert sorted(reached(a=KNOWN, b=second)) == sorted(
+        [*others, f"-h 192.0.2.11 -p 5000 {setting}"]
+    )
 
 
-def test_advertisements_need_care() -> None:
-    """Two hosts would have the address from the first reload to the second."""
+def test_changing_advert_int_needs_a_procedure() -> None:
+    """Two hosts would hold the address between the first reload and the second."""
     values = {("keepalived", "address", "advert-int"): "1s"}
     assert "stop keepalived where the address is not" in "".join(commands(values))
     files = parse_configs(f"global_defs {{\n vrrp_version 3\n}}\n{KEEPALIVED}", "keepalived.conf")
@@ -222,17 +224,17 @@ ONE_OWN = HAPROXY.replace("inter 3000 ", "").replace(" inter 5s", "")
 ONE_OWN = ONE_OWN.replace("5432 check", "5432 check inter 5s", 1)
 TWO_PAIRS = f"{KEEPALIVED}vrrp_instance MAIL {{\n  advert_int 5\n"
 TWO_PAIRS += "  virtual_ipaddress { 198.51.100.9 }\n}\n"
-ODD = {
+UNUSUAL = {
     "braces": ("patroni.yml", FLOW, "patroni.shop.ttl", "20s", ["dcs: {ttl: 20, loop_wait: 10}"]),
     "JSON": ("p.json", JSON, "patroni.shop.retry-timeout", "5s", ['"retry_timeout": 5,']),
-    "a server of its own": (
+    "a server with its own value": (
         "haproxy.cfg", ONE_OWN, "haproxy.proxy.listen.primary.inter", "1min",
         [
             "default-server inter 60s fall 3  # as in the manual",
             "server db1 192.0.2.11:5432 check inter 60s port 8008",
         ],
     ),
-    "what holds for others, too": (
+    "a shared default": (
         "haproxy.cfg", SHARED + HAPROXY, "haproxy.proxy.listen.replicas.inter", "1s",
         ["default-server inter 1s"],
     ),
@@ -243,61 +245,61 @@ ODD = {
         "sentinel.conf", SENTINEL, "sentinel.shop.quorum", "3",
         ["sentinel monitor shop 192.0.2.11 6379 3"],
     ),
-    "an option that is there": (
+    "an existing option": (
         "monitor.sh", MONITOR.replace("r -", "r --interval=15 -"), "mysqlfailover.monitor.interval",
         "5s", ["exec mysqlfailover --interval=5 --master=me@db1 --slaves=me@db2"],
     ),
 }  # fmt: skip
 
 
-@pytest.mark.parametrize("name", ODD)
-def test_odd_files_get_what_the_answer_says(tmp_path: Path, name: str) -> None:
-    """The patch would apply, and the program go on as before, or not start."""
-    file, text, path, value, expected = ODD[name]
+@pytest.mark.parametrize("name", UNUSUAL)
+def test_unusual_files_are_patched_correctly(tmp_path: Path, name: str) -> None:
+    """The patch would apply, but the program would ignore it or fail to start."""
+    file, text, path, value, expected = UNUSUAL[name]
     assert not patched(tmp_path, {file: text}, {path: value}).by_hand
     assert lines_changed(tmp_path, file, text) == expected
-    # Read again, the file has the value: nothing is left to change.
+    # The file now has the value, so a second patch is empty.
     after = Deployment(read_configs(str(tmp_path / file)))
     assert not patch_of(edits_of(after, path.split("."), value)).text
 
 
-LEFT = {
-    "a comment that Sentinel takes for values": (
+UNPATCHABLE = {
+    "a comment that Sentinel parses as values": (
         "sentinel.conf", f"{SENTINEL.rstrip()} # half a minute\n",
         "sentinel.shop.down-after-milliseconds", "5s",
     ),
-    "half a second of whole ones": (
+    "a fraction for whole seconds": (
         "keepalived.conf", KEEPALIVED, "keepalived.address.track-script.alive.interval", "500ms",
     ),
-    "what the file has by another name": (
+    "an option with another name in the file": (
         "haproxy.cfg", HAPROXY, "haproxy.proxy.timeout-connect", "5s",
     ),
     "a value without a program": ("haproxy.cfg", HAPROXY, "redis.shop.appendonly", "yes"),
 }  # fmt: skip
 
 
-@pytest.mark.parametrize("name", LEFT)
-def test_what_cannot_be_written_is_left_to_a_person(tmp_path: Path, name: str) -> None:
-    """It would be written wrong, or be missing without a word."""
-    file, text, path, value = LEFT[name]
+@pytest.mark.parametrize("name", UNPATCHABLE)
+def test_unpatchable_changes_are_left_to_the_operator(tmp_path: Path, name: str) -> None:
+    """The change would be written wrongly, or silently dropped."""
+    file, text, path, value = UNPATCHABLE[name]
     (tmp_path / file).write_text(text)
     deployment = Deployment(read_configs(str(tmp_path / file)))
-    found = patch_of(edits_for(deployment, {tuple(path.split(".")): value}))
-    assert not found.text
-    assert len(found.by_hand) == 1
+    patch = patch_of(edits_for(deployment, {tuple(path.split(".")): value}))
+    assert not patch.text
+    assert len(patch.by_hand) == 1
 
 
 @pytest.mark.parametrize("secret", ["sentinel auth-pass shop s3cret", "  auth_pass s3cret"])
 def test_a_patch_shows_no_password_beside_the_change(tmp_path: Path, secret: str) -> None:
-    """People show patches to others."""
+    """Users share patches, so the context lines must not leak secrets."""
     text = SENTINEL.replace("\n", f"\n{secret}\n", 1)
-    found = patched(tmp_path, {"s.conf": text}, {"sentinel.shop.down-after-milliseconds": "5s"})
-    assert b"s3cret" not in found.text and not found.shows_secrets
+    patch = patched(tmp_path, {"s.conf": text}, {"sentinel.shop.down-after-milliseconds": "5s"})
+    assert b"s3cret" not in patch.text and not patch.shows_secrets
     assert lines_changed(tmp_path, "s.conf", text) == ["sentinel down-after-milliseconds shop 5000"]
 
 
-def test_a_password_in_the_changed_line_is_told(tmp_path: Path) -> None:
-    """Its accounts stand on the line of mysqlfailover that changes: nothing can hide them."""
+def test_a_password_in_a_changed_line_is_reported(tmp_path: Path) -> None:
+    """The changed line of mysqlfailover holds its accounts, so they cannot be hidden."""
     text = MONITOR.replace("me@db1", "me:s3cret@db1")
-    found = patched(tmp_path, {"monitor.sh": text}, {"mysqlfailover.monitor.interval": "5s"})
-    assert b"s3cret" in found.text and found.shows_secrets
+    patch = patched(tmp_path, {"monitor.sh": text}, {"mysqlfailover.monitor.interval": "5s"})
+    assert b"s3cret" in patch.text and patch.shows_secrets

@@ -1,4 +1,4 @@
-"""Which time-outs to set: the search, on a toy whose best value is known; and what is proposed."""
+"""The timeout search, on a toy whose best value is known, and the values that it proposes."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ import pytest
 
 import sengu
 from sengu.experiments.api.design_input import DesignInput
-from sengu.experiments.commands.tune.answer import _Builder, _varied
+from sengu.experiments.commands.tune.answer import _DesignBuilder, _select_timeouts
 from sengu.experiments.commands.tune.measuring import Measured
-from sengu.experiments.commands.tune.time_outs import settings_of, steps_between, time_outs_of
+from sengu.experiments.commands.tune.timeouts import list_timeouts, settings_of, steps_between
 from sengu.experiments.commands.tune.wording import describe_baseline
 from sengu.models.base.files.errors import SpecError
 
@@ -34,97 +34,99 @@ SILENT = {
 
 @pytest.mark.usefixtures("few_trials")
 def test_the_known_best_value_is_found() -> None:
-    """People would be told to set a value that replaces masters for nothing, or waits too long.
+    """The recommended value would cause needless failovers, or wait too long.
 
-    Each silence takes 12 s. So 15 s is the shortest of these values that replaces nobody.
+    Each silence lasts 12 s, so 15 s is the shortest candidate without a failover.
     """
-    found = sengu.tune(
+    tuning = sengu.tune(
         TOY,
         profile=SILENT,
         vary="down-after-milliseconds=5s,10s,15s,30s",
         at_most={"needless-failovers": 0},
         workers=1,
     )
-    assert found.settings == ["sentinel.shop.down-after-milliseconds=15s"]
-    assert found.choices["today"].mean_of("needless_failovers") > 300
-    assert found.best.mean_of("needless_failovers") == 0
-    assert 15 < found.best.wait_s < 20
-    assert str(found).startswith("Set sentinel down-after-milliseconds 15s.\n")
+    assert tuning.settings == ["sentinel.shop.down-after-milliseconds=15s"]
+    assert tuning.choices["today"].mean_of("needless_failovers") > 300
+    assert tuning.best.mean_of("needless_failovers") == 0
+    assert 15 < tuning.best.wait_s < 20
+    assert str(tuning).startswith("Set sentinel down-after-milliseconds 15s.\n")
 
 
-def test_the_usual_wait_is_told_with_the_longest() -> None:
-    """38 s would seem to contradict the 35 s, up to 45 s, of other trials of the same death."""
-    for waits_s, told in {
+def test_the_median_wait_is_reported_with_the_longest() -> None:
+    """A bare 38 s would seem to contradict the "35 s, up to 45 s" of other commands."""
+    for waits_s, expected in {
         (35.0, 35.0, 40.0, 45.0): "38 s today, up to 45 s",
         (35.0, 35.0, 35.0): "35 s today",
         (35.0, 35.0, 1800.0): "35 s today, or until it is back",
         (1800.0, 1800.0): "until it is back today",
     }.items():
-        said = describe_baseline(Measured((), ("30s",), waits_s))
-        assert said == f"When the master's host dies, users wait {told}."
+        text = describe_baseline(Measured((), ("30s",), waits_s))
+        assert text == f"When the master's host dies, users wait {expected}."
 
 
 def test_values_that_the_program_would_change_are_never_proposed() -> None:
-    """Patroni would run with other timers than those that people have written down."""
+    """Patroni would run with other timers than the user configured."""
     chosen = sengu.design("patroni-3-hosts")
-    time_outs = time_outs_of(chosen.spec)
-    assert [one.key for one in time_outs] == ["ttl", "retry-timeout", "loop-wait"]
-    built = _Builder(chosen, time_outs)
-    assert built(("20s", "5s", "10s")) is not None
-    assert built(("20s", "10s", "10s")) is None
+    timeouts = list_timeouts(chosen.spec)
+    assert [timeout.key for timeout in timeouts] == ["ttl", "retry-timeout", "loop-wait"]
+    build = _DesignBuilder(chosen, timeouts)
+    assert build(("20s", "5s", "10s")) is not None
+    assert build(("20s", "10s", "10s")) is None
 
 
 @pytest.mark.usefixtures("few_trials")
-def test_values_that_are_changed_today_are_replaced() -> None:
-    """People would be told that values are fine which Patroni does not take."""
+def test_current_values_that_patroni_adjusts_are_replaced() -> None:
+    """Values that Patroni does not accept would be reported as fine."""
     with pytest.warns(UserWarning, match="Patroni needs"):
         wrong = sengu.design("patroni-3-hosts").set("patroni.pg.ttl", "20s")
     deaths = {"death": {"fault": "down", "on": ["a"], "every": "1y", "lasts": "1h", "source": "-"}}
     profile = {"title": "Deaths", "faults": deaths}
-    found = sengu.tune(wrong, profile=profile, vary="retry-timeout", workers=1)
-    assert set(found.settings) & {"patroni.pg.retry-timeout=5s"}
+    tuning = sengu.tune(wrong, profile=profile, vary="retry-timeout", workers=1)
+    assert set(tuning.settings) & {"patroni.pg.retry-timeout=5s"}
 
 
 def test_one_option_of_several_blocks_is_one_choice() -> None:
-    """Sections of a HAProxy would get different values, or only one of them a new one."""
-    time_outs = {one.names[1]: one for one in time_outs_of(sengu.design("deck-full").spec)}
-    watched = time_outs["sentinel.down-after-milliseconds"]
+    """HAProxy's sections would get different values, or only one would change."""
+    timeouts = {
+        timeout.names[1]: timeout for timeout in list_timeouts(sengu.design("deck-full").spec)
+    }
+    watched = timeouts["sentinel.down-after-milliseconds"]
     assert len(watched.paths) == 2
     assert len(settings_of([watched], ("10s",))) == 2
     assert settings_of([watched], (watched.today,)) == []
 
 
 def test_usual_values_are_tried() -> None:
-    """People would be told to set 17.3 s."""
+    """The user would be told to set 17.3 s."""
     assert steps_between("2s", "20s") == ("2s", "3s", "5s", "10s", "15s", "20s")
     assert steps_between("1", "5") == ("1", "2", "3", "5")
 
 
 @pytest.mark.parametrize(
-    ("how", "told"),
+    ("arguments", "expected"),
     [
         ({"vary": "tttl"}, "vary: expected one of ttl"),
-        ({"keep": ["ttl", "retry-timeout", "loop-wait"]}, "no time-out to choose"),
+        ({"keep": ["ttl", "retry-timeout", "loop-wait"]}, "no timeout to tune"),
         ({"at_most": {"fun": 1}}, "at_most: expected one of needless-failovers"),
     ],
 )
-def test_wrong_arguments_are_told(how: dict[str, object], told: str) -> None:
-    """A minute of search would answer another question than was asked."""
-    with pytest.raises(ValueError, match=told):
-        sengu.tune("patroni-3-hosts", workers=1, **how)
+def test_invalid_arguments_are_rejected(arguments: dict[str, object], expected: str) -> None:
+    """A minute of search would answer a different question."""
+    with pytest.raises(ValueError, match=expected):
+        sengu.tune("patroni-3-hosts", workers=1, **arguments)
 
 
 def test_any_other_value_can_be_varied() -> None:
-    """Only what sengu thinks of could be chosen."""
-    given = DesignInput.of(["deck-redis"], {}, {})
-    (quorum,) = _varied(given, ["sentinel.foo.quorum=2,3"], [])
+    """Only the predefined timeouts could be tuned."""
+    design_input = DesignInput.of(["deck-redis"], {}, {})
+    (quorum,) = _select_timeouts(design_input, ["sentinel.foo.quorum=2,3"], [])
     assert (quorum.system, quorum.key, quorum.today) == ("sentinel", "quorum", "2")
-    (watched,) = _varied(given, ["down_after_milliseconds=7s,8s"], [])
+    (watched,) = _select_timeouts(design_input, ["down_after_milliseconds=7s,8s"], [])
     assert watched.tried == ("7s", "8s")
 
 
 def test_several_designs_are_refused() -> None:
-    """One of them would be left out in silence."""
+    """One of them would be silently ignored."""
     with pytest.raises(ValueError, match="name one design"):
         DesignInput.of(["deck-redis", "deck-mysql"], {}, {})
     with pytest.raises(SpecError, match="did you mean 'deck-redis'"):
@@ -132,8 +134,8 @@ def test_several_designs_are_refused() -> None:
 
 
 @pytest.mark.slow
-def test_incidents_bring_what_years_bring() -> None:
-    """The answer would be that of another system than `sengu run` simulates."""
+def test_the_estimate_agrees_with_simulated_years() -> None:
+    """The recommendation would apply to another system than `sengu run` simulates."""
     often = sengu.profile("cloud-2026").set("faults.zone-outage.every", "100000y")
     today = sengu.tune("patroni-haproxy", profile=often, vary="fall", workers=1).choices["today"]
     (years,) = sengu.run("patroni-haproxy", often, years=150, workers=1).summary().designs

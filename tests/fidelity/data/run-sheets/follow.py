@@ -48,7 +48,7 @@ class Sheet:
         head, *steps = re.split(r"(?m)^## (?=\d+\. )", text)
         self.seen = re.findall(r"(?m)^- `(.+?)`(?:: (.+))?$", head)
         self.head = head
-        self.foretold = float(re.search(r" for ([\d.]+) s in all", head)[1])
+        self.foretold = float(re.search(r" for ([\d.]+) s in (?:all|total)", head)[1])
         self.steps = [self.step(one) for one in steps]
 
     def step(self, text: str) -> Step:
