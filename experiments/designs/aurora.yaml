@@ -1,5 +1,5 @@
-# Stated, and not simulated: how long Aurora takes for a failover (models/endpoint/providers.py).
-# Assumed: the load, and that the writer has a reader in another zone.
+# Aurora's failover time is a published figure, not simulated (models/endpoint/providers.py).
+# Assumed: the load, and a reader in another zone than the writer.
 title: Amazon Aurora, and an application in Java
 description: >-
   A writer and a reader of a managed database in two zones. The application finds the writer by the

@@ -2,7 +2,7 @@ title: Redis, MySQL and Consul on two sites, with failover by hand
 description: >-
   As deck-full without Sentinel and mysqlfailover: people are paged, look, and promote the
   stand-by. The arm of comparison for whoever asks what the automation brings.
-# What is stated and what is assumed: see deck-full.yaml, from which this differs as described.
+# See deck-full.yaml for sources and assumptions; the description lists the differences.
 hosts:
   a01: {site: east, boot: 2min, address: 192.0.2.11/24}
   a02: {site: west, boot: 2min, address: 192.0.2.12/24}

@@ -2,7 +2,7 @@ title: Redis, MySQL and Consul on two sites, with mysqlfailover on a quiet host
 description: >-
   As deck-full, with mysqlfailover and the Consul server of the admin host on a host of their
   own, where nothing else loads the disk (the lesson that the talk drew).
-# What is stated and what is assumed: see deck-full.yaml, from which this differs as described.
+# See deck-full.yaml for sources and assumptions; the description lists the differences.
 hosts:
   a01: {site: east, boot: 2min, address: 192.0.2.11/24}
   a02: {site: west, boot: 2min, address: 192.0.2.12/24}

@@ -2,7 +2,7 @@ title: Redis, MySQL and Consul on two sites, with failover decided from a third
 description: >-
   As deck-full with one Sentinel on each web host and one on a third site, a Consul server on
   each site, and mysqlfailover on the third: who decides does not sit on either side of the VPN.
-# What is stated and what is assumed: see deck-full.yaml, from which this differs as described.
+# See deck-full.yaml for sources and assumptions; the description lists the differences.
 hosts:
   a01: {site: east, boot: 2min, address: 192.0.2.11/24}
   a02: {site: west, boot: 2min, address: 192.0.2.12/24}

@@ -2,14 +2,14 @@ title: Redis, MySQL and Consul on two sites
 description: >-
   Two applications on two web hosts each, with Redis and Sentinel 1 to 2, a MySQL pair under
   mysqlfailover, Consul, and names through consul-template, /etc/hosts and dnsmasq, over a VPN.
-# Stated in the talk: two servers for each of the applications A and B, nginx, Redis and
-# the application on each; Sentinel 1 on the master's host and 2 on the replica's, moved after a
+# From the talk: two servers for each of the applications A and B, each running nginx, Redis and
+# the application; one Sentinel on the master's host and two on the replica's, moved after a
 # failover; the 3-condition check every 30 s; MySQL with mysqlfailover and the two scripts;
 # consul-template, its hosts file and "service dnsmasq restart"; a VPN; an admin host with I/O load.
-# From the author's posts: quorum 2, down-after 5 s, MySQL 5.6 with GTID, 3 to 5 Consul servers.
-# Not known, assumed here: which hosts the VPN joins (each pair is split over two sites), one slave,
-# that mysqlfailover and a Consul server run on admin01 and on which side that is, that A calls B,
-# rates, time-outs, capacities, the init system, supervisors of 30 s, when people do what.
+# From the author's blog: quorum 2, down-after 5 s, MySQL 5.6 with GTID, 3 to 5 Consul servers.
+# Assumed: that each pair of hosts spans the VPN; one replica; that mysqlfailover and a Consul server
+# run on admin01, and its site; that A calls B; rates, timeouts, capacities and the init system;
+# supervisors that restart after 30 s; the operators' response times.
 hosts:
   a01: {site: east, boot: 2min, address: 192.0.2.11/24}
   a02: {site: west, boot: 2min, address: 192.0.2.12/24}

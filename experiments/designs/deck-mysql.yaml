@@ -3,10 +3,10 @@ description: >-
   A master and a slave, watched by mysqlfailover on the admin host, whose two scripts take the
   master's name out of Consul before a failover and give it to the new master after it (slides 69
   and 70). Nobody fences the old master; people set it up as a slave again later.
-# Stated in the talk: the scripts, the names, SHOW DATABASES and 3 pings of 3 s (slides 111, 112).
-# From the author's weblog of 2015: 5.6 with GTID. The tool's own default: interval 15s.
-# Not known, assumed here: one slave, on the other site; that the tool runs as a daemon on the admin
-# host without a supervisor; when people restore the slave; the application's time-outs and rates.
+# From the talk: the scripts, the names, SHOW DATABASES and 3 pings of 3 s (slides 111, 112).
+# From the author's blog (2015): 5.6 with GTID. The interval of 15 s is the tool's default.
+# Assumed: one replica, at the other site; that the tool runs as an unsupervised daemon on the admin
+# host; when operators restore the replica; the application's timeouts and rates.
 hosts:
   web01: {site: east, boot: 2min, address: 192.0.2.11/24}
   web02: {site: west, boot: 2min, address: 192.0.2.12/24}

@@ -3,11 +3,11 @@ description: >-
   Two instances of one application call another of three instances by the name that consul-template
   writes into /etc/hosts (slides 83 to 88 and 101). The first line always wins: one backend carries
   all, and when it fails, the next one does.
-# Stated in the talk: the template, "service dnsmasq restart", the nodes and addresses of slide 87,
-# first hit wins (slide 101). Not known, assumed here: the init system (CentOS 6, as chkconfig in
-# the author's posts suggests), who calls whom, the rates, and what one backend can carry: all of
-# the load. With a capacity of 60/s it cannot, and the load goes from one to the next for ever (every
-# 25 s, so that a year of it takes an hour to simulate; look at a day).
+# From the talk: the template, "service dnsmasq restart", the nodes and addresses of slide 87, and
+# that the first match wins (slide 101). Assumed: the init system (CentOS 6, as chkconfig in the
+# author's posts suggests), the call graph, the rates, and that one backend can carry the whole load.
+# With a capacity of 60/s it cannot, and the load moves to the next backend every 25 s. A year then
+# takes an hour to simulate, so simulate a day.
 hosts:
   bar-app01: {site: east, boot: 2min, address: 192.0.2.21/24}
   bar-app02: {site: west, boot: 2min, address: 192.0.2.22/24}

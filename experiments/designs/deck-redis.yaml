@@ -3,11 +3,11 @@ description: >-
   Two web hosts of the talk (slides 29 to 54): the Redis master with one Sentinel on a01, the
   replica with two on a02, a Consul check of three conditions every 30 s, and an application that
   finds the master by name. After a failover an operator moves one Sentinel (slide 39).
-# Stated in the talk: placement, counts and their move, the check and its interval, the name.
-# From the author's weblog of 2013: quorum 2, down-after 5 s.
-# Not known, assumed here: that the two hosts stand on two sites joined by the VPN, the number and
-# places of the Consul servers, the application's timeouts and write rate, a supervisor that restarts
-# any process after 30 s.
+# From the talk: the placement, the Sentinel counts and their move, the check, its interval, the name.
+# From the author's blog (2013): quorum 2, down-after 5 s.
+# Assumed: that the two hosts are at two sites joined by the VPN, the number and placement of the
+# Consul servers, the application's timeouts and write rate, and a supervisor that restarts any
+# process after 30 s.
 hosts:
   a01: {site: east, boot: 2min}
   a02: {site: west, boot: 2min}

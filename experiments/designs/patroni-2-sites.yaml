@@ -2,8 +2,8 @@ title: Patroni on two sites, behind HAProxy
 description: >-
   A primary and two replicas with PostgreSQL, Patroni and etcd, two of the three hosts on one site.
   Each web host reaches the primary through a HAProxy of its own.
-# HAProxy: the example in Patroni's repository, haproxy.cfg. Between the sites: two zones of a cloud
-# answer each other within 2 ms (Microsoft, "What are availability zones?").
+# HAProxy follows haproxy.cfg in Patroni's repository. The sites are cloud zones, with a round trip
+# under 2 ms (Microsoft, "What are availability zones?").
 hosts:
   db1: {site: east, boot: 1min}
   db2: {site: west, boot: 1min}

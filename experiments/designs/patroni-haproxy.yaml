@@ -1,5 +1,5 @@
-# HAProxy's numbers are those of Patroni's own example (haproxy.cfg), with which the cluster was
-# measured (tests/fidelity/data/patroni-real). Assumed: the pool, which is HikariCP's.
+# HAProxy follows Patroni's example haproxy.cfg, which the measured cluster also used
+# (tests/fidelity/data/patroni-real). Assumed: HikariCP as the connection pool.
 title: PostgreSQL with Patroni, behind HAProxy
 description: >-
   Three hosts with PostgreSQL, Patroni and etcd, and a HAProxy beside each instance of the

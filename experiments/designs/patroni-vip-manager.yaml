@@ -2,7 +2,7 @@ title: PostgreSQL with Patroni, behind one address that follows the leader
 description: >-
   Three hosts with PostgreSQL, Patroni, etcd and vip-manager. The application connects to an address that
   vip-manager keeps on the host of Patroni's leader.
-# Assumed: the pool, which is HikariCP's, and how soon a program is started again.
+# Assumed: HikariCP as the connection pool, and the restart delay of each program.
 hosts:
   a: {site: lan, boot: 30s}
   b: {site: lan, boot: 30s}

@@ -1,5 +1,5 @@
 # The measured layout of C3, C4 and C10 (tests/fidelity/data/redis-real): two hosts on one network.
-# Assumed: a supervisor that starts each program again after 30 s.
+# Assumed: a supervisor that restarts each program after 30 s.
 title: Two hosts, Sentinels 1 and 2
 description: >-
   Master and one Sentinel on a, replica and two Sentinels on b: the placement of the talk, as it was
@@ -22,7 +22,7 @@ sentinel:
     failover-timeout: 60s
     parallel-syncs: 1
     processes: {s1: a, s2: b, s3: b}
-    # How the measured clusters were started: it still shows in the phases of their PINGs.
+    # The start order of the measured clusters, which sets the phases of their PINGs.
     started-apart: 500ms
     started-ago: 95s
     restart: 30s

@@ -1,5 +1,5 @@
 # The measured layout of C1, C6, C7 and C9 (tests/fidelity/data/redis-real). Assumed: a supervisor that
-# starts each program again after 30 s.
+# restarts each program after 30 s.
 title: Three hosts, one Sentinel each
 description: >-
   A master, two replicas and three Sentinels on three hosts, as it was set up to be measured. The
@@ -23,7 +23,7 @@ sentinel:
     failover-timeout: 60s
     parallel-syncs: 1
     processes: {s1: a, s2: b, s3: c}
-    # How the measured clusters were started: it still shows in the phases of their PINGs.
+    # The start order of the measured clusters, which sets the phases of their PINGs.
     started-apart: 500ms
     started-ago: 95s
     restart: 30s

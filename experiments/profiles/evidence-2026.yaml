@@ -1,5 +1,5 @@
-# Rates and durations with their counts, where somebody has counted: docs/profiles.md tells from which records. Where it
-# says "assumed", nobody has published a count, and the range is an opinion.
+# Rates and durations come with their sample sizes; docs/profiles.md lists the records. An entry marked
+# "assumed" has no published data, and its range is a judgement.
 title: A cloud of today, as often as public records say
 description: >-
   Machines and zones fail as often as public records say, and each rate comes with how surely it is known. Where there is

@@ -1,4 +1,4 @@
-# For beside another profile: the minutes of both add up.
+# Use this in addition to another profile: the downtime of both adds up.
 title: Mistakes by hand and nothing else, on the word of one company
 description: >-
   Somebody stops the server of a data store by mistake, or closes it off from its clients. Only GitLab has published such

@@ -1,4 +1,4 @@
-# What differs from own-rooms where a site hangs on an ordinary line of an Internet provider.
+# The differences from own-rooms for a site that is connected by an ordinary Internet line.
 title: An office or a branch, on an ordinary line
 description: >-
   Offices whose servers stand in a room of their own, and reach the other sites by a business line without a second one.

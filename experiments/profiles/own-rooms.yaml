@@ -1,5 +1,5 @@
-# What differs from evidence-2026 where servers stand in rooms of one's own. Only surveys and a few measurements are
-# public, none of them of single rooms: so the ranges are wide.
+# The differences from evidence-2026 for on-premises server rooms. Only surveys and a few measurements
+# are public, none of them for single rooms, so the ranges are wide.
 title: Own server rooms, with a cable between them
 description: >-
   A room loses power or cooling more often than a zone of a cloud, and all its machines with it. No other machine takes

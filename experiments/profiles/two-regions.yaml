@@ -1,4 +1,4 @@
-# What differs from evidence-2026 where each site is a region of its own, and a WAN is between them.
+# The differences from evidence-2026 for sites in separate regions, connected by a WAN.
 title: Sites in several regions, with a WAN between them
 description: >-
   Each site is one zone of another region. The path between two regions fails far more often than that between two zones

@@ -40,7 +40,8 @@ def find_host_folders(paths: Sequence[Path]) -> list[Path]:
     """Return the directories that each hold a copy of one host's files.
 
     They contain an ``etc``, or are siblings with numbered names or with a file that every host
-    has. A single directory is not treated as a host, since its name may be arbitrary."""
+    has. A single directory is not treated as a host, since its name may be arbitrary.
+    """
     paths = [path for path in paths if path.is_dir()]
     above = {etc.parent for folder in paths for etc in folder.rglob("etc") if etc.parent.name}
     hosts = [root for root in above if not {*root.parents} & above]
@@ -62,7 +63,8 @@ def _list_host_markers(folder: Path) -> Iterator[Path]:
 def is_red_hat(paths: Sequence[Path]) -> bool:
     """Return whether the hosts use RPM packages, according to their os-release(5).
 
-    Without that file, ``/etc/my.cnf`` indicates RPMs: Debian's packages use ``/etc/mysql``."""
+    Without that file, ``/etc/my.cnf`` indicates RPMs: Debian's packages use ``/etc/mysql``.
+    """
     files = [file for folder in paths for file in folder.rglob("*-release") if file.is_file()]
     if not files:
         return any(True for folder in paths for _ in folder.rglob("etc/my.cnf"))

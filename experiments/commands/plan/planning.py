@@ -49,7 +49,8 @@ def build_plan(
 ) -> Plan:
     """Find the best rollout; ``paths`` are the directories and files that were read.
 
-    If the configuration files name any hosts, all other hosts are skipped."""
+    If the configuration files name any hosts, all other hosts are skipped.
+    """
     current, deployment = design_input.design, design_input.deployment
     copies = deployment.copies if deployment is not None else ()
     names = CommandRewriter(current, deployment, red_hat=is_red_hat(paths))

@@ -22,7 +22,8 @@ def find_second_failures(
 ) -> Iterator[tuple[str, tuple[str, ...]]]:
     """Yield each host under maintenance with the hosts whose failure would then cause an outage.
 
-    Hosts that are single points of failure anyway are omitted."""
+    Hosts that are single points of failure anyway are omitted.
+    """
     runners = [
         TrialRunner(TrialConfig(design, (), _UNTIL_NS, replication=number))
         for number in range(_TRIALS)

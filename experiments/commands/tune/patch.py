@@ -60,9 +60,9 @@ def patch_of(edits: Iterable[Edit]) -> Patch:
         after, rejected = edited(before, file_edits)
         name = os.path.relpath(file, folder)
         text += _make_diff(name, before.decode(_BYTE_ENCODING), after.decode(_BYTE_ENCODING))
-        for one in file_edits:
-            (by_hand if one in rejected else changes).append(
-                f"{file}:{one.mark.line}: {one.wanted}"
+        for edit in file_edits:
+            (by_hand if edit in rejected else changes).append(
+                f"{file}:{edit.mark.line}: {edit.wanted}"
             )
     return Patch(text, folder, tuple(dict.fromkeys(changes)), tuple(dict.fromkeys(by_hand)))
 

@@ -78,7 +78,7 @@ def test_an_unreachable_bound_is_reported(
         (["deck-redis", "--patch", "x.patch"], "--patch: applies to configuration files"),
         (
             ["deck-redis", "--at-most", "needless-failovers"],
-            "--at-most: expected something",
+            "--at-most: expected a value such as",
         ),
         (["deck-redis", "--at-most", "writes-lost=1.2.3/year"], "--at-most: expected WHAT=NUMBER"),
         (["deck-redis", "--vary", "ttl"], "--vary: expected one of down-after-milliseconds"),
