@@ -1,4 +1,4 @@
-"""Time: integer nanoseconds, and text with a unit."""
+"""Parsing, formatting and conversion of durations."""
 
 import pytest
 
@@ -33,13 +33,13 @@ HOUR = 60 * MINUTE
         ("5ns", 5),
         ("0s", 0),
         ("60.130s", 60_130_000_000),
-        # 0.1 is no binary fraction: through a float this would be 100000000000000001 or so.
+        # 0.1 is not a binary fraction, so parsing through a float would be off by a nanosecond.
         ("100000000.1s", 100_000_000_100_000_000),
         ("19.9min", 1194 * NS_PER_S),
     ],
 )
 def test_a_duration_is_read_exactly(text: str, ns: int) -> None:
-    """If this failed, timers of a design would not be the ones written in its file."""
+    """A design's timers would differ from the values in its file."""
     assert parse_duration(text) == ns
 
 
@@ -76,8 +76,8 @@ def test_a_duration_is_read_exactly(text: str, ns: int) -> None:
         ("0.3ns", "not a whole number of nanoseconds"),
     ],
 )
-def test_a_wrong_duration_says_what_was_meant(text: str, message: str) -> None:
-    """If this failed, a slip in a file would pass silently or be explained by a riddle."""
+def test_an_invalid_duration_suggests_a_correction(text: str, message: str) -> None:
+    """A typo in a file would be accepted, or rejected with an unhelpful message."""
     with pytest.raises(ValueError, match=r".") as caught:
         parse_duration(text)
     assert message in str(caught.value)
@@ -99,8 +99,8 @@ def test_a_wrong_duration_says_what_was_meant(text: str, message: str) -> None:
         ("5\u00a0s", "5s"),
     ],
 )
-def test_what_is_clear_is_understood(typed: str, clean: str) -> None:
-    """If this failed, people would have to learn how to write what everybody understands."""
+def test_unambiguous_variants_are_accepted(typed: str, clean: str) -> None:
+    """Common notations would be rejected although their meaning is clear."""
     assert parse_duration(typed) == parse_duration(clean)
 
 
@@ -120,19 +120,19 @@ def test_what_is_clear_is_understood(typed: str, clean: str) -> None:
         (1, "1ns"),
     ],
 )
-def test_a_duration_is_shown_short(ns: int, text: str) -> None:
-    """If this failed, reports and error messages would show times nobody would write."""
+def test_a_duration_is_formatted_compactly(ns: int, text: str) -> None:
+    """Reports and error messages would show durations in unnatural units."""
     assert format_duration(ns) == text
 
 
-def test_a_negative_time_is_not_shown_as_a_duration() -> None:
-    """If this failed, a time that ran backwards would be printed as if it were fine."""
+def test_a_negative_duration_cannot_be_formatted() -> None:
+    """A negative duration would be printed as if it were valid."""
     with pytest.raises(ValueError, match="negative"):
         format_duration(-1)
 
 
 def test_seconds_are_rounded_to_the_nearest_nanosecond() -> None:
-    """If this failed, 0.3 s would truncate to 299999999 ns and ticks would drift."""
+    """0.3 s would be truncated to 299999999 ns, and ticks would drift."""
     assert from_seconds(0.3) == 300 * NS_PER_MS
     assert from_seconds(1e-9) == 1
     assert from_seconds(-1.5) == -1_500_000_000
@@ -141,11 +141,11 @@ def test_seconds_are_rounded_to_the_nearest_nanosecond() -> None:
 
 @pytest.mark.parametrize("seconds", [float("nan"), float("inf"), float("-inf")])
 def test_a_time_must_be_finite(seconds: float) -> None:
-    """If this failed, a NaN would travel as a time until something unrelated crashed."""
+    """A NaN would propagate as a time until unrelated code crashed."""
     with pytest.raises(ValueError, match="finite"):
         from_seconds(seconds)
 
 
 def test_a_year_is_365_and_a_quarter_days() -> None:
-    """If this failed, every figure per year would be off against the reference tables."""
+    """Every annual figure would disagree with the reference tables."""
     assert YEAR_NS == parse_duration("365.25d") == parse_duration("8766h")

@@ -1,4 +1,4 @@
-"""What holds for every law, and what the data form accepts and refuses."""
+"""Properties of all distributions, and the parsing of their mappings."""
 
 import math
 import pickle
@@ -29,7 +29,7 @@ from sengu.sim.distributions import (
 )
 from sengu.sim.streams import Streams
 
-# Laws load them when they first draw, for half a second: an example would take too long by chance.
+# Import it now: the lazy import takes half a second, which would time out a random example.
 import_module("scipy.special")
 
 U = st.floats(2.0**-54, 1 - 2.0**-53)
@@ -54,45 +54,51 @@ def mixtures(parts: st.SearchStrategy[Distribution]) -> st.SearchStrategy[Distri
     return weighted.map(lambda pairs: Mixture(*map(tuple, zip(*pairs, strict=True))))
 
 
-LAWS = SIMPLE | mixtures(SIMPLE) | mixtures(mixtures(SIMPLE)) | st.builds(Replay, VALUES)
+DISTRIBUTIONS = SIMPLE | mixtures(SIMPLE) | mixtures(mixtures(SIMPLE)) | st.builds(Replay, VALUES)
 
 
-@given(LAWS, U, U)
-def test_quantiles_never_fall(law: Distribution, u: float, v: float) -> None:
-    """If this failed, worse luck could give a shorter repair, and pairing would be lost."""
+@given(DISTRIBUTIONS, U, U)
+def test_quantiles_never_fall(distribution: Distribution, u: float, v: float) -> None:
+    """A larger uniform number could give a shorter repair, which would break pairing."""
     low, high = sorted((u, v))
-    # Special functions are right to a few units in the last place, not monotone to the last bit.
-    assert law.quantile(low) <= law.quantile(high) * (1 + 1e-9)
+    # Special functions are accurate to a few ulps, so they are not exactly monotone.
+    assert distribution.quantile(low) <= distribution.quantile(high) * (1 + 1e-9)
 
 
-@given(LAWS, U)
-def test_quantile_and_cdf_agree(law: Distribution, u: float) -> None:
-    """If this failed, reports of a law would contradict its draws."""
-    x_s = law.quantile(u)
-    # A picosecond of slack: quantiles of very skewed laws underflow, 1e-386 s being 0.
-    assert law.cdf(x_s * (1 + 1e-9) + 1e-12) >= u * (1 - 1e-6) - 1e-8
-    assert law.cdf(-1.0) == 0
+@given(DISTRIBUTIONS, U)
+def test_quantile_and_cdf_agree(distribution: Distribution, u: float) -> None:
+    """A distribution's reported quantiles would contradict its draws."""
+    x_s = distribution.quantile(u)
+    # Allow a picosecond: the quantiles of very skewed distributions underflow to 0.
+    assert distribution.cdf(x_s * (1 + 1e-9) + 1e-12) >= u * (1 - 1e-6) - 1e-8
+    assert distribution.cdf(-1.0) == 0
 
 
-@given(LAWS, st.integers(0, 2**64))
-def test_draws_are_never_negative(law: Distribution, seed: int) -> None:
-    """If this failed, an event could be put into the past and the kernel would stop."""
+@given(DISTRIBUTIONS, st.integers(0, 2**64))
+def test_draws_are_never_negative(distribution: Distribution, seed: int) -> None:
+    """An event could be scheduled in the past, stopping the kernel."""
     stream = Streams(seed, 0).stream("any")
-    assert all(law.sample_ns(stream) >= 0 for _ in range(5))
-    assert law.first_residual_ns(stream) >= 0
+    assert all(distribution.sample_ns(stream) >= 0 for _ in range(5))
+    assert distribution.first_residual_ns(stream) >= 0
 
 
-@given(LAWS, st.sampled_from([2.0**-54, 0.5, 1 - 2.0**-53]), st.sampled_from([2.0**-54, 0.999]))
-def test_extreme_luck_gives_a_number(law: Distribution, u: float, v: float) -> None:
-    """If this failed, one draw in 2**53 would end a study with an overflow or a NaN."""
-    assert 0 <= law.value_at(u) < math.inf
-    assert 0 <= law.residual_at(v, u) < math.inf
-    assert 0 <= law.mean_s < math.inf
-    assert 0 <= law.median_s < math.inf
+@given(
+    DISTRIBUTIONS,
+    st.sampled_from([2.0**-54, 0.5, 1 - 2.0**-53]),
+    st.sampled_from([2.0**-54, 0.999]),
+)
+def test_extreme_uniforms_give_finite_values(
+    distribution: Distribution, u: float, v: float
+) -> None:
+    """One draw in 2**53 would end a study with an overflow or a NaN."""
+    assert 0 <= distribution.value_at(u) < math.inf
+    assert 0 <= distribution.residual_at(v, u) < math.inf
+    assert 0 <= distribution.mean_s < math.inf
+    assert 0 <= distribution.median_s < math.inf
 
 
 @pytest.mark.parametrize(
-    "law",
+    "distribution",
     [
         Exponential(60.0),
         Weibull(0.7, 60.0),
@@ -107,44 +113,44 @@ def test_extreme_luck_gives_a_number(law: Distribution, u: float, v: float) -> N
     ],
 )
 @pytest.mark.parametrize("age_s", [0.0, 5.0, 40.0, 69.0])
-def test_what_is_left_is_known_at_every_age(law: Distribution, age_s: float) -> None:
-    """If this failed, a long repair would count as bad luck before it has lasted long."""
-    # The mean of the quantiles that exceed it, the more closely looked at the larger they are.
+def test_the_mean_residual_is_right_at_every_age(distribution: Distribution, age_s: float) -> None:
+    """A long repair would count as bad luck before it has lasted long."""
+    # Integrate the quantiles beyond the age, on a grid that is finer in the tail.
     below = (np.arange(2000) + 0.5) / 2000
-    above = (1.0 - law.cdf(age_s)) * below**3
-    longer_s = np.array([law.quantile(1.0 - float(one)) for one in above])
-    left_s = float(np.mean((longer_s - age_s) * 3 * below**2))
-    assert law.mean_residual_s(age_s) == pytest.approx(left_s, rel=1e-2)
+    above = (1.0 - distribution.cdf(age_s)) * below**3
+    longer_s = np.array([distribution.quantile(1.0 - float(tail)) for tail in above])
+    residual_s = float(np.mean((longer_s - age_s) * 3 * below**2))
+    assert distribution.mean_residual_s(age_s) == pytest.approx(residual_s, rel=1e-2)
 
 
-@given(LAWS)
-def test_laws_are_values(law: Distribution) -> None:
-    """If this failed, a spec could not be hashed, compared or sent to a worker."""
-    copy = pickle.loads(pickle.dumps(law))
-    assert copy == law
-    assert hash(copy) == hash(law)
-    assert "(" in distribution_to_text(law)
+@given(DISTRIBUTIONS)
+def test_distributions_are_values(distribution: Distribution) -> None:
+    """A spec could not be hashed, compared or sent to a worker."""
+    copy = pickle.loads(pickle.dumps(distribution))
+    assert copy == distribution
+    assert hash(copy) == hash(distribution)
+    assert "(" in distribution_to_text(distribution)
 
 
 @given(VALUES.flatmap(lambda values: st.tuples(st.just(values), st.permutations(values))))
 def test_the_order_of_measurements_changes_nothing(
     both: tuple[tuple[float, ...], list[float]],
 ) -> None:
-    """If this failed, sorting a list in a file would change results."""
+    """Sorting a list in a file would change the results."""
     assert Empirical(both[0]) == Empirical(tuple(both[1]))
 
 
 @given(st.integers(0, 10**22))
-def test_a_shown_duration_is_read_back(ns: int) -> None:
-    """If this failed, a spec as resolved would not be the spec that was run."""
+def test_a_formatted_duration_round_trips(ns: int) -> None:
+    """A stored spec would differ from the one that was run."""
     assert parse_duration(format_duration(ns)) == ns
 
 
 @given(st.integers(1, 10**17), st.floats(0.1, 5.0))
-def test_the_data_form_is_read_back(mean: int, shape: float) -> None:
-    """If this failed, a profile's law would differ from the one it says."""
+def test_a_mapping_is_parsed_exactly(mean: int, shape: float) -> None:
+    """A parsed distribution would differ from the one in the profile."""
     text = format_duration(mean)
-    # By an integer: 1e9 would round the nanoseconds to a float before they are divided.
+    # Divide by an integer: 1e9 would first round the nanoseconds to a float.
     mean_s = mean / 10**9
     assert distribution_from_mapping({"law": "exponential", "mean": text}) == Exponential(mean_s)
     data = {"law": "weibull", "shape": shape, "mean": text}
@@ -155,7 +161,7 @@ def test_the_data_form_is_read_back(mean: int, shape: float) -> None:
 
 
 @pytest.mark.parametrize(
-    ("data", "law", "text"),
+    ("data", "distribution", "text"),
     [
         ("30s", Fixed(30.0), "fixed(30s)"),
         ({"law": "exponential", "mean": "4h"}, Exponential(14400.0), "exponential(mean 4h)"),
@@ -212,12 +218,12 @@ def test_the_data_form_is_read_back(mean: int, shape: float) -> None:
         ),
     ],
 )
-def test_a_profile_can_say(
-    data: dict[str, object] | str, law: Distribution, text: str | None
+def test_documented_forms_are_parsed(
+    data: dict[str, object] | str, distribution: Distribution, text: str | None
 ) -> None:
-    """If this failed, a form that the documentation shows would be refused or misread."""
-    assert distribution_from_mapping(data) == law
-    assert text is None or distribution_to_text(law) == text
+    """A form that the documentation shows would be rejected or misread."""
+    assert distribution_from_mapping(data) == distribution
+    assert text is None or distribution_to_text(distribution) == text
 
 
 @pytest.mark.parametrize(
@@ -242,7 +248,7 @@ def test_a_profile_can_say(
         ({"law": "uniform", "low": "2h", "high": "1h"}, "high (3600 s) must be above low"),
         (
             {"law": "gamma", "mean": "1h", "p95": "9h"},
-            "gamma: no distribution has a p95 of 9 means",
+            "gamma: no distribution has a p95 of 9 times its mean",
         ),
         ({"law": "mixture", "of": []}, "at least one distribution"),
         ({"law": "mixture", "of": [{"weight": 0, "law": "1s"}]}, "weight 1 must be above 0"),
@@ -254,7 +260,7 @@ def test_a_profile_can_say(
         ({"law": "empirical", "values": "1s"}, "must be a list"),
         ({"law": "empirical", "values": ["1s", "2"]}, 'empirical value 2: "2" has no unit'),
         ({"law": "empirical", "value": ["1s"]}, 'did you mean "values"'),
-        ({"law": "empirical"}, "empirical takes values"),
+        ({"law": "empirical"}, "empirical needs the key values"),
         ({"law": "trace", "file": "nowhere.csv"}, "trace file: cannot read"),
         ({"law": "trace", "file": "."}, "is not a regular file"),
         ({"law": "trace", "file": "x" * 300}, "trace file: cannot read"),
@@ -262,8 +268,8 @@ def test_a_profile_can_say(
         ("30", "has no unit"),
     ],
 )
-def test_a_wrong_law_is_explained(data: dict[str, object] | str, message: str) -> None:
-    """If this failed, a slip in a profile would be accepted, or refused without a reason."""
+def test_an_invalid_mapping_is_explained(data: dict[str, object] | str, message: str) -> None:
+    """A typo in a profile would be accepted, or rejected without a reason."""
     with pytest.raises(ValueError, match=r".") as caught:
         distribution_from_mapping(data)
     assert message in str(caught.value)
@@ -271,9 +277,9 @@ def test_a_wrong_law_is_explained(data: dict[str, object] | str, message: str) -
 
 @pytest.mark.parametrize("u", [2.0**-54, 1 - 2.0**-53])
 def test_a_vanishing_quantile_has_a_probability(u: float) -> None:
-    """If this failed, the quantile of a mixture with a very skewed part would be an error."""
-    law = Mixture((0.2, 0.8), (Lognormal(2.0, 1.0), Weibull(0.05, 1.0)))
-    assert 0 <= law.quantile(u) < math.inf
+    """The quantile of a mixture with a very skewed component would raise."""
+    distribution = Mixture((0.2, 0.8), (Lognormal(2.0, 1.0), Weibull(0.05, 1.0)))
+    assert 0 <= distribution.quantile(u) < math.inf
 
 
 @pytest.mark.parametrize(
@@ -301,10 +307,10 @@ def test_a_vanishing_quantile_has_a_probability(u: float) -> None:
         lambda: Mixture((1.0,), (Replay((1.0,)),)),
     ],
 )
-def test_an_impossible_law_is_refused(make: object) -> None:
-    """If this failed, a negative or missing figure would surface as nonsense in a result."""
+def test_impossible_parameters_are_rejected(make: object) -> None:
+    """A negative or missing parameter would surface as nonsense in a result."""
     assert callable(make)
-    with pytest.raises(ValueError, match=r"must|needs|weights|lose|no law"):
+    with pytest.raises(ValueError, match=r"must|needs|weights|order"):
         make()
 
 
@@ -323,7 +329,7 @@ def test_an_impossible_law_is_refused(make: object) -> None:
     ],
 )
 def test_a_trace_file_is_read(tmp_path: Path, text: str, encoding: str) -> None:
-    """If this failed, a recorded trace would be refused or lose lines."""
+    """A recorded trace would be rejected, or would lose lines."""
     (tmp_path / "outages.csv").write_bytes(text.encode(encoding))
     assert distribution_from_mapping({"law": "trace", "file": "outages.csv"}, tmp_path) == Replay(
         (30.0, 1.5)
@@ -350,18 +356,26 @@ def test_a_trace_file_is_read(tmp_path: Path, text: str, encoding: str) -> None:
     ],
 )
 def test_a_wrong_trace_file_names_its_line(tmp_path: Path, text: str, message: str) -> None:
-    """If this failed, a damaged trace would be replayed in part without a word."""
+    """A damaged trace would silently be replayed in part."""
     (tmp_path / "outages.csv").write_text(text)
     with pytest.raises(ValueError, match=r".") as caught:
         distribution_from_mapping({"law": "trace", "file": "outages.csv"}, tmp_path)
     assert message in str(caught.value)
 
 
-def test_laws_are_read_without_heavy_imports() -> None:
-    """If this failed, `sengu --help` and every worker would wait for scipy."""
+def test_distributions_load_without_heavy_imports() -> None:
+    """`sengu --help` and every worker would wait for scipy."""
     program = (
         "import sys, sengu.sim.distributions; "
         "print([m for m in ('scipy', 'numpy') if m in sys.modules])"
     )
     result = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True)
     assert result.stdout.strip() == b"[]"
+
+
+def test_the_earlier_module_name_still_works() -> None:
+    """Programs that import `sengu.sim.laws`, as earlier manuals showed, would break."""
+    laws = import_module("sengu.sim.laws")
+    distribution = laws.law_from_mapping({"law": "exponential", "mean": "4h"})
+    assert distribution == laws.Exponential(14400.0) == Exponential(14400.0)
+    assert laws.law_to_text(distribution) == "exponential(mean 4h)"

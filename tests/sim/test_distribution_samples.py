@@ -1,4 +1,4 @@
-"""Laws draw what they claim: against scipy.stats, closed forms and simulated renewal."""
+"""Samples of the distributions, checked against scipy.stats, closed forms and simulation."""
 
 import math
 from typing import Any
@@ -27,7 +27,7 @@ HOUR_S = 3600.0
 SIZE = 20_000
 PROBABILITIES = (0.001, 0.05, 0.25, 0.5, 0.75, 0.95, 0.999)
 
-# Each law beside scipy's statement of the same.
+# Each distribution with its scipy equivalent.
 TWINS: dict[str, tuple[Distribution, Any]] = {
     "exponential": (Exponential(4 * HOUR_S), stats.expon(scale=4 * HOUR_S)),
     "weibull, infant": (
@@ -40,7 +40,7 @@ TWINS: dict[str, tuple[Distribution, Any]] = {
     "gamma, skewed": (Gamma(0.5, 30.0), stats.gamma(0.5, scale=60.0)),
     "uniform": (Uniform(HOUR_S, 6 * HOUR_S), stats.uniform(HOUR_S, 5 * HOUR_S)),
 }
-# C^2 = variance / mean^2; of a Weibull law Gamma(1 + 2/k) / Gamma(1 + 1/k)^2 - 1.
+# C^2 = variance / mean^2. For a Weibull it is Gamma(1 + 2/k) / Gamma(1 + 1/k)^2 - 1.
 SQUARED_VARIATION: dict[str, tuple[Distribution, float]] = {
     **{
         f"weibull {shape}": (Weibull.from_mean_shape(1.0, shape), squared)
@@ -72,69 +72,71 @@ def stream(*path: str) -> Stream:
     return Streams(20150601, 0).stream(*path)
 
 
-def sample_s(law: Distribution, source: Stream, size: int = SIZE) -> NDArray[np.float64]:
+def sample_s(distribution: Distribution, source: Stream, size: int = SIZE) -> NDArray[np.float64]:
     """Return `size` draws in seconds."""
-    return np.array([to_seconds(law.sample_ns(source)) for _ in range(size)])
+    return np.array([to_seconds(distribution.sample_ns(source)) for _ in range(size)])
 
 
-def residuals_s(law: Distribution, source: Stream, size: int = SIZE) -> NDArray[np.float64]:
+def residuals_s(
+    distribution: Distribution, source: Stream, size: int = SIZE
+) -> NDArray[np.float64]:
     """Return `size` first residual lives in seconds."""
-    return np.array([to_seconds(law.first_residual_ns(source)) for _ in range(size)])
+    return np.array([to_seconds(distribution.first_residual_ns(source)) for _ in range(size)])
 
 
 @pytest.mark.parametrize("name", TWINS)
 def test_moments_and_quantiles_are_those_of_scipy(name: str) -> None:
-    """If this failed, a law would not be the one its name and parameters say."""
-    law, twin = TWINS[name]
-    assert law.mean_s == pytest.approx(twin.mean(), rel=1e-5)
-    assert law.median_s == pytest.approx(twin.median(), rel=1e-5)
+    """A distribution would not match its name and parameters."""
+    distribution, twin = TWINS[name]
+    assert distribution.mean_s == pytest.approx(twin.mean(), rel=1e-5)
+    assert distribution.median_s == pytest.approx(twin.median(), rel=1e-5)
     for p in PROBABILITIES:
-        assert law.quantile(p) == pytest.approx(twin.ppf(p), rel=1e-5)
-        assert law.cdf(law.quantile(p)) == pytest.approx(p, rel=1e-9)
+        assert distribution.quantile(p) == pytest.approx(twin.ppf(p), rel=1e-5)
+        assert distribution.cdf(distribution.quantile(p)) == pytest.approx(p, rel=1e-9)
 
 
 @pytest.mark.parametrize("name", TWINS)
-def test_draws_follow_the_law(name: str) -> None:
-    """If this failed, the inverse transform or the stream behind it would be skewed."""
-    law, twin = TWINS[name]
-    draws = sample_s(law, stream("draws", name))
+def test_draws_follow_the_distribution(name: str) -> None:
+    """The inverse transform or the stream would be biased."""
+    distribution, twin = TWINS[name]
+    draws = sample_s(distribution, stream("draws", name))
     assert stats.kstest(draws, twin.cdf).pvalue > 0.001
     assert abs(draws.mean() - twin.mean()) < 4 * twin.std() / math.sqrt(SIZE)
 
 
 def test_draws_of_a_mixture_follow_its_cdf() -> None:
-    """If this failed, choosing a law and reusing the rest of its number would be wrong."""
-    law = Mixture((9, 1), (Exponential(60.0), Uniform(1000.0, 3000.0)))
-    draws = sample_s(law, stream("mixture"))
-    cdf = np.vectorize(law.cdf)
+    """Choosing a component and rescaling the uniform number would be biased."""
+    distribution = Mixture((9, 1), (Exponential(60.0), Uniform(1000.0, 3000.0)))
+    draws = sample_s(distribution, stream("mixture"))
+    cdf = np.vectorize(distribution.cdf)
     assert stats.kstest(draws, cdf).pvalue > 0.001
-    assert law.mean_s == pytest.approx(0.9 * 60 + 0.1 * 2000)
-    assert law.cdf(law.median_s) == pytest.approx(0.5)
+    assert distribution.mean_s == pytest.approx(0.9 * 60 + 0.1 * 2000)
+    assert distribution.cdf(distribution.median_s) == pytest.approx(0.5)
     # Half of 0.9 exponential mass: 0.9 * (1 - exp(-x / 60)) = 0.5.
-    assert law.median_s == pytest.approx(-60 * math.log(1 - 0.5 / 0.9))
+    assert distribution.median_s == pytest.approx(-60 * math.log(1 - 0.5 / 0.9))
     assert (draws >= 1000).mean() == pytest.approx(0.1, abs=4 * math.sqrt(0.09 / SIZE))
 
 
-def test_draws_of_an_empirical_law_are_the_values_alike() -> None:
-    """If this failed, a measured value would be over-represented, or one invented."""
+def test_empirical_values_are_equally_likely() -> None:
+    """A measured value would be over-represented, or a new one invented."""
     values = (5.0, 1.0, 2.0, 2.0, 60.0)
     draws = sample_s(Empirical(values), stream("empirical"))
-    found, counts = np.unique(draws, return_counts=True)
-    assert found.tolist() == [1.0, 2.0, 5.0, 60.0]
+    distinct, counts = np.unique(draws, return_counts=True)
+    assert distinct.tolist() == [1.0, 2.0, 5.0, 60.0]
     expected = SIZE * np.array([0.2, 0.4, 0.2, 0.2])
     assert stats.chisquare(counts, expected).pvalue > 0.001
 
 
 def test_a_trace_is_replayed_in_order_and_again() -> None:
-    """If this failed, a recorded sequence of outages would be shuffled or cut short."""
-    law, source = Replay((3.0, 1.0, 2.0)), stream("trace")
-    assert law.first_residual_ns(source) == 3_000_000_000
-    assert sample_s(law, source, 5).tolist() == [1.0, 2.0, 3.0, 1.0, 2.0]
-    assert (law.mean_s, law.median_s) == (2.0, 2.0)
+    """A recorded sequence of outages would be shuffled or cut short."""
+    distribution, source = Replay((3.0, 1.0, 2.0)), stream("trace")
+    assert distribution.first_residual_ns(source) == 3_000_000_000
+    assert sample_s(distribution, source, 5).tolist() == [1.0, 2.0, 3.0, 1.0, 2.0]
+    assert (distribution.mean_s, distribution.median_s) == (2.0, 2.0)
 
 
 @pytest.mark.parametrize(
-    ("law", "median_s", "mean_s", "p95_s"),
+    ("distribution", "median_s", "mean_s", "p95_s"),
     [
         (Lognormal.from_mean_median(360.0, 162.0), 162.0, 360.0, None),
         (Lognormal.from_median_p95(162.0, 1194.0), 162.0, None, 1194.0),
@@ -146,16 +148,16 @@ def test_a_trace_is_replayed_in_order_and_again() -> None:
         (Exponential.from_median(100.0), 100.0, 100.0 / math.log(2), None),
     ],
 )
-def test_a_law_has_the_figures_it_was_made_from(
-    law: Distribution, median_s: float | None, mean_s: float | None, p95_s: float | None
+def test_a_distribution_reproduces_its_statistics(
+    distribution: Distribution, median_s: float | None, mean_s: float | None, p95_s: float | None
 ) -> None:
-    """If this failed, a published mean, median or p95 would not be reproduced by its preset."""
-    for got, wanted in (
-        (law.median_s, median_s),
-        (law.mean_s, mean_s),
-        (law.quantile(0.95), p95_s),
+    """A preset would not reproduce its published mean, median or p95."""
+    for actual, expected in (
+        (distribution.median_s, median_s),
+        (distribution.mean_s, mean_s),
+        (distribution.quantile(0.95), p95_s),
     ):
-        assert wanted is None or got == pytest.approx(wanted, rel=1e-9)
+        assert expected is None or actual == pytest.approx(expected, rel=1e-9)
 
 
 @pytest.mark.parametrize(
@@ -173,31 +175,31 @@ def test_a_law_has_the_figures_it_was_made_from(
     ],
 )
 def test_weibull_scales_are_those_of_the_reference_table(shape: float, scale: float) -> None:
-    """If this failed, a preset given by mean and shape would fail too often or too seldom."""
+    """A preset given by mean and shape would fail too often or too rarely."""
     assert Weibull.from_mean_shape(1.0, shape).scale_s == pytest.approx(scale, abs=6e-6)
 
 
 @pytest.mark.parametrize("name", SQUARED_VARIATION)
 def test_the_mean_residual_is_the_closed_form(name: str) -> None:
-    """If this failed, hosts in service at the start would fail too early or too late."""
-    law, squared = SQUARED_VARIATION[name]
-    draws = residuals_s(law, stream("residual", name))
-    expected = law.mean_s * (1 + squared) / 2
+    """Hosts in service at the start would fail too early or too late."""
+    distribution, squared = SQUARED_VARIATION[name]
+    draws = residuals_s(distribution, stream("residual", name))
+    expected = distribution.mean_s * (1 + squared) / 2
     assert abs(draws.mean() - expected) < 4 * draws.std() / math.sqrt(SIZE)
 
 
 @pytest.mark.parametrize("name", SQUARED_VARIATION)
-def test_residuals_follow_the_equilibrium_law(name: str) -> None:
-    """If this failed, only the mean residual would be right.
+def test_residuals_follow_the_equilibrium_distribution(name: str) -> None:
+    """Only the mean of the residual life would be right.
 
-    The equilibrium law has the density (1 - F(x)) / mean: integrated here from the law's own cdf.
+    The equilibrium density is (1 - F(x)) / mean, integrated here from the distribution's own CDF.
     """
-    law, _ = SQUARED_VARIATION[name]
-    draws = residuals_s(law, stream("equilibrium", name))
-    # A fine grid on a scale between linear and logarithmic holds spikes at 0 and long tails.
+    distribution, _ = SQUARED_VARIATION[name]
+    draws = residuals_s(distribution, stream("equilibrium", name))
+    # A grid between linear and logarithmic resolves both spikes at 0 and long tails.
     grid = np.linspace(0.0, draws.max() ** 0.25, 4001) ** 4
-    alive = 1 - np.vectorize(law.cdf)(grid)
-    steps = (alive[1:] + alive[:-1]) / 2 * np.diff(grid) / law.mean_s
+    alive = 1 - np.vectorize(distribution.cdf)(grid)
+    steps = (alive[1:] + alive[:-1]) / 2 * np.diff(grid) / distribution.mean_s
     equilibrium = np.concatenate([[0.0], np.cumsum(steps)])
     result = stats.kstest(draws, lambda x: np.interp(x, grid, equilibrium))
     assert result.pvalue > 0.001
@@ -205,7 +207,7 @@ def test_residuals_follow_the_equilibrium_law(name: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "law",
+    "distribution",
     [
         Weibull.from_mean_shape(1.0, 0.7),
         Weibull.from_mean_shape(1.0, 1.5),
@@ -213,31 +215,31 @@ def test_residuals_follow_the_equilibrium_law(name: str) -> None:
         Gamma(3.0, 1.0),
         Mixture((0.8, 0.2), (Exponential(0.5), Uniform(2.0, 4.0))),
     ],
-    ids=lambda law: type(law).__name__,
+    ids=lambda distribution: type(distribution).__name__,
 )
-def test_residuals_are_those_of_a_long_renewal_process(law: Distribution) -> None:
-    """If this failed, a stationary start would not look like a system long in service."""
-    renewals = np.cumsum(sample_s(law, stream("renewals"), 200_000))
-    # Looked at far apart, so that looks hardly share a life.
-    looks = np.arange(1000.0, renewals[-1] - 1000.0, 20 * law.mean_s)
-    waits = renewals[np.searchsorted(renewals, looks)] - looks
-    assert stats.ks_2samp(waits, residuals_s(law, stream("start"))).pvalue > 0.001
+def test_residuals_are_those_of_a_long_renewal_process(distribution: Distribution) -> None:
+    """A stationary start would differ from a system that has long been in service."""
+    renewals = np.cumsum(sample_s(distribution, stream("renewals"), 200_000))
+    # Sample far apart, so that two samples rarely fall into the same life.
+    samples = np.arange(1000.0, renewals[-1] - 1000.0, 20 * distribution.mean_s)
+    waits = renewals[np.searchsorted(renewals, samples)] - samples
+    assert stats.ks_2samp(waits, residuals_s(distribution, stream("start"))).pvalue > 0.001
 
 
 def test_a_stationary_start_fails_at_the_steady_rate() -> None:
-    """If this failed, the first year would show the failures of new hosts.
+    """The first year would show the failure rate of new hosts.
 
-    A new Weibull(0.7) unit has 1.400 failures in its first mean life, one in service 1.000.
+    A new Weibull(0.7) unit has 1.400 failures in its first mean life; one in service has 1.000.
     """
-    law = Weibull.from_mean_shape(1.0, 0.7)
+    distribution = Weibull.from_mean_shape(1.0, 0.7)
     source = stream("count")
 
     def failures(*, fresh: bool) -> int:
         count = 0
-        now = law.sample_ns(source) if fresh else law.first_residual_ns(source)
+        now = distribution.sample_ns(source) if fresh else distribution.first_residual_ns(source)
         while now < 1_000_000_000:
             count += 1
-            now += law.sample_ns(source)
+            now += distribution.sample_ns(source)
         return count
 
     in_service = np.array([failures(fresh=False) for _ in range(SIZE)])
@@ -248,9 +250,9 @@ def test_a_stationary_start_fails_at_the_steady_rate() -> None:
 
 
 def test_a_downtime_share_does_not_depend_on_the_shape() -> None:
-    """If this failed, availability would not be MTTF / (MTTF + MTTR) in the simplest case.
+    """Availability would not be MTTF / (MTTF + MTTR) in the simplest case.
 
-    Up 1000 h, down 4 h, by four laws: 4 / 1004 = 0.00398406.
+    With 1000 h up and 4 h down, all four distributions give 4 / 1004 = 0.00398406.
     """
     ups: list[Distribution] = [
         Exponential(1000.0),
@@ -268,17 +270,19 @@ def test_a_downtime_share_does_not_depend_on_the_shape() -> None:
         assert share == pytest.approx(0.00398406, rel=4 * error)
 
 
-def test_every_law_takes_as_many_numbers() -> None:
-    """If this failed, replacing one law by another would shift later draws of its stream."""
-    laws: list[Distribution] = [law for law, _ in SQUARED_VARIATION.values()]
-    laws += [law for law, _ in TWINS.values()]
-    laws.append(Replay((1.0, 2.0)))
+def test_all_distributions_consume_the_same_numbers() -> None:
+    """Replacing a distribution would shift the later draws of its stream."""
+    distributions: list[Distribution] = [
+        distribution for distribution, _ in SQUARED_VARIATION.values()
+    ]
+    distributions += [distribution for distribution, _ in TWINS.values()]
+    distributions.append(Replay((1.0, 2.0)))
     expected = stream("pace")
     for _ in range(3):
         expected.uniform()
     fourth = expected.uniform()
-    for law in laws:
+    for distribution in distributions:
         source = stream("pace")
-        law.first_residual_ns(source)
-        law.sample_ns(source)
+        distribution.first_residual_ns(source)
+        distribution.sample_ns(source)
         assert source.uniform() == fourth

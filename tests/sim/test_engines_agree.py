@@ -1,4 +1,4 @@
-"""Whole worlds under storms of faults: naive, fast and audit tell the same story, line for line."""
+"""The three engines produce identical traces of whole designs under high fault rates."""
 
 from __future__ import annotations
 
@@ -20,18 +20,18 @@ from tests.validation.consistency.engines import (
     stressed_order,
 )
 
-# The whole system is made of the systems of the others, and its variants differ in one thing each.
+# These combine the systems of the other designs, and differ from each other in one detail.
 WHOLE = ("deck-full", "deck-full-manual", "deck-full-quiet-admin", "deck-full-third-site")
-# And these are other designs with their hosts at other sites, or with one less.
+# These differ from other designs only in the placement or number of hosts.
 MOVED = ("deck-redis-never-moved", "sentinel-2-hosts", "patroni-3-sites")
 STORMS = slow_unless(lambda design: design not in (*WHOLE, *MOVED), shipped("design"))
 
 
 @pytest.mark.parametrize("design", STORMS)
 def test_engines_agree_in_a_storm(design: str) -> None:
-    """If this fails, a guard reads what is no observable state, and every study is wrong by it."""
-    order = stressed_order(design, "cloud-2015", 0, factor=8000, horizon_s=1200.0)
-    comparison = compare_engines(order)
+    """A guard would read unobservable state, making every study wrong."""
+    config = stressed_order(design, "cloud-2015", 0, factor=8000, horizon_s=1200.0)
+    comparison = compare_engines(config)
     assert comparison.difference is None, comparison.difference
     assert comparison.faults > 3
 
@@ -39,26 +39,26 @@ def test_engines_agree_in_a_storm(design: str) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("design", ["deck-redis", "sentinel-3-hosts"])
 def test_engines_agree_where_faults_seldom_overlap(design: str) -> None:
-    """If this fails, recovery from a single fault is not slept through exactly."""
-    order = stressed_order(design, "cloud-2015", 7, factor=500, horizon_s=3600.0)
-    comparison = compare_engines(order)
+    """The fast engine would skip a relevant tick during recovery from a single fault."""
+    config = stressed_order(design, "cloud-2015", 7, factor=500, horizon_s=3600.0)
+    comparison = compare_engines(config)
     assert comparison.difference is None, comparison.difference
     assert comparison.faults > 0
 
 
 @pytest.mark.slow
 def test_engines_agree_where_replicas_follow_replicas() -> None:
-    """If this fails, a chain of replicas after a failover is slept through."""
+    """The fast engine would skip relevant ticks in a chain of replicas after a failover."""
     sets = ["hosts.a03={site: east, boot: 2min}", "redis.foo.replicas=[a02, a03]"]
     _, design = load_design("deck-redis", sets)
-    order = stressed_order("deck-redis", "cloud-2015", 3, factor=2000, horizon_s=1500.0)
-    comparison = compare_engines(replace(order, design=design))
+    config = stressed_order("deck-redis", "cloud-2015", 3, factor=2000, horizon_s=1500.0)
+    comparison = compare_engines(replace(config, design=design))
     assert comparison.difference is None, comparison.difference
     assert comparison.faults > 3
 
 
 def test_stress_multiplies_rates_and_leaves_durations() -> None:
-    """If this fails, the comparisons run under other faults than they say."""
+    """The engine comparisons would run under other faults than they claim."""
     calm = profile_of("cloud-2015")
     stormy = stress(calm, 500)
     for cause, fault in calm.faults.items():
@@ -72,21 +72,21 @@ def test_stress_multiplies_rates_and_leaves_durations() -> None:
         stress(calm, 0)
 
 
-def test_a_hastened_law_is_the_law_divided() -> None:
-    """If this fails, the stressed faults have another law than the profile's, hastened."""
-    law = Exponential(1000.0)
-    hastened = Hastened(law, 4)
-    assert hastened.median_s == law.median_s / 4
-    assert hastened.quantile(0.3) == law.quantile(0.3) / 4
-    assert hastened.cdf(100.0) == law.cdf(400.0)
-    assert hastened.residual_at(0.2, 0.7) == law.residual_at(0.2, 0.7) / 4
-    drawn, whole = (Streams(1, 0).stream("a") for _ in range(2))
-    assert hastened.sample_ns(drawn) == round(law.sample_ns(whole) / 4)
-    assert hastened.first_residual_ns(drawn) == round(law.first_residual_ns(whole) / 4)
+def test_an_accelerated_distribution_is_scaled() -> None:
+    """Stressed faults would not follow the profile's distribution, scaled in time."""
+    base = Exponential(1000.0)
+    hastened = Hastened(base, 4)
+    assert hastened.median_s == base.median_s / 4
+    assert hastened.quantile(0.3) == base.quantile(0.3) / 4
+    assert hastened.cdf(100.0) == base.cdf(400.0)
+    assert hastened.residual_at(0.2, 0.7) == base.residual_at(0.2, 0.7) / 4
+    stream, twin = (Streams(1, 0).stream("a") for _ in range(2))
+    assert hastened.sample_ns(stream) == round(base.sample_ns(twin) / 4)
+    assert hastened.first_residual_ns(stream) == round(base.first_residual_ns(twin) / 4)
 
 
-def test_a_difference_is_shown_with_what_came_before() -> None:
-    """If this fails, a difference between engines is missed, or is reported at another line."""
+def test_a_difference_is_shown_with_context() -> None:
+    """A difference between engines would be missed, or reported at the wrong line."""
     same = [str(number) for number in range(20)]
     assert first_difference(same, same, "fast") is None
     shown = first_difference(same, [*same[:10], "other", *same[11:]], "fast")

@@ -1,4 +1,4 @@
-"""Quick samples of the models with exact answers; `sengu validate exact` runs them in full."""
+"""Small samples of the models with exact solutions, which the validation suite runs in full."""
 
 import math
 from collections.abc import Iterator
@@ -21,7 +21,7 @@ from tests.validation.exact.suite import FAMILIES, exact_report, judged_rows
 MODELS = [model for family in FAMILIES.values() for model in family.models]
 LENIENT = 4.0
 SAMPLE = [model for family in FAMILIES.values() for model in family.models[::3]]
-"""A third of each family; the others differ from these in one number."""
+"""A third of each family. The others differ from these in one parameter."""
 QUICK = {family.models[0].name for family in [*FAMILIES.values()][::2]}
 
 
@@ -31,16 +31,16 @@ QUICK = {family.models[0].name for family in [*FAMILIES.values()][::2]}
     ids=lambda model: model.name,
 )
 def test_the_kernel_gives_the_exact_answer(model: Model) -> None:
-    """Faults, crews, tickers or meters would be wrong where theory knows what must come out."""
+    """Faults, crews, tickers or meters would disagree with theory."""
     rows = model.rows(model.sample(model.quick))
-    off = [row.sentence() for row in rows if not row.holds(LENIENT)]
-    assert not off, "\n".join(off)
+    outliers = [row.sentence() for row in rows if not row.holds(LENIENT)]
+    assert not outliers, "\n".join(outliers)
     assert any(row.judged for row in rows) or "rare" in model.name or "long" in model.name
 
 
 @pytest.mark.slow
-def test_every_figure_in_print_is_the_exact_one() -> None:
-    """An exact value would be that of another model than the one that was published."""
+def test_exact_values_match_the_published_figures() -> None:
+    """An exact value would belong to a different model from the published one."""
     rows = [row for model in MODELS for row in model.rows(model.sample(min(model.quick, 3)))]
     printed = [row for row in rows if row.printed]
     assert len(printed) > 70
@@ -49,20 +49,20 @@ def test_every_figure_in_print_is_the_exact_one() -> None:
 
 @pytest.mark.parametrize("engine", ["naive", "audit"])
 def test_engines_agree_on_models_with_tickers(engine: Engine) -> None:
-    """The fast engine would sleep through a test or a time-out that matters."""
-    (model,) = (one for one in latent.FAMILY.models if one.name.endswith("720"))
+    """The fast engine would skip an inspection or a timeout that matters."""
+    (model,) = (candidate for candidate in latent.FAMILY.models if candidate.name.endswith("720"))
     soon = embedded_control.FAMILY.models[1]
-    for one, replications in ((model, range(1)), (soon, range(80))):
+    for case, replications in ((model, range(1)), (soon, range(80))):
         for number in replications:
             by_engine = [
-                one.run(Kernel(engine=kind, seed=3, replication=number))
+                case.run(Kernel(engine=kind, seed=3, replication=number))
                 for kind in ("fast", engine)
             ]
             assert by_engine[0] == by_engine[1]
 
 
 def test_the_chains_are_those_of_the_benchmarks() -> None:
-    """A rule of the published models would be missing: states and transitions are known."""
+    """A transition of a published model would be missing; their counts are known."""
     embedded = embedded_control.chain_of()
     assert (len(embedded.states), embedded.transitions) == (3478, 14639)
     for case, size in zip(workstation_cluster.CASES, ((276, 1120), (820, 3616)), strict=False):
@@ -71,29 +71,33 @@ def test_the_chains_are_those_of_the_benchmarks() -> None:
 
 
 def test_a_chain_of_two_states_is_solved() -> None:
-    """Every exact value that has no formula would be wrong."""
-    fails, mends, time = 0.3, 2.0, 0.7
+    """Every exact value without a closed form would be wrong."""
+    failure_rate, repair_rate, time = 0.3, 2.0, 0.7
 
     def rates(up: bool) -> Iterator[tuple[float, bool]]:
-        yield (fails, False) if up else (mends, True)
+        yield (failure_rate, False) if up else (repair_rate, True)
 
     chain = Chain(True, rates)
-    both = fails + mends
+    total_rate = failure_rate + repair_rate
     at, spent = chain.transient(time)
-    down = fails / both * -math.expm1(-both * time)
-    assert chain.stationary() == pytest.approx([mends / both, fails / both])
+    down = failure_rate / total_rate * -math.expm1(-total_rate * time)
+    assert chain.stationary() == pytest.approx(
+        [repair_rate / total_rate, failure_rate / total_rate]
+    )
     assert at == pytest.approx([1 - down, down])
-    assert spent[1] == pytest.approx(fails / both * (time + math.expm1(-both * time) / both))
+    assert spent[1] == pytest.approx(
+        failure_rate / total_rate * (time + math.expm1(-total_rate * time) / total_rate)
+    )
     # The integral of "down" of an alternating renewal process.
-    variance = 2 * fails * mends / both**3
+    variance = 2 * failure_rate * repair_rate / total_rate**3
     assert chain.variance_rate(np.array([0.0, 1.0])) == pytest.approx(variance)
     hours, ends = Chain(True, rates, until=lambda up: not up).absorption()
-    assert (hours[0], ends[1]) == pytest.approx((1 / fails, 1.0))
+    assert (hours[0], ends[1]) == pytest.approx((1 / failure_rate, 1.0))
 
 
 @pytest.mark.parametrize("design", DESIGNS, ids=lambda design: design.name)
 def test_the_standby_formulas_solve_their_chain(design: Design) -> None:
-    """The closed forms of the stand-by would belong to another chain than the one described."""
+    """The closed forms of the standby model would not solve the chain that is described."""
     active, repair = 1 / design.active_h, 1 / 4
     idle = 0.0 if design.idle_h is None else 1 / design.idle_h
 
@@ -123,7 +127,7 @@ def test_the_standby_formulas_solve_their_chain(design: Design) -> None:
 
 
 def test_poisson_ticks_are_poisson_and_can_be_jumped_to() -> None:
-    """A time-out of the embedded system would come at another rate, or move when slept through."""
+    """The embedded system's timeouts would have the wrong rate, or shift when skipped."""
     grid = PoissonGrid(NS_PER_S, Streams(5, 0).stream("ticks"))
     ticks = []
     at = 0
@@ -133,12 +137,12 @@ def test_poisson_ticks_are_poisson_and_can_be_jumped_to() -> None:
     gaps = np.diff(ticks) / NS_PER_S
     assert abs(np.mean(gaps) - 1) < LENIENT / math.sqrt(len(gaps))
     assert abs(np.mean(gaps > 1) - math.exp(-1)) < LENIENT * 0.48 / math.sqrt(len(gaps))
-    for place in (2500, 17, 3999):
-        assert grid.after(ticks[place] - 1) == grid.until(ticks[place]) == ticks[place]
+    for index in (2500, 17, 3999):
+        assert grid.after(ticks[index] - 1) == grid.until(ticks[index]) == ticks[index]
     assert grid.until(ticks[0] - 1) is None
 
 
-def test_a_row_says_what_is_wrong() -> None:
+def test_a_row_reports_a_deviation() -> None:
     """A wrong estimate would be reported as right, or one without events as exact."""
     good, bad = Row("a", 1.0, 1.02, 0.01), Row("b", 1.0, 1.04, 0.01, printed="1.02")
     assert (good.holds(), bad.holds(), good.print_agrees, bad.print_agrees) == (
@@ -157,11 +161,11 @@ def test_a_row_says_what_is_wrong() -> None:
 
 
 @pytest.mark.parametrize("offset", [0.0, 2.0])
-def test_what_is_off_is_drawn_again(offset: float) -> None:
-    """Chance would be reported as a miss, or a real miss be forgiven for a second sample."""
+def test_an_outlier_is_resampled(offset: float) -> None:
+    """Sampling noise would be reported as a miss, or a second sample would hide a real one."""
 
     def run(kernel: Kernel) -> list[float]:
-        # The first sample is off by chance; the second, of another seed, only if all are.
+        # The first sample deviates by chance; the second, with another seed, only by `offset`.
         chance = 5.0 if kernel.streams.seed == rank_of("noise") else offset
         return [chance + kernel.stream("noise").uniform() - 0.5]
 
@@ -175,10 +179,10 @@ def test_what_is_off_is_drawn_again(offset: float) -> None:
 
 
 def test_more_processes_change_no_number() -> None:
-    """`sengu validate exact` would print other numbers on another machine."""
+    """The validation would print different numbers on another machine."""
     model = MODELS[0]
-    whole = model.sample(5)
+    serial = model.sample(5)
     with ProcessPoolExecutor(2) as pool:
-        assert np.array_equal(whole, model.sample(5, pool=pool))
-    assert np.array_equal(whole[:3], model.sample(3))
-    assert not np.array_equal(whole, model.sample(5, seed=1))
+        assert np.array_equal(serial, model.sample(5, pool=pool))
+    assert np.array_equal(serial[:3], model.sample(3))
+    assert not np.array_equal(serial, model.sample(5, seed=1))

@@ -22,9 +22,9 @@ class Bench:
         self.kernel = Kernel(seed=1)
         self.board = FaultBoard(self.kernel, Trace(enabled=False))
         self.log: list[tuple[str, int]] = []
-        self.effect = Effect(lambda: self._note("begin"), lambda: self._note("end"))
+        self.effect = Effect(lambda: self._log("begin"), lambda: self._log("end"))
 
-    def _note(self, event: str) -> None:
+    def _log(self, event: str) -> None:
         self.log.append((event, self.kernel.now))
 
     def random_source(self, every: Exponential | Fixed) -> FaultSource:
@@ -49,7 +49,7 @@ def bench() -> Bench:
 
 
 def test_a_fault_neither_begins_nor_ends_twice(bench: Bench) -> None:
-    """A host would be brought back while another fault still holds it down."""
+    """A host would recover while another fault is still active on it."""
     fault = bench.board.begin("wear", "down", "a", bench.effect)
     with pytest.raises(ValueError, match="already applied"):
         bench.board.begin("wear", "down", "a", bench.effect)
@@ -70,10 +70,10 @@ def test_a_scripted_fault_in_the_past_is_refused(bench: Bench) -> None:
 def test_a_dormant_fault_counts_only_once_noticed(
     bench: Bench, noticed_in_time: bool, expected: list[bool]
 ) -> None:
-    """A fault that nobody saw would open an incident, or leave one open for ever."""
+    """An unnoticed fault would open an incident, or leave one open forever."""
     callbacks: list[Callable[[], object]] = []
-    heard: list[bool] = []
-    bench.board.listen(lambda _, began: heard.append(began))
+    notifications: list[bool] = []
+    bench.board.listen(lambda _, began: notifications.append(began))
     effect = Effect(bench.effect.begin, bench.effect.end, await_notice=callbacks.append)
     fault = bench.board.begin("wear", "drift", "a", effect)
     (notice,) = callbacks
@@ -83,7 +83,7 @@ def test_a_dormant_fault_counts_only_once_noticed(
         assert bench.board.active == 1
     bench.board.end(fault)
     notice()
-    assert (heard, bench.board.active) == (expected, 0)
+    assert (notifications, bench.board.active) == (expected, 0)
 
 
 def test_recorded_faults_repeat_a_random_run(bench: Bench) -> None:
@@ -92,10 +92,10 @@ def test_recorded_faults_repeat_a_random_run(bench: Bench) -> None:
     bench.kernel.run_until(2000 * NS_PER_S)
     times = [at_ns for _, at_ns in bench.log]
     assert len(times) > 10
-    again = Bench()
-    again.recorded_source(*zip(times[::2], [*times[1::2], None], strict=False)).schedule_all()
-    again.kernel.run_until(2000 * NS_PER_S)
-    assert again.log == bench.log
+    replay = Bench()
+    replay.recorded_source(*zip(times[::2], [*times[1::2], None], strict=False)).schedule_all()
+    replay.kernel.run_until(2000 * NS_PER_S)
+    assert replay.log == bench.log
 
 
 def test_recorded_faults_may_be_instant_or_endless(bench: Bench) -> None:
@@ -105,7 +105,7 @@ def test_recorded_faults_may_be_instant_or_endless(bench: Bench) -> None:
     assert bench.log == [("begin", 5), ("end", 5), ("begin", 9)]
 
 
-def test_a_recorded_fault_that_is_too_short_to_feel_does_nothing(bench: Bench) -> None:
+def test_a_recorded_fault_below_the_threshold_has_no_effect(bench: Bench) -> None:
     """A replay would have an outage that the study did not have."""
     bench.recorded_source((5, 7), (10, 20), threshold_ns=5).schedule_all()
     bench.kernel.run_until(100)
@@ -123,7 +123,7 @@ def test_a_recorded_fault_that_came_with_a_boot_needs_that_boot(bench: Bench) ->
 
 
 def test_a_driven_source_draws_no_further_faults(bench: Bench) -> None:
-    """Incident mode would see random faults beside those that it weights."""
+    """Incident mode would see random faults in addition to the weighted ones."""
     bench.random_source(Exponential(100.0)).disable_random_arrivals()
     bench.kernel.run_until(2000 * NS_PER_S)
     assert bench.log == []
@@ -135,7 +135,7 @@ def test_a_driven_source_draws_no_further_faults(bench: Bench) -> None:
 def test_an_impossible_fault_on_boot_is_refused(
     bench: Bench, p_trigger: float, lasts: Fixed | None, error: str
 ) -> None:
-    """A fault would strike at every boot, or never end, without a word."""
+    """An invalid fault would silently occur at every boot, or never end."""
     member = ("a", bench.effect)
     with pytest.raises(ValueError, match=error):
         OccasionalSource(bench.kernel, bench.board, PATH, "wear", "drift", member, p_trigger, lasts)

@@ -1,4 +1,4 @@
-"""Failures belong to what they strike: nothing else in the world changes them."""
+"""The faults of a target do not depend on the rest of the world."""
 
 from itertools import pairwise
 
@@ -23,8 +23,8 @@ TARGETS = ("a01", "a02", "db-1", "redis@a01")
 History = dict[str, list[tuple[int, str]]]
 
 
-def _private(targets: list[str]) -> History:
-    """Run private faults of these targets; return each target's own history."""
+def _independent_histories(targets: list[str]) -> History:
+    """Simulate independent faults of these targets, and return each target's history."""
     kernel, trace = Kernel(seed=5, replication=2), Trace()
     board = FaultBoard(kernel, trace)
     for target in targets:
@@ -42,8 +42,8 @@ def _private(targets: list[str]) -> History:
     return _histories(trace)
 
 
-def _grouped(targets: list[str]) -> History:
-    """Run one common cause that strikes these targets; return each target's own history."""
+def _group_histories(targets: list[str]) -> History:
+    """Simulate a common cause for these targets, and return each target's history."""
     kernel, trace = Kernel(seed=5, replication=2), Trace()
     members = [(target, Effect(lambda: None, lambda: None)) for target in targets]
     board, every = FaultBoard(kernel, trace), Exponential(500.0)
@@ -63,28 +63,28 @@ def _histories(trace: Trace) -> History:
 
 @settings(max_examples=20, deadline=None)
 @given(st.permutations(TARGETS), st.integers(min_value=1, max_value=4))
-def test_another_target_or_order_changes_nobodys_failures(order: list[str], count: int) -> None:
-    """If this fails, two designs that share a host do not see the same failures of it."""
-    everything = _private(list(TARGETS))
-    some = _private(order[:count])
-    assert some == {target: everything[target] for target in order[:count]}
-    assert all(len(history) > 10 for history in some.values())
+def test_faults_do_not_depend_on_other_targets(order: list[str], count: int) -> None:
+    """Two designs that share a host would see different faults on it."""
+    all_targets = _independent_histories(list(TARGETS))
+    subset = _independent_histories(order[:count])
+    assert subset == {target: all_targets[target] for target in order[:count]}
+    assert all(len(history) > 10 for history in subset.values())
 
 
 @settings(max_examples=20, deadline=None)
 @given(st.permutations(TARGETS))
-def test_the_order_of_a_group_decides_nothing(order: list[str]) -> None:
-    """If this fails, sorting a list in the profile changes the numbers."""
-    assert _grouped(order) == _grouped(list(TARGETS))
+def test_the_order_of_a_group_does_not_matter(order: list[str]) -> None:
+    """Sorting a list in the profile would change the results."""
+    assert _group_histories(order) == _group_histories(list(TARGETS))
 
 
 def test_a_group_draws_a_duration_for_each_member_by_its_own_name() -> None:
-    """If this fails, one more host in a rack changes how long the others take to come back."""
-    one, both = _grouped(["a01"])["a01"], _grouped(["a01", "a02"])["a01"]
-    # The first strike is at the same time, and takes a01 down for as long, with a02 or without;
-    # later strikes wait for the last to recover.
-    assert one[:2] == both[:2]
-    lengths = [[end[0] - begin[0] for begin, end in pairwise(run)][::2] for run in (one, both)]
+    """Adding a host to a rack would change the recovery times of the others."""
+    single, both = _group_histories(["a01"])["a01"], _group_histories(["a01", "a02"])["a01"]
+    # The first fault has the same start and duration on a01 with or without a02. Later faults wait
+    # for the last member to recover.
+    assert single[:2] == both[:2]
+    lengths = [[end[0] - begin[0] for begin, end in pairwise(run)][::2] for run in (single, both)]
     shorter = min(map(len, lengths))
     assert shorter > 10
     assert lengths[0][:shorter] == lengths[1][:shorter]
@@ -93,7 +93,7 @@ def test_a_group_draws_a_duration_for_each_member_by_its_own_name() -> None:
 @settings(max_examples=10, deadline=None)
 @given(st.permutations(("a", "b", "c")))
 def test_a_jobs_times_do_not_depend_on_the_queue(order: list[str]) -> None:
-    """If this fails, a page for another host changes how long this repair takes."""
+    """A page for another host would change the duration of this repair."""
     kernel, trace = Kernel(seed=9), Trace()
     crew = Crew(kernel, "crew/all", 1, Fixed(0.0), Exponential(100.0), trace)
     for name in order:
@@ -111,7 +111,7 @@ def test_a_jobs_times_do_not_depend_on_the_queue(order: list[str]) -> None:
 
 
 def _stalls(hosts: tuple[str, ...]) -> list[int]:
-    """Run a lossy link between sites; return when a01 and b01 fell silent and went on."""
+    """Simulate a lossy link, and return when stalls between a01 and b01 began and ended."""
     kernel, trace = Kernel(seed=4), Trace()
     site_of = {host: "east" if host.startswith("a") else "west" for host in hosts}
     network = Network(kernel, site_of, lambda _one, _other: 1_000_000, lambda _a, _b: Fixed(0.1))
@@ -130,8 +130,8 @@ def _stalls(hosts: tuple[str, ...]) -> list[int]:
     return changes
 
 
-def test_another_host_of_the_site_changes_nobodys_stalls() -> None:
-    """If this fails, adding a replica moves the packet loss between the hosts that were there."""
+def test_stalls_do_not_depend_on_other_hosts() -> None:
+    """Adding a replica would shift the packet loss between the existing hosts."""
     alone = _stalls(("a01", "b01"))
     assert len(alone) > 20
     assert _stalls(("b02", "b01", "a01", "a00")) == alone

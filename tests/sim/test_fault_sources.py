@@ -1,4 +1,4 @@
-"""Random faults and crews against formulas of renewal theory and of queues."""
+"""Random faults and repair crews, checked against renewal and queueing theory."""
 
 import math
 from itertools import pairwise
@@ -13,11 +13,11 @@ from sengu.sim.faults import Effect, Fault, FaultBoard
 from sengu.sim.repair import Crew
 from sengu.sim.trace import Trace
 
-NOTHING = Effect(lambda: None, lambda: None)
+NO_EFFECT = Effect(lambda: None, lambda: None)
 MTTF_S, MTTR_S = 100.0, 8.0
 
 
-def _nothing() -> Effect:
+def _no_effect() -> Effect:
     return Effect(lambda: None, lambda: None)
 
 
@@ -59,7 +59,7 @@ def _source(
     crew: Crew | None,
 ) -> FaultSource:
     path = source_path("wear", target)
-    members = [(target, _nothing())]
+    members = [(target, _no_effect())]
     return FaultSource(kernel, board, path, "wear", "down", members, every, lasts, crew)
 
 
@@ -74,7 +74,7 @@ def _source(
     ids=["exponential", "weibull-0.7", "lognormal", "fixed"],
 )
 def test_availability_depends_on_the_means_alone(every: Distribution, sd_s: float) -> None:
-    """If this fails, up times or durations are not drawn from the laws that the profile states."""
+    """Up times or durations would not follow the profile's distributions."""
     kernel, board, down = _board(seed=7)
     units, horizon_s = 20, 60_000.0
     for number in range(units):
@@ -83,7 +83,7 @@ def test_availability_depends_on_the_means_alone(every: Distribution, sd_s: floa
     unavailability = down.read_s() / (units * horizon_s)
     variance = (MTTR_S**2 * sd_s**2 + MTTF_S**2 * MTTR_S**2) / (MTTF_S + MTTR_S) ** 3
     standard_error = math.sqrt(variance / (units * horizon_s))
-    # All start in good order: one fault that might have stood at time 0 is missing.
+    # All units start healthy, so a fault that might be in progress at time 0 is missing.
     start_bias = MTTR_S / horizon_s
     exact = MTTR_S / (MTTF_S + MTTR_S)
     assert abs(unavailability - exact) < 3 * standard_error + start_bias
@@ -91,21 +91,21 @@ def test_availability_depends_on_the_means_alone(every: Distribution, sd_s: floa
 
 @pytest.mark.parametrize("shape", [0.7, 1.0, 1.5])
 def test_a_unit_in_service_fails_once_in_its_first_mean_life(shape: float) -> None:
-    """If this fails, years are too bad or too good at their start (1.4 failures if new at 0.7)."""
+    """The start of a run would be biased: new units with shape 0.7 fail 1.4 times."""
     kernel, board, down = _board(seed=11)
     units = 4000
     for number in range(units):
         every = Weibull.from_mean_shape(MTTF_S, shape)
         _source(kernel, board, f"u{number}", every, None, None)
     kernel.run_until(from_seconds(MTTF_S))
-    # Section 1.1 item 4: the variance of the count is 1.57 at shape 0.7, less at larger ones.
+    # The variance of the count is 1.57 at shape 0.7, and less at larger shapes.
     assert abs(down.begun / units - 1.0) < 3 * math.sqrt(1.57 / units)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("people", "mean_down"), [(1, 2.14582343), (2, 1.03863782)])
 def test_the_machine_repair_model(people: int, mean_down: float) -> None:
-    """If this fails, a crew serves faster or slower than its people can."""
+    """A crew would repair faster or slower than queueing theory predicts."""
     batches_s = []
     for seed in range(20):
         kernel, board, down = _board(seed)
@@ -123,7 +123,7 @@ def test_the_machine_repair_model(people: int, mean_down: float) -> None:
 
 
 def test_a_crew_serves_in_the_order_of_calls() -> None:
-    """If this fails, a job that was called later is done first, or people do two jobs at once."""
+    """Jobs would be done out of order, or an operator would do two at once."""
     kernel = Kernel()
     trace = Trace()
     crew = Crew(kernel, "crew/all", 1, Fixed(10.0), Fixed(60.0), trace)
@@ -141,7 +141,7 @@ def test_a_crew_serves_in_the_order_of_calls() -> None:
 
 
 def test_a_job_that_is_open_cannot_be_called_again() -> None:
-    """If this fails, two jobs of one name share their draws."""
+    """Two jobs with the same name would share their draws."""
     crew = Crew(Kernel(), "crew/all", 1, Fixed(1.0), Fixed(1.0), Trace())
     crew.call("a", lambda: None)
     with pytest.raises(ValueError, match="job a is already open"):
@@ -150,12 +150,12 @@ def test_a_job_that_is_open_cannot_be_called_again() -> None:
         Crew(Kernel(), "crew/none", 0, Fixed(1.0), Fixed(1.0), Trace())
 
 
-def test_a_common_cause_strikes_all_members_at_once_and_each_recovers_alone() -> None:
-    """If this fails, a power cut takes the hosts of a rack down at different moments."""
+def test_a_common_cause_fails_members_together_and_recovers_them_separately() -> None:
+    """A power cut would take the hosts of a rack down at different times."""
     kernel = Kernel(seed=3)
     trace = Trace()
     board = FaultBoard(kernel, trace)
-    members = [(f"h{number}", _nothing()) for number in (3, 1, 2)]
+    members = [(f"h{number}", _no_effect()) for number in (3, 1, 2)]
     every, lasts = Exponential(1000.0), Exponential(50.0)
     path = source_path("power", "rack")
     FaultSource(kernel, board, path, "power", "down", members, every, lasts)
@@ -165,16 +165,16 @@ def test_a_common_cause_strikes_all_members_at_once_and_each_recovers_alone() ->
     assert len(begun) > 150
     times = sorted({record.time_ns for record in begun})
     for time_ns in times:
-        struck = [dict(record.fields)["target"] for record in begun if record.time_ns == time_ns]
-        assert struck == ["h1", "h2", "h3"]
+        targets = [dict(record.fields)["target"] for record in begun if record.time_ns == time_ns]
+        assert targets == ["h1", "h2", "h3"]
     assert len({record.time_ns for record in ended}) == len(ended)
-    # The next strike waits for the last to recover.
+    # The next fault waits for the last member to recover.
     for earlier, later in pairwise(times):
         assert sum(earlier < record.time_ns < later for record in ended) == 3
 
 
 def test_a_fault_without_a_duration_ends_at_once() -> None:
-    """If this fails, a kill counts as an outage that nobody ever ends."""
+    """A kill would count as a fault that never ends."""
     kernel, board, down = _board(seed=1)
     _source(kernel, board, "u", Fixed(10.0), None, None)
     kernel.run_until(100 * NS_PER_S)
@@ -182,46 +182,46 @@ def test_a_fault_without_a_duration_ends_at_once() -> None:
     assert (board.active, board.faults, down.read_s()) == (0, (), 0.0)
 
 
-def test_a_source_that_makes_no_sense_is_refused() -> None:
-    """If this fails, a wrong profile ends in an endless loop or in a fault that ends twice."""
+def test_an_invalid_source_is_rejected() -> None:
+    """An invalid profile would cause an endless loop, or a fault that ends twice."""
     kernel, board, _ = _board(seed=1)
     crew = Crew(kernel, "crew", 1, Fixed(1.0), Fixed(1.0), Trace())
     with pytest.raises(ValueError, match="not both"):
         _source(kernel, board, "u", Fixed(1.0), Fixed(1.0), crew)
     with pytest.raises(ValueError, match="must not be 0"):
         _source(kernel, board, "u", Fixed(0.0), Fixed(1.0), None)
-    for members in ([], [("u", NOTHING), ("u", NOTHING)]):
+    for members in ([], [("u", NO_EFFECT), ("u", NO_EFFECT)]):
         with pytest.raises(ValueError, match="distinct targets"):
             FaultSource(kernel, board, "p", "wear", "down", members, Fixed(1.0), Fixed(1.0))
 
 
-def test_a_driven_source_strikes_when_told_and_not_while_it_stands() -> None:
-    """One that draws up times as well, or that is struck twice at once."""
+def test_a_driven_source_fails_only_when_triggered_and_idle() -> None:
+    """A driven source would also draw up times, or start two overlapping faults."""
     kernel = Kernel(seed=0)
     board = FaultBoard(kernel, Trace(enabled=False))
-    followed = DownTime(kernel, board)
-    members = [(target, _nothing()) for target in ("a", "b")]
+    down = DownTime(kernel, board)
+    members = [(target, _no_effect()) for target in ("a", "b")]
     source = FaultSource(
         *(kernel, board, source_path("wear", "both"), "wear", "down", members),
         *(Exponential(MTTF_S), Fixed(MTTR_S)),
         driven=True,
     )
     kernel.run_until(from_seconds(100 * MTTF_S))
-    assert followed.begun == 0 and not source.is_active
+    assert down.begun == 0 and not source.is_active
     source.trigger()
     source.trigger()
-    assert followed.begun == 2 and source.is_active
+    assert down.begun == 2 and source.is_active
     kernel.run_until(kernel.now + from_seconds(100 * MTTF_S))
-    assert followed.active == 0 and followed.begun == 2 and not source.is_active
+    assert down.active == 0 and down.begun == 2 and not source.is_active
     source.trigger()
-    assert followed.begun == 4
+    assert down.begun == 4
 
 
 def test_a_kind_of_job_may_take_another_time() -> None:
-    """If this fails, a failover by hand takes as long as the restart of a program."""
+    """A manual failover would take the same time as a restart."""
     kernel = Kernel()
-    laws = {"decide": Fixed(90.0)}
-    crew = Crew(kernel, "crew", 2, Fixed(10.0), Fixed(30.0), Trace(enabled=False), laws)
+    fix_times = {"decide": Fixed(90.0)}
+    crew = Crew(kernel, "crew", 2, Fixed(10.0), Fixed(30.0), Trace(enabled=False), fix_times)
     done: dict[str, float] = {}
     for job in ("decide/foo", "restart/foo"):
         crew.call(job, lambda job=job: done.update({job: to_seconds(kernel.now)}))
@@ -229,15 +229,15 @@ def test_a_kind_of_job_may_take_another_time() -> None:
     assert done == {"restart/foo": 40.0, "decide/foo": 100.0}
 
 
-def test_a_job_whose_cause_has_gone_is_left() -> None:
-    """If this fails, the one person on call works for hours on what has come right by itself."""
+def test_a_withdrawn_job_is_dropped() -> None:
+    """The only operator would spend hours on a problem that has already cleared."""
     kernel = Kernel()
     crew = Crew(kernel, "crew", 1, Fixed(10.0), Fixed(1000.0), Trace(enabled=False))
     done: list[tuple[str, float]] = []
     for job in ("one/foo", "two/foo"):
         crew.call(job, lambda job=job: done.append((job, to_seconds(kernel.now))))
     kernel.run_until(from_seconds(5.0))
-    crew.withdraw("one/foo")  # On the way: whoever comes will look.
+    crew.withdraw("one/foo")  # No effect yet: the job has not been acknowledged.
     kernel.run_until(from_seconds(200.0))
     crew.withdraw("one/foo")
     assert crew.open_jobs == {"two/foo"}

@@ -1,4 +1,4 @@
-"""A world that is put back to where it was goes on as a new one would."""
+"""A world that is restored from a checkpoint behaves like a new one."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class Server(Entity):
 
 @dataclass
 class Holder:
-    """Something of each kind that can change."""
+    """An object with each kind of mutable state."""
 
     server: Server
     names: dict[str, int] = field(default_factory=lambda: {"b": 1, "a": 2})
@@ -48,8 +48,8 @@ def counter() -> Callable[[], int]:
     return count
 
 
-def test_everything_holds_again_what_it_held() -> None:
-    """The second trial would begin in the ruins of the first."""
+def test_all_kinds_of_state_are_restored() -> None:
+    """A trial would start with state left over from the previous one."""
     server = Server(Kernel(), "server")
     holder = Holder(server, count=partial(counter()))
     holder.count()
@@ -67,7 +67,7 @@ def test_everything_holds_again_what_it_held() -> None:
     assert not hasattr(holder, "later")
 
 
-def unfinished() -> Callable[[], int]:
+def closure_with_empty_cell() -> Callable[[], int]:
     def later() -> int:
         return number
 
@@ -77,19 +77,19 @@ def unfinished() -> Callable[[], int]:
 
 
 @pytest.mark.parametrize(
-    "one", [(number for number in range(3)), random.Random(1), iter([1]), unfinished()]
+    "obj", [(number for number in range(3)), random.Random(1), iter([1]), closure_with_empty_cell()]
 )
-def test_what_cannot_be_put_back_is_refused(one: Any) -> None:
-    """A trial would go on in the middle of the last one, unnoticed."""
+def test_unrestorable_state_is_rejected(obj: Any) -> None:
+    """A trial would silently resume in the middle of the previous one."""
     with pytest.raises(SnapshotError):
-        Checkpoint({"here": one})
+        Checkpoint({"here": obj})
 
 
 @pytest.mark.parametrize("name", shipped("design"))
-def test_each_design_at_rest_can_begin_again(name: str) -> None:
-    """`sengu faults` would build a world for each trial: five times the work."""
-    rig = TrialRunner(TrialConfig(design_of(name), (), 0))
-    assert rig._beginning._start is not None, "something in its world cannot be put back"
+def test_each_idle_design_can_be_checkpointed(name: str) -> None:
+    """`sengu faults` would rebuild the world for each trial, at five times the cost."""
+    runner = TrialRunner(TrialConfig(design_of(name), (), 0))
+    assert runner._beginning._start is not None, "something in its world cannot be put back"
 
 
 @pytest.mark.parametrize(
@@ -102,16 +102,16 @@ def test_each_design_at_rest_can_begin_again(name: str) -> None:
     ],
 )
 def test_a_trial_does_not_depend_on_those_before_it(name: str, faults: tuple[str, str]) -> None:
-    """The table of `sengu faults` would show other numbers than the command beside each row."""
+    """The table of `sengu faults` would disagree with the command shown in each row."""
     design, until_ns = design_of(name), 900 * NS_PER_S
-    rig = TrialRunner(TrialConfig(design, (), 0, 3))
+    runner = TrialRunner(TrialConfig(design, (), 0, 3))
     for text in (*faults, *faults):
         script = parse_script(design, (text,))
-        alone = run_trial(TrialConfig(design, script, until_ns, 3))
-        again = rig.run(script, until_ns)
-        assert again.world.trace.records == alone.world.trace.records
-        assert again.class_seconds() == alone.class_seconds()
-        assert again.writes_lost == alone.writes_lost
+        fresh = run_trial(TrialConfig(design, script, until_ns, 3))
+        reused = runner.run(script, until_ns)
+        assert reused.world.trace.records == fresh.world.trace.records
+        assert reused.class_seconds() == fresh.class_seconds()
+        assert reused.writes_lost == fresh.writes_lost
 
 
 def test_an_object_with_an_unset_slot_is_restored() -> None:

@@ -1,4 +1,4 @@
-"""The kernel alone, on random models full of ties: naive against fast, and that this bites."""
+"""Fuzz the kernel with random models full of ties, and check that the fuzzing detects bugs."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def naive_log(seed: int) -> Log:
 
 @pytest.mark.parametrize("first", slow_unless(lambda first: first < CHUNK, range(0, MODELS, CHUNK)))
 def test_fast_equals_naive(first: int) -> None:
-    """If this fails, the kernel sleeps through a tick or orders a tie by what was skipped."""
+    """The kernel would skip a relevant tick, or order a tie differently after skipping."""
     differing = [
         seed for seed in range(first, first + CHUNK) if run_model(seed, "fast") != naive_log(seed)
     ]
@@ -45,15 +45,15 @@ def test_fast_equals_naive(first: int) -> None:
 
 
 def test_audit_is_clean() -> None:
-    """If this fails, the audit contradicts a correct kernel, or a sleeper misses its turn."""
+    """The audit would reject a correct kernel, or a ticker would miss its tick."""
     for seed in range(MODELS, MODELS + AUDITED):
         assert run_model(seed, "audit") == naive_log(seed)
 
 
 def test_everything_is_exercised() -> None:
-    """If this fails, the random models no longer contain something that the kernel must bear."""
+    """The random models would no longer exercise some feature of the kernel."""
     lines = [line for seed in range(CHUNK) for line in naive_log(seed)]
-    kinds = {what.partition("/")[0] for _, what, _ in lines}
+    kinds = {action.partition("/")[0] for _, action, _ in lines}
     assert kinds == set(EXERCISED)
     crowded = sum(
         before[0] == after[0] and before[1] != after[1] for before, after in pairwise(lines)
@@ -61,7 +61,7 @@ def test_everything_is_exercised() -> None:
     assert crowded > len(lines) / 2
 
 
-# ------------------------------------------------------------------ kernels broken on purpose
+# Deliberately broken kernels ----------------------------------------------------------------------
 
 
 def _always_next_period(self: Ticker) -> None:
@@ -70,11 +70,11 @@ def _always_next_period(self: Ticker) -> None:
 
 
 def _rank_of_current_event(self: Kernel) -> None:
-    at_ns, rank, _, occurrence = heappop(self._calls)
+    at_ns, rank, _, scheduled = heappop(self._calls)
     self.now = at_ns
-    if occurrence.call is not None:
+    if scheduled.call is not None:
         self.instant, self.rank_served = at_ns, rank
-        occurrence.call()
+        scheduled.call()
         self.settle()
 
 
@@ -84,7 +84,7 @@ def _this_cell_only(self: _Cell[Any]) -> None:
         self.entity.kernel.stale_cells.append(self)
 
 
-def _no_doubt(self: _Cell[Any]) -> None:
+def _ignore_maybe_stale(self: _Cell[Any]) -> None:
     if self.status == _MAYBE_STALE:
         self.status = _FRESH
     else:
@@ -97,7 +97,7 @@ def _stale_until_settled(self: _Cell[Any]) -> None:
         _REFRESH(self)
 
 
-def _untracked_after_the_first_look(self: Ticker) -> None:
+def _untracked_after_first_check(self: Ticker) -> None:
     if self._next_tick is None and not self._retired:
         first = self.path not in _SEEN.setdefault(self.kernel, set())
         _SEEN[self.kernel].add(self.path)
@@ -128,18 +128,18 @@ _SEEN: dict[Kernel, set[str]] = {}
 
 BROKEN: list[tuple[type, str, Callable[..., object]]] = [
     (Ticker, "_schedule", _always_next_period),
-    (Ticker, "recheck", _untracked_after_the_first_look),
+    (Ticker, "recheck", _untracked_after_first_check),
     (Kernel, "step", _rank_of_current_event),
-    (_Cell, "doubt", _this_cell_only),
-    (_Cell, "refresh", _no_doubt),
+    (_Cell, "mark_maybe_stale", _this_cell_only),
+    (_Cell, "refresh", _ignore_maybe_stale),
     (_Cell, "refresh", _stale_until_settled),
     (Watch, "recheck", _reactions_between_readings),
     (Kernel, "settle", _one_round_only),
 ]
 
 
-def _found_out(seed: int) -> bool:
-    """Whether a model shows that the kernel is broken: another log, or an invariant violated."""
+def _is_detected(seed: int) -> bool:
+    """Return whether a model exposes the bug, by a different log or a violated invariant."""
     try:
         return run_model(seed, "fast") != naive_log(seed)
     except (AssertionError, ValueError):
@@ -152,21 +152,21 @@ def _found_out(seed: int) -> bool:
 def test_a_broken_kernel_is_found(
     owner: type, name: str, broken: Callable[..., object], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """If this fails, the fuzz would not notice a kernel that is broken in a known way."""
-    found = 0
+    """The fuzzing would miss a known kind of kernel bug."""
+    detected = 0
     for seed in range(TRIED_ON_BROKEN_KERNELS):
         naive_log(seed)
         with monkeypatch.context() as patch:
             patch.setattr(owner, name, broken)
-            found += _found_out(seed)
-        # The hardest to find shows in 30 of 300.
-        if found == 10:
+            detected += _is_detected(seed)
+        # The hardest bug shows in 30 of 300 models.
+        if detected == 10:
             return
-    pytest.fail(f"only {found} of {TRIED_ON_BROKEN_KERNELS} models show it")
+    pytest.fail(f"only {detected} of {TRIED_ON_BROKEN_KERNELS} models show it")
 
 
 def test_the_audit_finds_a_forgotten_sleeper(monkeypatch: pytest.MonkeyPatch) -> None:
-    """If this fails, the audit mode is blind to the one mistake that it is there for."""
+    """The audit engine would miss the very mistake that it exists to find."""
     monkeypatch.setattr(Ticker, "invalidate", lambda self: None)
     with pytest.raises(AuditError, match="sleeps though its guard is true"):
         for seed in range(TRIED_ON_BROKEN_KERNELS):

@@ -1,4 +1,4 @@
-"""SimPy's processes, events and resources on the kernel, beside plain SimPy."""
+"""SimPy's processes, events and resources on the kernel, compared with plain SimPy."""
 
 from __future__ import annotations
 
@@ -31,36 +31,36 @@ def in_seconds(engine: Engine = "audit") -> Environment:
 
 
 def workshop(env: simpy.Environment, log: Log, delay: Callable[[random.Random], float]) -> None:
-    """Have customers interrupt, give up, preempt, fill and fetch, with many a tie."""
-    chance = random.Random(7)
+    """Start customers that use interrupts, timeouts, preemption and stores, with many ties."""
+    rng = random.Random(7)
     crew = simpy.PreemptiveResource(env, capacity=2)
     tank = simpy.Container(env, capacity=20, init=5)
     shelf = simpy.PriorityStore(env, capacity=3)
 
     def job(name: int) -> Iterator[Any]:
         try:
-            with crew.request(priority=name % 3) as mine:
-                got = yield mine | env.timeout(delay(chance), "late")
-                log.append((env.now, name, "crew" if mine in got else "late"))
-                yield env.timeout(delay(chance)) & env.timeout(delay(chance))
-                yield tank.get(1) | env.timeout(delay(chance))
+            with crew.request(priority=name % 3) as request:
+                result = yield request | env.timeout(delay(rng), "late")
+                log.append((env.now, name, "crew" if request in result else "late"))
+                yield env.timeout(delay(rng)) & env.timeout(delay(rng))
+                yield tank.get(1) | env.timeout(delay(rng))
                 yield shelf.put(simpy.PriorityItem(-name, name))
         except simpy.Interrupt as interrupt:
             log.append((env.now, name, type(interrupt.cause).__name__))
         return name
 
     def customer(name: int) -> Iterator[Any]:
-        yield env.timeout(delay(chance) * (name % 5))
+        yield env.timeout(delay(rng) * (name % 5))
         work = env.process(job(name))
         if name % 4 == 0:
-            yield env.timeout(delay(chance))
+            yield env.timeout(delay(rng))
             if work.is_alive:
                 work.interrupt("recalled")
         log.append((env.now, name, "done", (yield work)))
 
     def supplier() -> Iterator[Any]:
         while True:
-            yield env.timeout(delay(chance))
+            yield env.timeout(delay(rng))
             yield tank.put(1)
             log.append((env.now, "fetched", (yield shelf.get()).item, tank.level))
 
@@ -73,16 +73,16 @@ def workshop(env: simpy.Environment, log: Log, delay: Callable[[random.Random], 
 @pytest.mark.parametrize(
     "delay",
     [
-        lambda chance: chance.randint(0, 3),
-        lambda chance: chance.randint(0, 9) / 10,
-        lambda chance: chance.expovariate(1.0),
+        lambda rng: rng.randint(0, 3),
+        lambda rng: rng.randint(0, 9) / 10,
+        lambda rng: rng.expovariate(1.0),
     ],
     ids=["whole", "tenths", "any"],
 )
-def test_a_program_does_what_it_does_on_plain_simpy(
+def test_a_program_behaves_as_on_plain_simpy(
     engine: Engine, delay: Callable[[random.Random], float]
 ) -> None:
-    """If this fails, whoever brings a program from SimPy gets other times or another order."""
+    """A program ported from SimPy would get different times or a different order."""
     logs: list[Log] = []
     for env in (simpy.Environment(), in_seconds(engine)):
         log: Log = []
@@ -96,11 +96,11 @@ def test_a_program_does_what_it_does_on_plain_simpy(
 
 
 def test_the_kernel_itself_is_an_environment_in_nanoseconds() -> None:
-    """If this fails, a process cannot be started in a kernel as in any environment of SimPy."""
+    """A kernel could not be used like any other SimPy environment."""
     logs: list[Log] = []
     for env in (simpy.Environment(), Kernel(engine="audit")):
         log: Log = []
-        workshop(env, log, lambda chance: chance.randint(0, 3))
+        workshop(env, log, lambda rng: rng.randint(0, 3))
         env.run(until=50)
         log.append((env.now,))
         logs.append(log)
@@ -108,7 +108,7 @@ def test_the_kernel_itself_is_an_environment_in_nanoseconds() -> None:
 
 
 def test_seconds_are_not_taken_for_nanoseconds() -> None:
-    """If this fails, half a second passes in no time, and nobody notices."""
+    """Half a second would silently pass in no time."""
     kernel = Kernel()
     with pytest.raises(ValueError, match=r"0\.5 ns: the kernel counts whole nanoseconds"):
         kernel.timeout(0.5)
@@ -120,8 +120,8 @@ def test_seconds_are_not_taken_for_nanoseconds() -> None:
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize("path", ["a", "b", "c", "d"])
 def test_a_process_and_a_ticker_share_one_order(engine: Engine, path: str) -> None:
-    """If this fails, a tie of a script with a simulated program is decided by the engine."""
-    seen = {one: ties_of(one, path) for one in ("naive", engine)}
+    """A tie between a script and a model would depend on the engine."""
+    seen = {kind: ties_of(kind, path) for kind in ("naive", engine)}
     assert seen[engine] == seen["naive"]
     assert len(seen["naive"]) > 20
 
@@ -139,8 +139,8 @@ def ties_of(engine: Engine, path: str) -> Log:
             log.append((kernel.now, "repaired"))
 
     def breaks() -> Iterator[Any]:
-        for turn in range(40):
-            yield env.timeout(turn % 3)
+        for step in range(40):
+            yield env.timeout(step % 3)
             log.append((kernel.now, server.alive, server.repairs))
             server.alive = False
 
@@ -151,8 +151,8 @@ def ties_of(engine: Engine, path: str) -> Log:
 
 
 @pytest.mark.parametrize("engine", ENGINES)
-def test_what_a_process_changes_is_settled(engine: Engine) -> None:
-    """If this fails, a meter or a guard misses what a script did, also what it did last."""
+def test_changes_by_a_process_are_settled(engine: Engine) -> None:
+    """A meter or a guard would miss a script's changes, including its last one."""
     env = in_seconds(engine)
     server = Server(env.kernel, "server")
     seen: Log = []
@@ -174,7 +174,7 @@ def test_what_a_process_changes_is_settled(engine: Engine) -> None:
 
 
 def test_the_clock_of_a_program_is_that_of_the_kernel() -> None:
-    """If this fails, a delay counts from the program's last event and not from now."""
+    """A delay would count from the program's last event instead of from now."""
     env = in_seconds()
     env.kernel.run_until(2_500_000_000)
     assert env.now == 2.5
@@ -189,14 +189,14 @@ def test_the_clock_of_a_program_is_that_of_the_kernel() -> None:
 
 
 def test_a_year_loses_no_event() -> None:
-    """If this fails, a float that is coarser than a nanosecond schedules into the past."""
+    """A float that is coarser than a nanosecond would schedule an event in the past."""
     env = in_seconds("fast")
     env.kernel.run_until(300 * 86_400 * NS_PER_S + 1)
     ticks: list[float] = []
 
     def loop() -> Iterator[Any]:
-        for turn in range(2000):
-            yield env.timeout(turn % 2 * 1e-9)
+        for step in range(2000):
+            yield env.timeout(step % 2 * 1e-9)
             ticks.append(env.now)
 
     env.process(loop())
@@ -206,16 +206,16 @@ def test_a_year_loses_no_event() -> None:
 
 
 def test_an_infinite_delay_never_ends() -> None:
-    """If this fails, "this machine does not fail" ends the run with an error."""
+    """A machine that never fails would end the run with an error."""
     env = in_seconds()
-    got = env.run(until=env.timeout(float("inf")) | env.timeout(3, "first"))
-    assert [*got.values()] == ["first"]
+    result = env.run(until=env.timeout(float("inf")) | env.timeout(3, "first"))
+    assert [*result.values()] == ["first"]
     env.run()
     assert env.now == 3
 
 
 def test_a_run_ends_with_its_last_event() -> None:
-    """If this fails, an alarm that was called off keeps a finished run going for its sixty days."""
+    """A cancelled sixty-day alarm would keep a finished run going."""
     kernel = Kernel()
     kernel.call_at(60, kernel.claim_rank("alarm"), lambda: None).cancel()
     kernel.timeout(5)
@@ -226,7 +226,7 @@ def test_a_run_ends_with_its_last_event() -> None:
 
 
 def test_an_error_in_a_process_ends_the_run() -> None:
-    """If this fails, a script that crashed looks like one that had nothing to do."""
+    """A crashed script would look like an idle one."""
     env = in_seconds()
 
     def fails() -> Iterator[Any]:

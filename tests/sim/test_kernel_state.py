@@ -1,4 +1,4 @@
-"""Observable state: what is recorded, what is cached, and what raises."""
+"""Observable state: dependency tracking, caching and misuse."""
 
 from __future__ import annotations
 
@@ -43,25 +43,25 @@ class House(Entity):
         return any(lamp.lit for lamp in self.lamps)
 
     @computed
-    def looks(self) -> str:
-        """A second layer."""
+    def appearance(self) -> str:
+        """A cell that depends on another cell."""
         self.judgements.append(1)
         return "inhabited" if self.any_lit else "empty"
 
 
-class Listening:
-    """A reader that counts how often it is told; ``recheck`` has it look."""
+class CountingReader:
+    """A reader that counts its notifications; ``recheck`` evaluates ``read``."""
 
-    def __init__(self, look: Callable[[], object]) -> None:
-        self.told = 0
-        self.look = look
+    def __init__(self, read: Callable[[], object]) -> None:
+        self.notifications = 0
+        self.read = read
         self.seen: object = None
 
     def invalidate(self) -> None:
-        self.told += 1
+        self.notifications += 1
 
     def recheck(self) -> bool:
-        self.seen = self.look()
+        self.seen = self.read()
         return False
 
 
@@ -75,39 +75,39 @@ def lamp(kernel: Kernel) -> Lamp:
     return Lamp(kernel, "lamp")
 
 
-def test_a_reader_is_told_once_of_a_change(lamp: Lamp) -> None:
-    """If this fails, sleepers are not woken, or are checked again and again for nothing."""
-    reader = Listening(lambda: lamp.lit)
+def test_a_reader_is_notified_once(lamp: Lamp) -> None:
+    """Tickers would not wake, or would be re-evaluated needlessly."""
+    reader = CountingReader(lambda: lamp.lit)
     recheck([reader])
     lamp.lit = False
     lamp.colour = "blue"
-    assert reader.told == 0
+    assert reader.notifications == 0
     lamp.lit = True
     lamp.lit = False
-    assert reader.told == 1
+    assert reader.notifications == 1
 
 
 def test_reading_outside_an_evaluation_records_nothing(lamp: Lamp) -> None:
-    """If this fails, whoever reads state in passing is taken for a guard."""
-    reader = Listening(lambda: lamp.room)
+    """An ordinary read would be tracked as if a guard had made it."""
+    reader = CountingReader(lambda: lamp.room)
     recheck([reader])
     assert reader.seen == "attic"
     assert lamp.lit is False
     lamp.lit = True
-    assert reader.told == 0
+    assert reader.notifications == 0
 
 
 def test_an_undeclared_attribute_raises(lamp: Lamp) -> None:
-    """If this fails, mutable data can hide from the kernel under a misspelt name."""
-    anything: Any = lamp
+    """A misspelt attribute would hide mutable data from the kernel."""
+    untyped: Any = lamp
     with pytest.raises(AttributeError):
-        anything.lid = True
+        untyped.lid = True
     with pytest.raises(AttributeError):
-        assert anything.lid
+        assert untyped.lid
 
 
 def test_an_undeclared_annotation_raises_when_the_class_is_made() -> None:
-    """If this fails, a class can carry mutable attributes that no guard hears of."""
+    """A class could have mutable attributes that never wake a guard."""
     with pytest.raises(StateError, match=r"Open\.n is neither state, hidden nor Final"):
 
         class Open(Entity):
@@ -115,7 +115,7 @@ def test_an_undeclared_annotation_raises_when_the_class_is_made() -> None:
 
 
 def test_a_guard_cannot_read_hidden_data(kernel: Kernel, lamp: Lamp) -> None:
-    """If this fails, a guard can depend on what never wakes it."""
+    """A guard could depend on state that never wakes it."""
     Ticker(kernel, "tick", Regular(0, 1), lambda: lamp.switched, lambda: None)
     with pytest.raises(StateError, match=r"guard of ticker tick reads lamp\.switched"):
         kernel.settle()
@@ -123,7 +123,7 @@ def test_a_guard_cannot_read_hidden_data(kernel: Kernel, lamp: Lamp) -> None:
 
 
 def test_a_guard_cannot_assign(kernel: Kernel, lamp: Lamp) -> None:
-    """If this fails, evaluating a guard changes the world, once per engine in another way."""
+    """Evaluating a guard would change the world, differently under each engine."""
 
     def assigns() -> bool:
         lamp.lit = True
@@ -135,38 +135,38 @@ def test_a_guard_cannot_assign(kernel: Kernel, lamp: Lamp) -> None:
 
 
 @pytest.mark.parametrize("mutable", [[1], {1: 2}, {1}])
-def test_a_value_that_can_change_unseen_raises(lamp: Lamp, mutable: Any) -> None:
-    """If this fails, appending to a list in a cell changes a guard without waking it."""
+def test_a_mutable_value_is_rejected(lamp: Lamp, mutable: Any) -> None:
+    """Appending to a list would change a guard's result without waking it."""
     with pytest.raises(StateError, match="is mutable"):
         lamp.colour = mutable
 
 
-def test_the_recording_ends_with_an_error(lamp: Lamp) -> None:
-    """If this fails, one failing guard makes every later read count as its own."""
+def test_tracking_stops_after_an_error(lamp: Lamp) -> None:
+    """After a guard raised, every later read would be attributed to it."""
 
     def fails() -> bool:
         raise ZeroDivisionError
 
-    reader = Listening(fails)
+    reader = CountingReader(fails)
     with pytest.raises(ZeroDivisionError):
         recheck([reader])
     assert lamp.lit is False
     lamp.lit = True
-    assert reader.told == 0
+    assert reader.notifications == 0
 
 
 def test_a_computed_cell_is_cached_and_cuts_off(kernel: Kernel, lamp: Lamp) -> None:
-    """If this fails, aggregates over many entities are recomputed or spread for nothing."""
+    """Aggregates would be recomputed, or would wake their readers, needlessly."""
     other = Lamp(kernel, "other")
     house = House(kernel, (lamp, other))
     seen: list[str] = []
-    Watch(kernel, "street", lambda: house.looks, seen.append, initial="empty")
+    Watch(kernel, "street", lambda: house.appearance, seen.append, initial="empty")
     kernel.settle()
     lamp.lit = True
-    assert house.looks == "inhabited"
+    assert house.appearance == "inhabited"
     kernel.settle()
     computed_so_far = len(house.computations)
-    assert house.looks == "inhabited"
+    assert house.appearance == "inhabited"
     assert len(house.computations) == computed_so_far
     other.lit = True
     kernel.settle()
@@ -176,13 +176,11 @@ def test_a_computed_cell_is_cached_and_cuts_off(kernel: Kernel, lamp: Lamp) -> N
     assert seen == ["inhabited", "empty"]
 
 
-def test_a_cell_above_one_that_comes_out_the_same_is_not_computed(
-    kernel: Kernel, lamp: Lamp
-) -> None:
-    """If this fails, each change of a host has all aggregates above it computed again."""
+def test_a_cell_is_not_recomputed_if_its_source_is_unchanged(kernel: Kernel, lamp: Lamp) -> None:
+    """Each change of a host would recompute every aggregate that depends on it."""
     other = Lamp(kernel, "other")
     house = House(kernel, (other, lamp))
-    Watch(kernel, "street", lambda: house.looks, lambda _: None, initial="empty")
+    Watch(kernel, "street", lambda: house.appearance, lambda _: None, initial="empty")
     lamp.lit = True
     kernel.settle()
     judged_so_far, computed_so_far = len(house.judgements), len(house.computations)
@@ -191,7 +189,7 @@ def test_a_cell_above_one_that_comes_out_the_same_is_not_computed(
     assert len(house.computations) == computed_so_far + 1
     assert len(house.judgements) == judged_so_far
     other.lit = lamp.lit = False
-    assert house.looks == "empty"
+    assert house.appearance == "empty"
 
 
 class Diamond(Entity):
@@ -217,13 +215,13 @@ class Diamond(Entity):
 
     @computed
     def sum(self) -> float:
-        """Both, for each letter of the lamp's colour."""
+        """The sum of both sides, divided by the length of the lamp's colour."""
         self.computations.append(1)
         return (self.left + self.right) / len(self.lamp.colour)
 
 
 def test_a_cell_over_two_that_change_together_is_computed_once(kernel: Kernel, lamp: Lamp) -> None:
-    """If this fails, what a cell reads while it is computed makes it stale again at once."""
+    """The sources that a cell refreshes while computing would make it stale again."""
     diamond = Diamond(kernel, lamp)
     seen: list[float] = []
     Watch(kernel, "looker", lambda: diamond.sum, seen.append, initial=0.0)
@@ -236,7 +234,7 @@ def test_a_cell_over_two_that_change_together_is_computed_once(kernel: Kernel, l
 
 
 def test_a_cell_that_could_not_be_computed_fails_again(kernel: Kernel, lamp: Lamp) -> None:
-    """If this fails, the value of before is taken for the one that there is none of."""
+    """A cell whose function raised would return its previous value."""
     diamond = Diamond(kernel, lamp)
     assert diamond.sum == 0
     lamp.colour = ""
@@ -246,7 +244,7 @@ def test_a_cell_that_could_not_be_computed_fails_again(kernel: Kernel, lamp: Lam
 
 
 def test_a_computed_attribute_belongs_to_an_entity() -> None:
-    """If this fails, an aggregate of a plain class is silently never cached."""
+    """A computed attribute of a plain class would silently never be cached."""
 
     class Plain:
         total = computed(lambda self: 1)
@@ -256,20 +254,20 @@ def test_a_computed_attribute_belongs_to_an_entity() -> None:
 
 
 def test_the_naive_engine_does_not_cache() -> None:
-    """If this fails, the oracle shares the caching that it is there to check."""
+    """The reference engine would share the caching that it is meant to check."""
     kernel = Kernel(engine="naive")
     house = House(kernel, (Lamp(kernel, "lamp"),))
-    assert [house.looks, house.looks] == ["empty", "empty"]
+    assert [house.appearance, house.appearance] == ["empty", "empty"]
     assert len(house.computations) == 2
 
 
 def test_the_audit_finds_a_cell_written_behind_the_property() -> None:
-    """If this fails, the audit does not look at computed cells."""
+    """The audit would not check computed cells."""
     kernel = Kernel(engine="audit")
     lamp = Lamp(kernel, "lamp")
     house = House(kernel, (lamp,))
-    assert house.looks == "empty"
-    anything: Any = lamp
-    anything.lit_value = True
-    with pytest.raises(AuditError, match="any_lit holds False"):
+    assert house.appearance == "empty"
+    untyped: Any = lamp
+    untyped.lit_value = True
+    with pytest.raises(AuditError, match="any_lit has the stale value False"):
         kernel.settle()

@@ -1,4 +1,4 @@
-"""Tickers, watches, alarms and meters, each on a kernel of its own."""
+"""Tickers, watches, alarms, timers and meters."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def _set(kernel: Kernel, knob: Knob, value: int, at: int) -> None:
 
 
 class Ticking:
-    """A knob that a ticker, period 10 from 3, turns back to 0."""
+    """A knob that a ticker resets to 0, with phase 3 and period 10."""
 
     def __init__(self, engine: Engine, path: str = "tick") -> None:
         self.kernel = Kernel(engine=engine)
@@ -43,7 +43,7 @@ class Ticking:
 
 @pytest.mark.parametrize("engine", ENGINES)
 def test_a_ticker_wakes_at_its_next_tick_in_phase(engine: Engine) -> None:
-    """If this fails, a sleeping loop wakes out of step with the real one."""
+    """A sleeping loop would wake out of phase with the real one."""
     ticking = Ticking(engine)
     for at in (1, 14, 24, 90):
         _set(ticking.kernel, ticking.knob, 1, at)
@@ -52,7 +52,7 @@ def test_a_ticker_wakes_at_its_next_tick_in_phase(engine: Engine) -> None:
 
 
 def test_a_sleeping_ticker_costs_no_events() -> None:
-    """If this fails, the fast engine is not fast."""
+    """The fast engine would spend events on idle loops."""
     ticking = Ticking("fast")
     ticking.kernel.run_until(10**15)
     assert ticking.kernel.events == 0
@@ -61,7 +61,7 @@ def test_a_sleeping_ticker_costs_no_events() -> None:
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize("path", ["tick", "tock", "tuck", "teck"])
 def test_a_change_at_the_very_tick_is_seen_by_rank(engine: Engine, path: str) -> None:
-    """If this fails, a tie between a fault and a tick is decided by the engine."""
+    """A tie between a fault and a tick would depend on the engine."""
     ticking = Ticking(engine, path)
     _set(ticking.kernel, ticking.knob, 1, 23)
     ticking.kernel.run_until(100)
@@ -70,7 +70,7 @@ def test_a_change_at_the_very_tick_is_seen_by_rank(engine: Engine, path: str) ->
 
 @pytest.mark.parametrize("engine", ENGINES)
 def test_regrid_and_retire(engine: Engine) -> None:
-    """If this fails, a restarted program keeps its old phase, or a stopped one goes on."""
+    """A restarted program would keep its old phase, or a stopped one would keep ticking."""
     ticking = Ticking(engine)
     ticking.kernel.run_until(5)
     ticking.ticker.regrid(Regular(8, 10))
@@ -85,25 +85,23 @@ def test_regrid_and_retire(engine: Engine) -> None:
 
 
 @pytest.mark.parametrize(("acts_always", "ticks"), [(False, []), (True, [3, 13])])
-def test_only_an_act_that_sees_for_itself_shows_a_narrow_guard(
-    acts_always: bool, ticks: list[int]
-) -> None:
-    """If this fails, no engine finds a case that a Sentinel's guard has forgotten."""
-    kernel, found = Kernel(engine="naive"), list[int]()
+def test_acts_always_exposes_a_narrow_guard(acts_always: bool, ticks: list[int]) -> None:
+    """No engine would find a case that a Sentinel's guard forgets."""
+    kernel, acted = Kernel(engine="naive"), list[int]()
     Ticker(
         kernel,
         "tick",
         Regular(3, 10),
         guard=lambda: False,
-        act=lambda: found.append(kernel.now),
+        act=lambda: acted.append(kernel.now),
         acts_always=acts_always,
     )
     kernel.run_until(20)
-    assert found == ticks
+    assert acted == ticks
 
 
 def test_two_sources_cannot_share_a_rank() -> None:
-    """If this fails, two entities of one path have ties that the order of building decides."""
+    """Ties between two sources would depend on the build order."""
     kernel = Kernel()
     kernel.claim_rank("a")
     kernel._claimed[rank_of("b")] = "c"
@@ -112,7 +110,7 @@ def test_two_sources_cannot_share_a_rank() -> None:
 
 
 def test_a_watch_reacts_once_an_event_and_only_to_a_difference() -> None:
-    """If this fails, a meter or an interrupt fires on states that never stood."""
+    """A meter or an interrupt would fire on transient states within an event."""
     kernel = Kernel()
     knob = Knob(kernel, "knob")
     seen: list[tuple[int, int]] = []
@@ -132,7 +130,7 @@ def test_a_watch_reacts_once_an_event_and_only_to_a_difference() -> None:
 
 
 def test_reactions_come_after_all_readings_of_a_round() -> None:
-    """If this fails, what a watch sees depends on which of two watches is looked at first."""
+    """The state that a watch sees would depend on the evaluation order."""
     kernel = Kernel()
     knob, other = Knob(kernel, "knob"), Knob(kernel, "other")
     seen: list[tuple[str, int]] = []
@@ -150,7 +148,7 @@ def test_reactions_come_after_all_readings_of_a_round() -> None:
 
 
 def test_an_alarm_is_due_from_its_moment_on() -> None:
-    """If this fails, a timeout comes early, late, or after it was called off."""
+    """A timeout would fire early, late or after being cancelled."""
     kernel = Kernel()
     alarm = Alarm(kernel, "alarm")
     turned: list[tuple[int, bool]] = []
@@ -171,7 +169,7 @@ def test_an_alarm_is_due_from_its_moment_on() -> None:
 
 @pytest.mark.parametrize("engine", ENGINES)
 def test_a_timer_calls_once_and_for_its_last_setting(engine: Engine) -> None:
-    """If this fails, a program that began to wait anew also ends its earlier wait."""
+    """Restarting a timer would not cancel its earlier call."""
     kernel = Kernel(engine=engine)
     timer = Timer(kernel, "timer")
     called: list[tuple[int, str, bool]] = []
@@ -192,12 +190,12 @@ def test_a_timer_calls_once_and_for_its_last_setting(engine: Engine) -> None:
 
 
 def test_a_state_meter_adds_up_to_the_nanosecond() -> None:
-    """If this fails, the classes of a run's seconds do not add up to its horizon."""
+    """The seconds in each state would not add up to the length of the run."""
     kernel = Kernel()
     knob = Knob(kernel, "knob")
     meter = StateMeter(kernel, "meter", lambda: knob.value, 0)
-    heard: list[tuple[int, int, int]] = []
-    meter.listen(lambda value, start, end: heard.append((value, start, end)))
+    intervals: list[tuple[int, int, int]] = []
+    meter.listen(lambda value, start, end: intervals.append((value, start, end)))
     turns = {7: 1, 13: 2, 1_000_000_007: 1, 10**15 + 1: 0}
     for at, value in turns.items():
         _set(kernel, knob, value, at)
@@ -206,19 +204,19 @@ def test_a_state_meter_adds_up_to_the_nanosecond() -> None:
     meter.close()
     assert meter.totals_ns == {0: 7 + 9, 1: 6 + 10**15 + 1 - 1_000_000_007, 2: 1_000_000_007 - 13}
     assert sum(meter.totals_ns.values()) == kernel.now
-    assert list(_gaps(heard)) == []
+    assert list(_gaps(intervals)) == []
 
 
-def _gaps(heard: list[tuple[int, int, int]]) -> Iterator[tuple[int, int]]:
+def _gaps(intervals: list[tuple[int, int, int]]) -> Iterator[tuple[int, int]]:
     end_of_last = 0
-    for _, start, end in heard:
+    for _, start, end in intervals:
         if start != end_of_last:
             yield end_of_last, start
         end_of_last = end
 
 
 def test_an_integral_is_value_times_time() -> None:
-    """If this fails, acknowledged writes and availability are off."""
+    """Acknowledged writes and availability would be wrong."""
     kernel = Kernel()
     knob = Knob(kernel, "knob")
     integral = Integral(kernel, "integral", lambda: knob.value)
@@ -230,21 +228,21 @@ def test_an_integral_is_value_times_time() -> None:
     assert integral.total() == pytest.approx(7.5)
 
 
-def test_what_is_due_next_is_not_what_was_cancelled() -> None:
-    """A world that seems busy for the sixty days of an alarm that nobody waits for."""
+def test_the_next_due_time_ignores_cancelled_calls() -> None:
+    """A world would seem busy until a cancelled sixty-day alarm was due."""
     kernel = Kernel()
     rank = kernel.claim_rank("a")
     kernel.call_at(50, rank, lambda: None)
     dropped = [kernel.call_at(at_ns, rank, lambda: None) for at_ns in (10, 20, 90)]
-    for occurrence in dropped:
-        occurrence.cancel()
+    for scheduled in dropped:
+        scheduled.cancel()
     assert kernel.next_due_ns() == 50
     kernel.run_until(60)
     assert (kernel.next_due_ns(), kernel.now) == (None, 60)
 
 
 def test_nothing_is_scheduled_into_the_past() -> None:
-    """If this fails, a model that miscounts turns the clock back, and nobody notices."""
+    """A model that miscalculates a time would silently turn the clock back."""
     kernel = Kernel()
     kernel.run_until(20)
     with pytest.raises(ValueError, match="19 ns is in the past"):

@@ -1,4 +1,4 @@
-"""Paths are there for hosts that may come to talk, and for no others."""
+"""Paths exist only between hosts that may communicate."""
 
 from __future__ import annotations
 
@@ -12,47 +12,47 @@ HOSTS = ("a", "b", "c", "d", "e", "users")
 
 
 def network() -> Network:
-    made = Network(Kernel(), dict.fromkeys(HOSTS, "lan"), lambda *_: 1000, lambda *_: Fixed(1.0))
+    net = Network(Kernel(), dict.fromkeys(HOSTS, "lan"), lambda *_: 1000, lambda *_: Fixed(1.0))
     for pair in (("a", "b"), ("b", "c"), ("d", "users"), ("a", "users")):
-        made.route(*pair)
-    return made
+        net.route(*pair)
+    return net
 
 
-def test_faults_strike_paths_that_nobody_has_used_yet() -> None:
-    """A connection after a failover would not know of the faults that came before."""
-    made = network()
-    made.prune_unused_paths(shared_hosts=["users"])
-    assert made.peers_of("a") == ("a", "b", "c", "users")
-    assert ("a", "c") not in made.routes
+def test_faults_affect_paths_that_are_not_yet_in_use() -> None:
+    """A connection opened after a failover would ignore earlier faults."""
+    net = network()
+    net.prune_unused_paths(shared_hosts=["users"])
+    assert net.peers_of("a") == ("a", "b", "c", "users")
+    assert ("a", "c") not in net.routes
 
-    def struck(count: int) -> None:
-        for path in made.around("a"):
+    def partition(count: int) -> None:
+        for path in net.around("a"):
             path.dropping += count
 
-    kernel = made.kernel
-    kernel.call_at(2 * NS_PER_S, 1, lambda: struck(1))
-    kernel.call_at(5 * NS_PER_S, 1, lambda: struck(-1))
+    kernel = net.kernel
+    kernel.call_at(2 * NS_PER_S, 1, lambda: partition(1))
+    kernel.call_at(5 * NS_PER_S, 1, lambda: partition(-1))
     kernel.run_until(5 * NS_PER_S + 1)
-    # Its senders wait for their next try.
-    assert made.route("a", "c").open and not made.route("a", "c").tcp
+    # The senders still wait for their next retransmission.
+    assert net.route("a", "c").open and not net.route("a", "c").tcp
     kernel.run_until(7 * NS_PER_S)
-    assert made.route("a", "c").tcp
+    assert net.route("a", "c").tcp
 
 
-def test_strangers_have_no_paths() -> None:
-    """What has nothing to do with a fault would cost as much as what has."""
-    made = network()
-    made.prune_unused_paths(shared_hosts=["users"])
-    assert {path.path for path in made.around("d")} == {"path/d>users", "path/users>d"}
-    assert not list(made.around("e"))
+def test_unrelated_hosts_have_no_paths() -> None:
+    """Hosts unrelated to a fault would add to its cost."""
+    net = network()
+    net.prune_unused_paths(shared_hosts=["users"])
+    assert {path.path for path in net.around("d")} == {"path/d>users", "path/users>d"}
+    assert not list(net.around("e"))
 
 
-def test_before_that_a_fault_reaches_everybody() -> None:
-    """A small world of a test would have paths that its faults do not touch."""
+def test_a_fault_affects_all_paths_before_pruning() -> None:
+    """A small test world would have paths that its faults do not affect."""
     assert len(list(network().around("a"))) == 2 * (len(HOSTS) - 1)
 
 
-def test_hosts_that_do_nothing_cost_nothing() -> None:
-    """A design of hundreds of hosts would be harder than its faults."""
+def test_idle_hosts_add_no_events() -> None:
+    """The cost of a design would grow with its hosts instead of its faults."""
     few, many = measured("idle", 5), measured("idle", 300)
     assert few[2] == many[2] > 0

@@ -1,4 +1,4 @@
-"""Packet loss as the silences that it makes: their law, and the probability of several losses."""
+"""Packet loss: the distribution of stalls, and the combination of several faults."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ LOSSES = st.floats(0.001, 0.999)
 
 
 @given(LOSSES, st.floats(0.1, 5.0), st.floats(0.0, 20.0), st.floats(0.001, 0.999))
-def test_lengths_are_drawn_from_the_law_that_says_how_often_they_begin(
+def test_stall_lengths_match_the_survival_function(
     p_loss: float, wait_s: float, longer_than_s: float, u: float
 ) -> None:
-    """If this fails, silences of one length are as frequent as those of another."""
+    """The drawn stall lengths would be inconsistent with the stall rate."""
     length_s = silence_s(p_loss, wait_s, longer_than_s, u)
     assert longer_than_s <= length_s * (1 + 1e-9) + 1e-9
     if length_s < TCP_TIMEOUT_S * 0.999:
@@ -37,23 +37,23 @@ def test_lengths_are_drawn_from_the_law_that_says_how_often_they_begin(
 
 @given(st.lists(LOSSES | st.just(1 - 1e-12), min_size=1, max_size=4))
 def test_losses_of_several_faults_add_up_and_end_one_by_one(losses: list[float]) -> None:
-    """If this fails, overlapping faults leave a loss behind, or the later one hides the first."""
+    """Overlapping faults would leave loss behind, or the later one would hide the first."""
     loss = PacketLoss(Kernel(), "loss")
-    heard: list[float] = []
-    loss.listeners[lambda: heard.append(loss.p)] = None
+    notified: list[float] = []
+    loss.listeners[lambda: notified.append(loss.p)] = None
     for p_loss in losses:
         loss.add(p_loss)
-    assert loss.p == pytest.approx(1 - math.prod(1 - one for one in losses))
+    assert loss.p == pytest.approx(1 - math.prod(1 - p for p in losses))
     assert loss.p < 1.0
-    assert all(one <= other for one, other in pairwise(heard))
+    assert all(earlier <= later for earlier, later in pairwise(notified))
     for p_loss in losses:
         loss.remove(p_loss)
     assert loss.p == 0.0
-    assert len(heard) == 2 * len(losses)
+    assert len(notified) == 2 * len(losses)
 
 
-def test_a_connection_is_silent_as_often_and_as_long_as_the_law_says() -> None:
-    """If this fails, stalls come at another rate than their probability and traffic give."""
+def test_stalls_occur_at_the_predicted_rate() -> None:
+    """The stall rate would not follow from the loss probability and the traffic."""
     kernel = Kernel(seed=2)
     loss = PacketLoss(kernel, "loss")
     connection = LossyConnection(kernel, "talk", loss, exchanges_per_s=2.0, shortest_s=1.0)
@@ -74,8 +74,8 @@ def test_a_connection_is_silent_as_often_and_as_long_as_the_law_says() -> None:
     assert not connection.stalled
 
 
-def test_a_closed_connection_is_told_of_nothing() -> None:
-    """If this fails, each SENTINEL RESET leaves connections behind that go on drawing silences."""
+def test_a_retired_connection_causes_no_events() -> None:
+    """Each SENTINEL RESET would leave connections behind that keep drawing stalls."""
     kernel = Kernel(seed=2)
     loss = PacketLoss(kernel, "loss")
     connection = LossyConnection(kernel, "talk", loss)

@@ -1,13 +1,13 @@
-"""Every declared state is needed: made invisible to the kernel, each of them is found out.
+"""Every ``state`` declaration is needed, and omitting one is detected.
 
-What guards wake by is what they read while they are recorded, so the mistake that remains is an
-attribute that guards read and that is not declared. Two facts together exclude it:
+Guards wake on the attributes that they read, so the remaining risk is a guard that reads an
+undeclared one. Two facts rule this out:
 
-* every attribute declared with ``state`` is read under recording in the worlds below;
-* an attribute that is not declared (``hidden``) raises where a recorded function reads it.
+- Every attribute declared with ``state`` has a tracked read in the worlds below.
+- A tracked read of a ``hidden`` attribute raises.
 
-So turning any one declaration into a plain attribute stops these worlds with a StateError. For a
-sample of declarations that is done, not only argued.
+Hiding any declaration therefore stops these worlds with a StateError. The last test demonstrates
+this for a sample of declarations.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ Declaration = tuple[type[Entity], str]
 
 ALL_OPTIONS = ("consul.era=new", "redis.foo.min-replicas-to-write=1")
 TWO_REPLICAS = ("hosts.a03={site: east, boot: 2min}", "redis.foo.replicas=[a02, a03]")
-BY_PEOPLE = (
+WITH_SWAPS = (
     "operator.swaps={every: 10min, stores: [foo-db], takes: 30s}",
     "applications.web.stores.foo-db.buffer={size: 1000, timeout: 30s}",
 )
@@ -71,7 +71,7 @@ WORLDS: tuple[tuple[str, int, tuple[str, ...]], ...] = (
     ("deck-full", 0, ()),
     ("deck-full-manual", 0, ()),
     ("deck-mysql", 1, SEMI_SYNC),
-    ("deck-mysql", 0, BY_PEOPLE),
+    ("deck-mysql", 0, WITH_SWAPS),
     ("deck-names", 1, NAMES),
     ("patroni-haproxy", 0, ()),
     ("patroni-2-sites", 1, ()),
@@ -104,7 +104,7 @@ WITH_SCRIPTS = {
 
 
 def follow(host):
-    """Has the address where Redis is the master."""
+    """Hold the address on the host whose Redis is the master."""
     had = None
     while True:
         yield host.timeout(1)
@@ -116,31 +116,31 @@ def follow(host):
 
 
 def once(host):
-    """Ends at once."""
+    """Send one request and exit."""
     yield host.ask("redis@b", "PING")
 
 
 def run_worlds() -> None:
     for design, replication, options in WORLDS:
-        order = stressed_order(design, "cloud-2015", replication, factor=3000.0, horizon_s=7200.0)
+        config = stressed_order(design, "cloud-2015", replication, factor=3000.0, horizon_s=7200.0)
         changed = design_of(design, options)
-        simulate(replace(order, design=changed))
+        simulate(replace(config, design=changed))
     # No shipped profile has planned work.
     small = design_of("patroni-3-hosts")
     script = parse_script(small, ("shutdown a at 10s for 60s", "switchover pg at 90s"))
     run_trial(TrialConfig(small, script, from_seconds(120)))
     scripted = sengu.design(WITH_SCRIPTS, scripts=[follow, once]).spec
     script = parse_script(scripted, ("delay east-west at 10s for 30s by 50ms",))
-    # What a script has done is seen in timelines only.
+    # Only timelines read a script's state.
     run_trial(
         TrialConfig(scripted, script, from_seconds(120)), lambda trial: Collector(trial.world)
     )
 
 
 def _subclasses(cls: type[Entity]) -> Iterator[type[Entity]]:
-    for below in cls.__subclasses__():
-        yield below
-        yield from _subclasses(below)
+    for subclass in cls.__subclasses__():
+        yield subclass
+        yield from _subclasses(subclass)
 
 
 @cache
@@ -154,7 +154,7 @@ def declarations() -> tuple[Declaration, ...]:
         (cls, name)
         for cls in sorted(set(_subclasses(Entity)), key=lambda cls: cls.__qualname__)
         if cls.__module__.startswith("sengu.")
-        # The validations' stand-ins for real servers are no part of a world.
+        # The validation suite's fake servers are not part of any world.
         and not cls.__module__.startswith("tests.validation")
         for name, item in cls.declared.items()
         if item.observable
@@ -167,37 +167,37 @@ def name_of(declaration: Declaration) -> str:
 
 
 def listen_to(declaration: Declaration, read: set[Declaration], patch: pytest.MonkeyPatch) -> None:
-    """Have recorded reads of an attribute added to ``read``."""
+    """Add the declaration to ``read`` at each tracked read of its attribute."""
     cls, name = declaration
     tracked: Any = vars(cls)[name]
 
-    def noted(self: Entity) -> object:
+    def recording_getter(self: Entity) -> object:
         if observable._reader is not None:
             read.add(declaration)
         return tracked.fget(self)
 
-    patch.setattr(cls, name, property(noted, tracked.fset))
+    patch.setattr(cls, name, property(recording_getter, tracked.fset))
 
 
-def test_every_declared_state_is_read_by_somebody(monkeypatch: pytest.MonkeyPatch) -> None:
-    """If this fails, no world above reads an attribute of a model.
+def test_every_declared_state_has_a_reader(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A model would have an observable attribute that none of the worlds reads.
 
-    Add a world to ``WORLDS`` that has the model or its option. Only if nothing ever watches the
-    attribute, make it ``hidden``.
+    Add a world with that model or option to ``WORLDS``. Make the attribute ``hidden`` only if
+    nothing ever watches it.
     """
     read: set[Declaration] = set()
     for declaration in declarations():
         listen_to(declaration, read, monkeypatch)
     run_worlds()
-    unread = {name_of(one) for one in declarations() if one not in read}
+    unread = {name_of(declaration) for declaration in declarations() if declaration not in read}
     assert sorted(unread) == []
 
 
-@pytest.mark.parametrize("place", one_in(SAMPLE, range(SAMPLE)))
-def test_undeclared_state_is_found_out(place: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    """If this fails, forgetting to declare an attribute gives wrong results and no error."""
+@pytest.mark.parametrize("index", one_in(SAMPLE, range(SAMPLE)))
+def test_undeclared_state_is_detected(index: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    """An undeclared attribute would give wrong results without an error."""
     known = declarations()
-    cls, name = known[place * len(known) // SAMPLE]
+    cls, name = known[index * len(known) // SAMPLE]
     monkeypatch.setattr(cls, name, observable._strictly_hidden(vars(cls)[f"{name}_value"], name))
     with pytest.raises(StateError, match=f"{name}, which is not observable state"):
         run_worlds()

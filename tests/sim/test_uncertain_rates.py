@@ -1,4 +1,4 @@
-"""Laws that say how surely their mean is known: so many events in so many years, or a range."""
+"""Exponential distributions with an uncertain mean: an event count or an interval."""
 
 import pytest
 
@@ -14,7 +14,7 @@ YEAR_S = 365.25 * 86400
 
 
 @pytest.mark.parametrize(
-    ("written", "law", "told"),
+    ("mapping", "expected", "text"),
     [
         ({"events": 3, "years": 9}, Counted(3 * YEAR_S, 3, 9), "mean 3y: 3 in 9 years"),
         (
@@ -34,26 +34,26 @@ YEAR_S = 365.25 * 86400
         ),
     ],
 )
-def test_a_rate_says_how_surely_it_is_known(
-    written: dict[str, object], law: Exponential, told: str
+def test_a_rate_is_parsed_with_its_uncertainty(
+    mapping: dict[str, object], expected: Exponential, text: str
 ) -> None:
-    """If this fails, a count in a profile is lost or read as another rate."""
-    found = distribution_from_mapping(written)
-    assert found == law
-    assert distribution_to_text(found) == f"exponential({told})"
-    # What is not known of the mean moves no draw.
-    assert found.quantile(0.3) == Exponential(law.mean_s).quantile(0.3)
+    """An event count in a profile would be lost, or parsed as another rate."""
+    parsed = distribution_from_mapping(mapping)
+    assert parsed == expected
+    assert distribution_to_text(parsed) == f"exponential({text})"
+    # The uncertainty of the mean does not affect the draws.
+    assert parsed.quantile(0.3) == Exponential(expected.mean_s).quantile(0.3)
 
 
 @pytest.mark.parametrize(
-    ("written", "told"),
+    ("mapping", "text"),
     [
         ({"law": "exponential", "events": 3}, "got events"),
         ({"law": "exponential", "events": -1, "years": 3}, "events must be from 0"),
         ({"law": "exponential", "mean": "9y", "low": "1y", "high": "5y"}, "must be above"),
     ],
 )
-def test_a_count_that_makes_no_sense_is_refused(written: dict[str, object], told: str) -> None:
-    """If this fails, half a count is taken for a rate."""
-    with pytest.raises(ValueError, match=told):
-        distribution_from_mapping(written)
+def test_an_invalid_count_is_rejected(mapping: dict[str, object], text: str) -> None:
+    """An incomplete or negative count would be accepted as a rate."""
+    with pytest.raises(ValueError, match=text):
+        distribution_from_mapping(mapping)

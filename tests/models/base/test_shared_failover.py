@@ -1,4 +1,4 @@
-"""Who replaces the masters of several stores: what a cluster with shards would need."""
+"""Managers that span several stores, as the shards of a cluster need."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ from sengu.sim.engine import Kernel
 
 
 class Shard(ManagerOf[Store]):
-    """The nodes of a cluster, as one of its shards sees them: a majority promotes."""
+    """The manager of one shard, in which a majority of the cluster's nodes promotes."""
 
-    def would_promote(self, stand_by: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, without: str) -> bool:
         return len(_NODES) > 2
 
     @property
@@ -33,34 +33,34 @@ class Shard(ManagerOf[Store]):
 
     @property
     def lanes(self) -> tuple[Lane, ...]:
-        return tuple(Lane(f"node {one.path}", "redis", lambda: "master") for one in _NODES)
+        return tuple(Lane(f"node {node.path}", "redis", lambda: "master") for node in _NODES)
 
 
 _NODES: list[Process] = []
 
 
 def _start(ground: Infrastructure, stores: Mapping[str, Any], clusters: object) -> Iterator[Shard]:
-    _NODES[:] = [one.process for store in stores.values() for one in store.servers.values()]
+    _NODES[:] = [server.process for store in stores.values() for server in store.servers.values()]
     yield from (Shard(ground, store) for store in stores.values())
 
 
 def test_several_stores_can_share_their_managers(monkeypatch: pytest.MonkeyPatch) -> None:
-    """If this fails, the shards of a cluster cannot be stores that one bus looks after."""
+    """The shards of a cluster could not be stores that share one set of nodes."""
     monkeypatch.setattr(building, "MANAGERS", (ManagerKind("redis", _start, of="redis"),))
     design, calm = sengu.design("deck-full").spec, sengu.profile("no-faults").spec
-    built = building.build_world(design, calm, Kernel(), traced=False)
-    one, other = built.managers["foo"], built.managers["bar"]
-    assert one.protected and other.protected
-    assert not built.managers["foo-db"].protected
-    lanes = Collector(built).lanes
+    world = building.build_world(design, calm, Kernel(), traced=False)
+    first, second = world.managers["foo"], world.managers["bar"]
+    assert first.protected and second.protected
+    assert not world.managers["foo-db"].protected
+    lanes = Collector(world).lanes
     assert [lanes.count(f"node {node.path}") for node in _NODES] == [1, 1, 1, 1]
-    for server in one.store.servers.values():
+    for server in first.store.servers.values():
         server.process.kill()
-    assert (one.awaits, other.awaits) == ("no-spare", "elect")
+    assert (first.awaits, second.awaits) == ("no-spare", "elect")
 
 
-def test_who_has_no_monitors_waits_for_none() -> None:
-    """If this fails, an outage counts as missed later for a detector that is not there."""
+def test_manual_failover_has_no_detection_time() -> None:
+    """An outage would be given time for a failure detector that does not exist."""
     design, calm = sengu.design("deck-full-manual").spec, sengu.profile("no-faults").spec
-    built = building.build_world(design, calm, Kernel(), traced=False)
-    assert {one.detection_ns for one in built.managers.values()} == {0}
+    world = building.build_world(design, calm, Kernel(), traced=False)
+    assert {manager.detection_ns for manager in world.managers.values()} == {0}

@@ -1,4 +1,4 @@
-"""The value types of specs: what a file may write, what a field then holds, what comes back."""
+"""The value types of specs: parsing, validation and serialisation."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ class Values(StrictModel):
 
 
 def from_file(key: str, value: object) -> object:
-    """What the field `key` holds if a file says `value`."""
+    """Return the parsed value of the field `key` for `value` in a file."""
     read = Values.model_validate_json(json.dumps({key: value}), by_alias=True, by_name=False)
     return getattr(read, key.replace("-", "_"))
 
@@ -76,11 +76,11 @@ ACCEPTED = [
 ]
 
 
-@pytest.mark.parametrize(("key", "written", "held"), ACCEPTED)
-def test_accepted_text(key: str, written: object, held: object) -> None:
-    """A sound value would be refused, or stand for another quantity than written."""
+@pytest.mark.parametrize(("key", "written", "expected"), ACCEPTED)
+def test_accepted_text(key: str, written: object, expected: object) -> None:
+    """A valid value would be rejected, or parsed as another quantity."""
     assert from_file(key, written) == (
-        pytest.approx(held, rel=1e-15) if isinstance(held, float) else held
+        pytest.approx(expected, rel=1e-15) if isinstance(expected, float) else expected
     )
 
 
@@ -124,16 +124,16 @@ REFUSED = [
 ]
 
 
-@pytest.mark.parametrize(("key", "written", "words"), REFUSED)
-def test_refused_text(key: str, written: object, words: str) -> None:
-    """An ambiguous or impossible value would be taken for some number."""
+@pytest.mark.parametrize(("key", "written", "message"), REFUSED)
+def test_refused_text(key: str, written: object, message: str) -> None:
+    """An ambiguous or impossible value would be accepted."""
     with pytest.raises(ValidationError) as caught:
         from_file(key, written)
     (detail,) = caught.value.errors()
-    assert words in detail["msg"]
+    assert message in detail["msg"]
 
 
-def test_python_code_passes_what_the_field_holds() -> None:
+def test_python_code_passes_parsed_values() -> None:
     """Tests and notebooks could not build a spec without writing text."""
     values = Values(duration=5 * NS_PER_S, rate=12.0, law=Exponential(60.0))
     assert (values.duration, values.rate, values.law) == (5 * NS_PER_S, 12.0, Exponential(60.0))
@@ -146,7 +146,7 @@ def test_python_code_passes_what_the_field_holds() -> None:
 
 
 @given(st.integers(0, 2**63 - 1), st.floats(0, 1e30), st.floats(0, 1))
-def test_written_out_and_read_back(duration_ns: int, rate: float, p: float) -> None:
+def test_values_round_trip(duration_ns: int, rate: float, p: float) -> None:
     """A study's resolved spec would not reproduce the study."""
     values = Values(duration=duration_ns, rate=rate, per_second=rate, probability=p)
     written = values.model_dump_json(by_alias=True, exclude={"law"})
@@ -169,8 +169,8 @@ def test_keys_in_files_are_in_kebab_case() -> None:
     assert "positive-duration" in Values.model_json_schema()["properties"]
 
 
-def test_a_version_that_yaml_takes_for_a_number_is_the_one_that_was_written() -> None:
-    """`version: 0.10` reaches the design as 0.1, and was refused with "expected 0.10"."""
+def test_a_version_that_yaml_parses_as_a_number_is_restored() -> None:
+    """`version: 0.10` would reach the design as 0.1, and be rejected."""
     assert coerce_literal(0.1, (Literal["0.10", "0.39"],)) == "0.10"
     assert coerce_literal(2015, (Literal["2015", "new"],)) == "2015"
     assert coerce_literal(2.5, (Literal["2015", "new"],)) == 2.5

@@ -1,4 +1,4 @@
-"""The thread of a program: what it waits for, and what it no longer waits for."""
+"""The waits of a simulated thread."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ class Door(Entity):
 
 
 def path_before(other: str) -> str:
-    """A path whose reactions come before those of ``other``."""
+    """Return a path whose reactions run before those of ``other``."""
     return next(path for path in map(str, range(1000)) if rank_of(path) < rank_of(other))
 
 
-def test_what_it_no_longer_waits_for_does_not_cut_a_sleep_short() -> None:
-    """Its condition turns true, and in the same round somebody makes it sleep instead."""
+def test_an_abandoned_condition_does_not_end_a_sleep() -> None:
+    """A condition that turns true just as the thread starts to sleep would wake it."""
     kernel = Kernel()
     host = Host(kernel, "admin", Trace(), 0)
     process = Process(kernel, "tool@admin", host, supervisor=None, boot=Fixed(0.0))
@@ -32,16 +32,16 @@ def test_what_it_no_longer_waits_for_does_not_cut_a_sleep_short() -> None:
     woken: list[int] = []
     thread = Thread("thread", process, lambda reason: None)
 
-    def through_the_door() -> Work[None]:
+    def wait_for_door() -> Work[None]:
         yield Wait(condition=lambda: door.open)
 
-    def asleep() -> Work[None]:
+    def sleep() -> Work[None]:
         yield Wait(kernel.now + NS_PER_S)
         woken.append(kernel.now)
 
     earlier = path_before("thread/condition")
-    Watch(kernel, earlier, lambda: door.open, lambda _: thread.run(asleep()), initial=False)
-    thread.run(through_the_door())
+    Watch(kernel, earlier, lambda: door.open, lambda _: thread.run(sleep()), initial=False)
+    thread.run(wait_for_door())
     kernel.settle()
     rank = kernel.claim_rank("wind")
     kernel.call_at(5, rank, lambda: setattr(door, "open", True))

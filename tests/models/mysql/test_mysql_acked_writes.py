@@ -1,4 +1,4 @@
-"""Whatever happens to the servers, every acknowledged write has exactly one fate."""
+"""Under any sequence of faults, each acknowledged write either survives or is lost once."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ ACTS = (
 
 
 def act(world: MySqlWorld, name: str, target: int) -> None:
-    """Do one thing to one server, if it can be done to it now."""
+    """Apply an action to a server, if it is currently possible."""
     server, other = world[NAMES[target]], world[NAMES[(target + 1) % 3]]
     up = server.listening and other.listening
 
@@ -61,12 +61,12 @@ def act(world: MySqlWorld, name: str, target: int) -> None:
     version="5.6",
     fsync=0,
 )
-def test_every_acknowledged_write_has_one_fate(
+def test_every_acknowledged_write_survives_or_is_lost(
     steps: Story, semi: bool, version: str, fsync: int
 ) -> None:
-    """If this fails, writes are lost twice, come back, or vanish from the books.
+    """Writes would be lost twice, reappear, or go unaccounted for.
 
-    They do come back where clients go on with the server that has them.
+    They do reappear if clients return to the server that has them.
     """
     make = semi_sync if semi else a_spec
     spec = make(
@@ -77,21 +77,21 @@ def test_every_acknowledged_write_has_one_fate(
         unsynced_binlog=Uniform(0.0, 30.0),
     )
     world = MySqlWorld(3, spec, boot_s=7.0)
-    lost_before, books = 0.0, world.acked_writes
-    went_back = books.reverted_to = Mock(wraps=books.reverted_to)
+    lost_before, ledger = 0.0, world.acked_writes
+    reverted = ledger.reverted_to = Mock(wraps=ledger.reverted_to)
     for name, target, seconds in steps:
-        times_back = went_back.call_count
+        reverts_before = reverted.call_count
         act(world, name, target)
         world.run(seconds)
         balance = world.group.balance()
         parts = balance.surviving_writes + balance.at_risk_writes + balance.lost_writes
         assert abs(balance.acked_writes - parts) < 1e-3
         assert min(balance) > -1e-6
-        assert balance.lost_writes >= lost_before - 1e-6 or went_back.call_count > times_back
+        assert balance.lost_writes >= lost_before - 1e-6 or reverted.call_count > reverts_before
         assert abs(world.acked_writes.lost - balance.lost_writes) < 1e-6
         lost_before = balance.lost_writes
     world.group.close()
-    untold = world.acked_writes.lost - world.reported_lost()
-    # What was told as lost stays in the log when it comes back.
-    wrong = untold if went_back.called else abs(untold)
-    assert wrong < 2.0 + 0.5 * len(world.events("writes-lost"))
+    unreported = world.acked_writes.lost - world.reported_lost()
+    # Losses that were already traced stay in the log when the writes reappear.
+    error = unreported if reverted.called else abs(unreported)
+    assert error < 2.0 + 0.5 * len(world.events("writes-lost"))

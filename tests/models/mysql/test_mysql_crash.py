@@ -1,4 +1,4 @@
-"""Crash recovery, and what a crash takes from the logs."""
+"""Crash recovery, and the log tails that a crash loses."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, MySqlWorld, a_spec
 
 
 def test_the_port_refuses_during_crash_recovery() -> None:
-    """If this fails, the race between mysqld's restart and a monitor has no substance."""
+    """The race between mysqld's restart and a monitor would not be simulated."""
     world = MySqlWorld(2, supervisor_s=1.0)
     world.run(10.0)
     world.do(world["db01"].process.kill)
@@ -26,7 +26,7 @@ def test_the_port_refuses_during_crash_recovery() -> None:
 
 
 def test_a_clean_stop_needs_no_recovery() -> None:
-    """If this fails, planned restarts cost a crash recovery."""
+    """A planned restart would need crash recovery."""
     world = MySqlWorld(2)
     world.run(10.0)
     process = world["db01"].process
@@ -39,7 +39,7 @@ def test_a_clean_stop_needs_no_recovery() -> None:
 
 
 def test_a_recovery_cut_short_begins_again() -> None:
-    """If this fails, a second crash ends a recovery early."""
+    """A second crash would end a recovery early."""
     world = MySqlWorld(2, supervisor_s=1.0)
     world.run(10.0)
     world.do(world["db01"].process.kill)
@@ -52,7 +52,7 @@ def test_a_recovery_cut_short_begins_again() -> None:
 
 
 def test_a_recovery_stopped_on_purpose_begins_again() -> None:
-    """If this fails, stopping a server during its recovery makes it clean."""
+    """Stopping a server during its recovery would count as a clean shutdown."""
     world = MySqlWorld(2, supervisor_s=1.0)
     world.run(10.0)
     process = world["db01"].process
@@ -65,7 +65,7 @@ def test_a_recovery_stopped_on_purpose_begins_again() -> None:
 
 
 def test_a_crash_of_the_process_keeps_the_logs() -> None:
-    """If this fails, kill -9 loses writes that the page cache holds."""
+    """kill -9 would lose writes that are in the page cache."""
     world = MySqlWorld(2)
     world.run(10.0)
     world.do(world["db01"].process.kill)
@@ -75,7 +75,7 @@ def test_a_crash_of_the_process_keeps_the_logs() -> None:
 
 
 def power_loss(spec: MySqlSpec, *, off_s: float = 5.0) -> MySqlWorld:
-    """Return a world whose master has lost power for a while and recovered."""
+    """Return a world whose master has lost power and recovered."""
     world = MySqlWorld(2, spec, boot_s=10.0)
     world.run(100.0)
     world.do(world.hosts["db01"].power_off)
@@ -86,20 +86,20 @@ def power_loss(spec: MySqlSpec, *, off_s: float = 5.0) -> MySqlWorld:
 
 
 def test_an_unsynced_binlog_leaves_the_slaves_ahead() -> None:
-    """If this fails, sync_binlog = 0 has no consequence at a power loss."""
-    quiet = a_spec(version="5.6")
-    world = MySqlWorld(2, quiet, boot_s=10.0)
+    """sync_binlog = 0 would have no effect on a power loss."""
+    spec = a_spec(version="5.6")
+    world = MySqlWorld(2, spec, boot_s=10.0)
     world.run(100.0)
     world.do(world.hosts["db01"].power_off, lambda: world.write("db01", 0.0))
     world.run(5.0)
     world.do(world.hosts["db01"].power_on)
     world.run(60.0)
     assert dict(world.events("log-ends-lost")[0].fields) == {"binlog": 1000, "tables": 0}
-    # InnoDB has them, the binary log does not: nothing is lost, but the slave cannot go on.
+    # InnoDB has them but the binary log does not: no write is lost, but replication cannot resume.
     assert world.acked_writes.lost == 0.0
     world.do(world["db02"].stop_slave, world["db02"].start_slave)
     assert world["db02"].io_thread.running == "No"
-    (refused,) = [one for one in world.trace.records if ("last_error", 1236) in one.fields]
+    (refused,) = [record for record in world.trace.records if ("last_error", 1236) in record.fields]
     assert refused.entity == "mysql@db02"
     world.run(1000.0)
     assert not world.group.in_sync(world["db02"])
@@ -107,11 +107,11 @@ def test_an_unsynced_binlog_leaves_the_slaves_ahead() -> None:
     assert world.group.in_sync(world["db02"])
 
 
-def test_numbers_given_out_again_are_skipped_silently() -> None:
-    """If this fails, a slave that returns late has writes which it took for others."""
+def test_reused_gtid_numbers_are_skipped_silently() -> None:
+    """A replica that reconnects late would receive the writes whose numbers were reused."""
     world = power_loss(a_spec(version="5.6"), off_s=5.0)
     world.run(60.0)
-    # Until slave_net_timeout the slave believes itself connected; by then the numbers are used.
+    # The replica considers itself connected until slave_net_timeout, when the numbers are reused.
     assert world["db02"].io_thread.running == "Yes"
     world.do(world["db02"].stop_slave, world["db02"].start_slave)
     assert world["db02"].io_thread.running == "Yes"
@@ -125,7 +125,7 @@ def test_numbers_given_out_again_are_skipped_silently() -> None:
 
 
 def test_a_synced_binlog_loses_nothing() -> None:
-    """If this fails, 5.7's defaults lose writes at a power loss."""
+    """The defaults of 5.7 would lose writes on a power loss."""
     world = power_loss(a_spec(version="5.7"))
     assert world.events("log-ends-lost") == []
     world.run(60.0)
@@ -134,28 +134,28 @@ def test_a_synced_binlog_loses_nothing() -> None:
 
 
 def test_unflushed_innodb_logs_lose_the_last_second() -> None:
-    """If this fails, innodb_flush_log_at_trx_commit has no effect."""
+    """innodb_flush_log_at_trx_commit would have no effect."""
     world = power_loss(a_spec(version="5.7", innodb_flush_log_at_trx_commit=2))
     assert 0.0 < world.acked_writes.lost < RATE_PER_S
-    same = MySqlWorld(2, a_spec(innodb_flush_log_at_trx_commit=2))
-    same.run(10.0)
-    same.do(same["db01"].process.kill)
-    assert same.acked_writes.lost == 0.0
-    none = MySqlWorld(2, a_spec(innodb_flush_log_at_trx_commit=0))
-    none.run(10.0)
-    none.do(none["db01"].process.kill)
-    assert 0.0 < none.acked_writes.lost < RATE_PER_S
+    os_buffered = MySqlWorld(2, a_spec(innodb_flush_log_at_trx_commit=2))
+    os_buffered.run(10.0)
+    os_buffered.do(os_buffered["db01"].process.kill)
+    assert os_buffered.acked_writes.lost == 0.0
+    unflushed = MySqlWorld(2, a_spec(innodb_flush_log_at_trx_commit=0))
+    unflushed.run(10.0)
+    unflushed.do(unflushed["db01"].process.kill)
+    assert 0.0 < unflushed.acked_writes.lost < RATE_PER_S
 
 
-def test_the_default_recovery_is_that_of_the_source() -> None:
-    """If this fails, crash recovery does not last as long as its source says."""
-    law = MySqlSpec(master="a").crash_recovery
-    assert law.median_s == pytest.approx(40.0)
-    assert law.cdf(360.0) == pytest.approx(0.95)
+def test_the_default_recovery_time_is_as_documented() -> None:
+    """The default recovery time would not have the documented median and p95."""
+    recovery = MySqlSpec(master="a").crash_recovery
+    assert recovery.median_s == pytest.approx(40.0)
+    assert recovery.cdf(360.0) == pytest.approx(0.95)
 
 
 def test_a_slow_host_recovers_slowly() -> None:
-    """If this fails, recovery ignores how slow its host is."""
+    """Recovery would ignore the slowdown of its host."""
     world = MySqlWorld(2, a_spec(crash_recovery=Fixed(10.0)), supervisor_s=0.0)
     world.run(10.0)
     world.hosts["db01"].slow_factor = 3.0

@@ -1,4 +1,4 @@
-"""Naive, fast and audit give the same trace of a MySQL world under a storm of faults."""
+"""The three engines give the same trace of MySQL under frequent random faults."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ KINDS = (*FAULTS, *ACTS)
 
 
 def a_storm_spec(seed: int) -> MySqlSpec:
-    """Return a spec with lags that differ, of one version or the other, with semi-sync or not."""
+    """Return a spec with random lags; the seed selects the version and semi-sync."""
     semi = seed % 2 == 0
     return a_spec(
         version="5.7" if seed % 3 else "5.6",
@@ -36,12 +36,12 @@ def a_storm_spec(seed: int) -> MySqlSpec:
 
 
 def _fault(world: MySqlWorld, draw: Stream, at_s: float) -> None:
-    """Script one fault or command, and its end."""
+    """Schedule a random fault or command, and its end."""
     name = draw.choice(sorted(world.servers))
     length_s = draw.choice((0.3, 2.0, 15.0, 60.0, 300.0)) * (0.5 + draw.uniform())
     kind = draw.choice(KINDS)
     server = world[name]
-    others = [each for each in sorted(world.servers) if each != name]
+    others = [candidate for candidate in sorted(world.servers) if candidate != name]
     other = world[draw.choice(others)]
     host, clients = world.hosts[name], world.clients[name]
     path = world.network.path(name, other.process.host.name)
@@ -91,7 +91,7 @@ def _fault(world: MySqlWorld, draw: Stream, at_s: float) -> None:
 
 
 def storm(seed: int, engine: Engine, count: int) -> tuple[list[Record], float]:
-    """Return the trace of fifty minutes with a fault each fifty seconds, and the writes lost."""
+    """Return the trace and the lost writes of fifty minutes with a fault every fifty seconds."""
     world = MySqlWorld(count, a_storm_spec(seed), engine=engine, seed=seed, boot_s=15.0)
     draw = Streams(seed, 0).stream("faults")
     for _ in range(FAULTS_PER_RUN):
@@ -104,27 +104,27 @@ def storm(seed: int, engine: Engine, count: int) -> tuple[list[Record], float]:
 @pytest.mark.parametrize("count", [2, 3])
 @pytest.mark.parametrize("seed", range(12))
 def test_engines_agree(seed: int, count: int) -> None:
-    """If this fails, a guard of the MySQL model reads what is no observable state."""
+    """A guard of the MySQL model would read unobservable state."""
     fast = storm(seed, "fast", count)
     assert storm(seed, "naive", count) == fast
     assert storm(seed, "audit", count) == fast
     assert len(fast[0]) > FAULTS_PER_RUN
 
 
-def test_quiet_costs_nothing() -> None:
-    """If this fails, something of the MySQL model ticks in a world where nothing happens."""
+def test_an_idle_world_has_no_events() -> None:
+    """The MySQL model would tick in an idle world."""
     world = MySqlWorld(3)
     world.run(100.0)
-    so_far = world.kernel.events
+    before = world.kernel.events
     world.run(365 * 86_400.0)
-    assert world.kernel.events == so_far
+    assert world.kernel.events == before
 
 
 def test_lasting_damage_costs_nothing() -> None:
-    """If this fails, something ticks for as long as something stays broken."""
+    """The MySQL model would keep ticking for as long as a server stays broken."""
     world = MySqlWorld(3)
     world.do(world["db01"].process.stop, lambda: world.isolate("db03"))
     world.run(3600.0)
-    so_far = world.kernel.events
+    before = world.kernel.events
     world.run(100 * 86_400.0)
-    assert world.kernel.events - so_far < 5
+    assert world.kernel.events - before < 5

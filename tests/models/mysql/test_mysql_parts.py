@@ -1,4 +1,4 @@
-"""The small parts of the MySQL model: GTID sets, growth, attempts to connect, options."""
+"""Building blocks of the MySQL model: GTID sets, counts, connection attempts and options."""
 
 from __future__ import annotations
 
@@ -16,37 +16,37 @@ A, B = Stream("a"), Stream("b")
 
 
 def test_sets_compare_whole_transactions() -> None:
-    """If this fails, rounding or half a transaction makes a source count as missing."""
-    one = GtidSet({A: 100.0, B: 3.4})
-    assert one.beyond(GtidSet({A: 100.0000000001, B: 3.0})) == frozenset()
-    assert one.beyond(GtidSet({A: 98.0, B: 2.9})) == {"a", "b"}
-    assert one.beyond(EMPTY) == {"a", "b"}
+    """A rounding error or half a transaction would make a source count as missing."""
+    gtids = GtidSet({A: 100.0, B: 3.4})
+    assert gtids.beyond(GtidSet({A: 100.0000000001, B: 3.0})) == frozenset()
+    assert gtids.beyond(GtidSet({A: 98.0, B: 2.9})) == {"a", "b"}
+    assert gtids.beyond(EMPTY) == {"a", "b"}
     assert whole(2.9999999) == 3
-    assert one.with_count(A, 0.0) == GtidSet({B: 3.4})
-    assert one.streams() == (A, B)
+    assert gtids.with_count(A, 0.0) == GtidSet({B: 3.4})
+    assert gtids.streams() == (A, B)
     assert hash(GtidSet({A: 1.0})) == hash(GtidSet({A: 1.0, B: 0.0}))
 
 
-def test_a_set_moves_towards_a_later_one() -> None:
-    """If this fails, what has been applied half-way through a backlog is wrong."""
+def test_sets_can_be_interpolated() -> None:
+    """The applied position halfway through a backlog would be wrong."""
     early, late = GtidSet({A: 10.0}), GtidSet({A: 20.0, B: 4.0})
     assert early.towards(late, 0.5) == GtidSet({A: 15.0, B: 2.0})
     assert early.towards(late, 1.0) == late
     assert early.union(late) == late
 
 
-def test_growth_knows_its_past() -> None:
-    """If this fails, a slave's position depends on who reacts first to an event."""
-    growth = TransactionCount()
-    growth.set_rate(10 * NS_PER_S, 5.0)
-    growth.set_rate(20 * NS_PER_S, 0.0)
-    growth.set_rate(20 * NS_PER_S, 1.0)
-    assert [growth.at(s * NS_PER_S) for s in (-1, 0, 10, 15, 20, 30)] == [0, 0, 0, 25, 50, 60]
-    assert growth.rate_per_s == 1.0
+def test_a_transaction_count_keeps_its_history() -> None:
+    """A replica's position would depend on the order of reactions to an event."""
+    count = TransactionCount()
+    count.set_rate(10 * NS_PER_S, 5.0)
+    count.set_rate(20 * NS_PER_S, 0.0)
+    count.set_rate(20 * NS_PER_S, 1.0)
+    assert [count.at(s * NS_PER_S) for s in (-1, 0, 10, 15, 20, 30)] == [0, 0, 0, 25, 50, 60]
+    assert count.rate_per_s == 1.0
 
 
 def test_an_attempt_ends_with_the_system_or_the_timeout() -> None:
-    """If this fails, an attempt on a silent master has another length than Linux gives it."""
+    """An attempt on a silent master would not last as long as on Linux."""
     assert attempt_ns(SYNS_DOUBLING_NS, from_seconds(3600)) == from_seconds(127)
     assert attempt_ns(SYNS_DOUBLING_NS, from_seconds(60)) == from_seconds(60)
     linear_ns = attempt_ns(SYNS_LINEAR_NS, from_seconds(3600))
@@ -54,7 +54,7 @@ def test_an_attempt_ends_with_the_system_or_the_timeout() -> None:
 
 
 def test_versions_differ_where_mysql_does() -> None:
-    """If this fails, a version does not have its own defaults, or an option does not win."""
+    """A version would lack its own defaults, or an option would not override them."""
     old, new = MySqlSpec(master="a", version="5.6"), MySqlSpec(master="a", version="5.7")
     assert (old.net_timeout_ns, new.net_timeout_ns) == (from_seconds(3600), from_seconds(60))
     assert (old.commits_per_sync, new.commits_per_sync) == (0, 1)
@@ -67,20 +67,22 @@ def test_versions_differ_where_mysql_does() -> None:
     assert (
         MySqlSpec.model_validate({"master": "a", "version": "5.7", **on}).semi_sync == "after_sync"
     )
-    given = MySqlSpec.model_validate({"master": "a", "slave-net-timeout": "4s", "sync-binlog": 1})
-    assert (given.net_timeout_ns, given.commits_per_sync) == (from_seconds(4), 1)
+    explicit = MySqlSpec.model_validate(
+        {"master": "a", "slave-net-timeout": "4s", "sync-binlog": 1}
+    )
+    assert (explicit.net_timeout_ns, explicit.commits_per_sync) == (from_seconds(4), 1)
     endless = MySqlSpec.model_validate({"master": "a", "rpl-semi-sync-master-timeout": "infinite"})
     assert endless.rpl_semi_sync_master_timeout == "infinite"
 
 
 def test_56_has_no_after_sync() -> None:
-    """If this fails, a design gets a lossless mode that its version does not have."""
+    """A design would get a lossless mode that its version does not have."""
     with pytest.raises(ValidationError, match=r"5\.7\.2"):
         MySqlSpec(master="a", version="5.6", rpl_semi_sync_master_wait_point="AFTER_SYNC")
 
 
 def test_the_sql_thread_applies_at_an_even_pace() -> None:
-    """If this fails, a stop in the middle loses or invents applied transactions."""
+    """Stopping the thread midway would lose or invent applied transactions."""
     thread, late = SqlThread(), GtidSet({A: 20.0})
     assert thread.executed(late, 0) == late
     thread.fall_behind(GtidSet({A: 10.0}), 100, 0)

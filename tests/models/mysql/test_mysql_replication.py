@@ -1,4 +1,4 @@
-"""Asynchronous replication: what is lost, and how a slave sees its master."""
+"""Asynchronous replication: lost writes, and a replica's view of its master."""
 
 from __future__ import annotations
 
@@ -12,18 +12,18 @@ from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, SQL_LAG_S, MySqlWor
 
 
 def test_an_asynchronous_crash_loses_rate_times_lag() -> None:
-    """If this fails, the loss window of asynchronous replication is not the lag's."""
+    """The loss window of asynchronous replication would differ from the lag."""
     world = MySqlWorld(2)
     world.run(100.0)
     world.do(world["db01"].process.kill)
     world.run(5.0)
     world.promote("db02")
     assert world.acked_writes.lost == pytest.approx(RATE_PER_S * IO_LAG_S)
-    assert [dict(r.fields)["count"] for r in world.events("writes-lost")] == [10]
+    assert [dict(record.fields)["count"] for record in world.events("writes-lost")] == [10]
 
 
 def test_the_freshest_slave_counts() -> None:
-    """If this fails, catching up from another slave does not save what only that one received."""
+    """Catching up from another replica would not save the writes that only it has."""
     slow = a_spec(io_thread_lag=Fixed(2.0))
     world = MySqlWorld(3, specs={"db02": slow})
     world.run(100.0)
@@ -40,7 +40,7 @@ def test_the_freshest_slave_counts() -> None:
 
 
 def test_promotion_before_the_relay_log_is_applied_loses_it() -> None:
-    """If this fails, RESET SLAVE ALL keeps a relay log that it really deletes."""
+    """RESET SLAVE ALL would keep the relay log."""
     world = MySqlWorld(2)
     world.run(100.0)
     world.do(world["db01"].process.kill)
@@ -52,7 +52,7 @@ def test_promotion_before_the_relay_log_is_applied_loses_it() -> None:
 
 
 def test_what_was_fetched_and_not_applied_is_lost() -> None:
-    """If this fails, a catch-up that times out costs nothing."""
+    """A catch-up that times out would lose nothing."""
     slow = a_spec(io_thread_lag=Fixed(2.0))
     world = MySqlWorld(3, specs={"db02": slow})
     world.run(100.0)
@@ -67,19 +67,19 @@ def test_what_was_fetched_and_not_applied_is_lost() -> None:
 
 
 def test_a_stopped_sql_thread_is_not_waited_for() -> None:
-    """If this fails, a tool waits for transactions that nobody applies."""
+    """A tool would wait for transactions that are never applied."""
     world = MySqlWorld(2)
     world.run(100.0)
     world.do(world["db02"].stop_sql_thread)
     world.run(10.0)
     assert world["db02"].relay_wait_ns() is None
-    held = world["db02"].received_now().count(world["db01"].own)
-    done = world["db02"].executed_now().count(world["db01"].own)
-    assert held - done == pytest.approx(RATE_PER_S * (10.0 + SQL_LAG_S), rel=0.01)
+    received = world["db02"].received_now().count(world["db01"].own)
+    executed = world["db02"].executed_now().count(world["db01"].own)
+    assert received - executed == pytest.approx(RATE_PER_S * (10.0 + SQL_LAG_S), rel=0.01)
 
 
 def noticed_after_s(version: Version, fault: str) -> float | None:
-    """Return when a slave says that its connection is gone, or None within two hours."""
+    """Return how long a replica takes to notice a fault, or None if over two hours."""
     world = MySqlWorld(2, a_spec(version=version), supervisor_s=None)
     world.run(10.0)
     master = world["db01"]
@@ -91,7 +91,11 @@ def noticed_after_s(version: Version, fault: str) -> float | None:
     }
     world.do(acts[fault])
     world.run(7200.0)
-    seen = [r for r in world.events("Slave_IO_Running", "db02") if r.time_ns >= from_seconds(10.0)]
+    seen = [
+        record
+        for record in world.events("Slave_IO_Running", "db02")
+        if record.time_ns >= from_seconds(10.0)
+    ]
     return seen[0].time_ns * 1e-9 - 10.0 if seen else None
 
 
@@ -111,12 +115,12 @@ def noticed_after_s(version: Version, fault: str) -> float | None:
 def test_a_slave_notices_silence_by_its_timeout_only(
     version: Version, fault: str, after_s: float
 ) -> None:
-    """If this fails, a slave's view of a dead master is not that of its version."""
+    """A replica would detect a dead master at the wrong time for its version."""
     assert noticed_after_s(version, fault) == pytest.approx(after_s)
 
 
 def test_a_rebooted_master_is_silent_too() -> None:
-    """If this fails, a slave of 5.6 notices a power loss although it never sends anything."""
+    """A 5.6 replica would notice a power loss although it never sends anything."""
     world = MySqlWorld(2, a_spec(version="5.6"), boot_s=60.0)
     world.run(10.0)
     world.do(world.hosts["db01"].power_off)
@@ -131,7 +135,7 @@ def test_a_rebooted_master_is_silent_too() -> None:
 
 
 def test_tcp_resumes_after_a_short_cut() -> None:
-    """If this fails, a short cut costs a reconnection, or replication comes back too early."""
+    """A short partition would force a reconnect, or replication would resume too early."""
     world = MySqlWorld(2)
     world.run(10.0)
     world.do(lambda: world.isolate("db01"))
@@ -146,7 +150,7 @@ def test_tcp_resumes_after_a_short_cut() -> None:
 
 @pytest.mark.parametrize(("cut_s", "back_s"), [(60, 102.2), (210, 324.6), (420, 444.6)])
 def test_tcp_tries_again_every_two_minutes(cut_s: float, back_s: float) -> None:
-    """If this fails, replication comes back at a moment at which Linux sends nothing."""
+    """Replication would resume at a time at which Linux does not retransmit."""
     world = MySqlWorld(2, a_spec(version="5.6"))
     world.run(10.0)
     world.do(lambda: world.isolate("db01"))
@@ -159,7 +163,7 @@ def test_tcp_tries_again_every_two_minutes(cut_s: float, back_s: float) -> None:
 
 
 def test_tcp_gives_up_after_a_long_cut() -> None:
-    """If this fails, a connection outlives what tcp_retries2 allows."""
+    """A connection would outlive the limit of tcp_retries2."""
     world = MySqlWorld(2, a_spec(version="5.6"))
     world.run(10.0)
     world.do(lambda: world.isolate("db01"))
@@ -172,7 +176,7 @@ def test_tcp_gives_up_after_a_long_cut() -> None:
 
 
 def test_a_refusing_master_is_tried_every_minute() -> None:
-    """If this fails, MASTER_CONNECT_RETRY is not obeyed."""
+    """MASTER_CONNECT_RETRY would be ignored."""
     world = MySqlWorld(2, supervisor_s=1.0)
     world.run(10.0)
     world.do(world["db01"].process.kill)
@@ -185,8 +189,8 @@ def test_a_refusing_master_is_tried_every_minute() -> None:
     assert lost.lost_writes == 0.0
 
 
-def test_a_refusing_path_says_so_for_a_dead_host_too() -> None:
-    """If this fails, a slave waits for SYNs where a router has told it at once to give up."""
+def test_a_rejecting_path_also_rejects_for_a_dead_host() -> None:
+    """A replica would keep sending SYNs although a router has rejected them."""
     world = MySqlWorld()
     world.do(world.hosts["db01"].power_off, world["db02"].io_thread.stop)
     path = world.network.fault_path("db02", "db01")
@@ -199,7 +203,7 @@ def test_a_refusing_path_says_so_for_a_dead_host_too() -> None:
 
 
 def test_a_silent_attempt_succeeds_with_its_next_syn() -> None:
-    """If this fails, a slave finds a healed path at moments at which it sends nothing."""
+    """A replica would reconnect at a time at which it sends no SYN."""
     world = MySqlWorld(2, a_spec(version="5.7"))
     world.run(10.0)
     world.do(lambda: world.isolate("db01"))
@@ -213,28 +217,31 @@ def test_a_silent_attempt_succeeds_with_its_next_syn() -> None:
 
 
 def test_restarted_slave_threads_receive_at_once() -> None:
-    """If this fails, STOP SLAVE and START SLAVE at one moment leave a deaf slave."""
+    """STOP SLAVE and START SLAVE at the same instant would leave replication stalled."""
     world = MySqlWorld(2)
     world.run(10.0)
     world["db02"].stop_slave()
     world.do(world["db02"].start_slave)
     world.run(10.0)
-    held = world["db02"].received_now().count(world["db01"].own)
-    assert held == pytest.approx(RATE_PER_S * (20.0 - IO_LAG_S))
+    received = world["db02"].received_now().count(world["db01"].own)
+    assert received == pytest.approx(RATE_PER_S * (20.0 - IO_LAG_S))
 
 
-def test_the_retry_count_ends_the_trying() -> None:
-    """If this fails, a slave tries for ever, or gives up too early."""
+def test_the_retry_count_limits_the_attempts() -> None:
+    """A replica would retry forever, or give up too early."""
     world = MySqlWorld(2, a_spec(master_retry_count=3), supervisor_s=None)
     world.run(10.0)
     world.do(world["db01"].process.kill)
     world.run(200.0)
-    seen = [(r.time_ns * 1e-9, *dict(r.fields).values()) for r in world.events("Slave_IO_Running")]
+    seen = [
+        (record.time_ns * 1e-9, *dict(record.fields).values())
+        for record in world.events("Slave_IO_Running")
+    ]
     assert seen[2:] == [(10.0, "Connecting"), (190.0, "No")]
 
 
-def test_what_refuses_logins_keeps_its_connections() -> None:
-    """If this fails, exhausted connections cut a slave that is connected, or let another in."""
+def test_refused_logins_do_not_affect_open_connections() -> None:
+    """Too many connections would disconnect a replica, or would let a new one in."""
     world = MySqlWorld(2)
     world["db01"].process.logins_refused += 1
     world.run(10.0)
@@ -247,7 +254,7 @@ def test_what_refuses_logins_keeps_its_connections() -> None:
 
 
 def test_servers_in_a_ring_do_not_follow_each_other() -> None:
-    """If this fails, two servers that name each other master replicate for ever."""
+    """Two servers that name each other as master would replicate in a loop."""
     world = MySqlWorld(2)
     world.run(10.0)
     world.do(lambda: world["db01"].change_master(world["db02"]), world["db01"].start_slave)
@@ -257,8 +264,8 @@ def test_servers_in_a_ring_do_not_follow_each_other() -> None:
         world["db01"].change_master(world["db01"])
 
 
-def test_the_drawn_lag_is_the_mixture_of_the_source() -> None:
-    """If this fails, the default law of the I/O thread's lag is not the one of its source."""
-    law = MySqlSpec(master="a").io_thread_lag
-    assert law.median_s == pytest.approx(0.005, rel=0.05)
-    assert 1.0 - law.cdf(10.0) == pytest.approx(0.005, rel=0.01)
+def test_the_default_lag_is_as_documented() -> None:
+    """The default I/O thread lag would not have the documented median and tail."""
+    lag = MySqlSpec(master="a").io_thread_lag
+    assert lag.median_s == pytest.approx(0.005, rel=0.05)
+    assert 1.0 - lag.cdf(10.0) == pytest.approx(0.005, rel=0.01)

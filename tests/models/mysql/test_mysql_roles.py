@@ -11,7 +11,7 @@ from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, SQL_LAG_S, MySqlWor
 
 
 def failed_over(world: MySqlWorld, *, new: str = "db02") -> MySqlWorld:
-    """Crash db01 after 100 s, promote another 5 s later, and move the clients to it."""
+    """Crash db01 after 100 s, promote another server 5 s later, and move the clients to it."""
     world.run(100.0)
     world.do(world["db01"].process.kill)
     world.run(5.0)
@@ -21,8 +21,8 @@ def failed_over(world: MySqlWorld, *, new: str = "db02") -> MySqlWorld:
     return world
 
 
-def test_promotion_makes_a_master_and_drops_nobody() -> None:
-    """If this fails, RESET SLAVE ALL does not promote, or kills connections as Redis does."""
+def test_promotion_keeps_clients_connected() -> None:
+    """RESET SLAVE ALL would not promote, or would drop clients as Redis does."""
     world = failed_over(MySqlWorld(3))
     new = world["db02"]
     assert (new.role, new.is_master, new.master, new.disconnections) == ("master", True, None, 0)
@@ -34,28 +34,28 @@ def test_promotion_makes_a_master_and_drops_nobody() -> None:
     assert world["db03"].master is new
 
 
-def test_a_defect_that_nobody_knew_of_shows_at_promotion() -> None:
-    """If this fails, a drifted configuration does not matter when the stand-by is needed."""
+def test_a_latent_fault_appears_at_promotion() -> None:
+    """Configuration drift would not matter when the replica is needed."""
     world = MySqlWorld(2)
-    stand_by = world["db02"].process
-    stand_by.latent_faults = 1
+    replica = world["db02"].process
+    replica.latent_faults = 1
     failed_over(world)
-    assert stand_by.latent_noticed
+    assert replica.latent_noticed
     assert not world.accepts("db02")
 
 
-def test_role_listeners_hear_of_each_change() -> None:
-    """If this fails, what hangs on a role (a check, a meter) is not told."""
+def test_role_listeners_are_called_at_each_change() -> None:
+    """Checks and meters that depend on a role would not be notified."""
     world = MySqlWorld(2)
-    heard: list[str] = []
-    world["db02"].role_listeners = (lambda: heard.append(world["db02"].role),)
+    roles: list[str] = []
+    world["db02"].role_listeners = (lambda: roles.append(world["db02"].role),)
     failed_over(world)
     world["db02"].change_master(world["db01"])
-    assert heard == ["master", "slave"]
+    assert roles == ["master", "slave"]
 
 
 def test_the_old_master_returns_writable_and_unattached() -> None:
-    """If this fails, a returning master is fenced by something that does not exist."""
+    """A returning master would be fenced, although nothing fences it."""
     world = failed_over(MySqlWorld(2))
     world.run(60.0)
     old = world["db01"]
@@ -64,7 +64,7 @@ def test_the_old_master_returns_writable_and_unattached() -> None:
     assert world.acked_writes.lost == pytest.approx(RATE_PER_S * IO_LAG_S)
     world.write("db01", 10.0)
     world.run(30.0)
-    # It has its own beyond the failover's loss; each write there is lost as it is acknowledged.
+    # Every further write to the old master is lost as soon as it is acknowledged.
     assert old.errant_sources((world["db02"],)) == 1
     assert world.acked_writes.lost == pytest.approx(RATE_PER_S * IO_LAG_S + 300.0)
     assert world.reported_lost() == 10
@@ -73,7 +73,7 @@ def test_the_old_master_returns_writable_and_unattached() -> None:
 
 
 def test_read_only_survives_only_in_the_configuration() -> None:
-    """If this fails, SET GLOBAL read_only outlives a restart, or the file's value is forgotten."""
+    """SET GLOBAL read_only would survive a restart, or the configured value would not."""
     world = MySqlWorld(2, specs={"db02": a_spec(read_only=True)}, supervisor_s=1.0)
     world["db01"].set_read_only(True)
     assert not world.accepts("db01")
@@ -88,7 +88,7 @@ def test_read_only_survives_only_in_the_configuration() -> None:
 
 
 def test_a_writable_slave_takes_the_writes_of_its_clients() -> None:
-    """If this fails, clients that write to a slave are told to fail, and nobody misses the data."""
+    """Writes to a writable replica would fail instead of being lost silently."""
     world = MySqlWorld(2)
     world.write("db02", 5.0)
     world.run(10.0)
@@ -104,8 +104,8 @@ def test_a_writable_slave_takes_the_writes_of_its_clients() -> None:
     assert closed["db02"].errant_sources((closed["db01"],)) == 0
 
 
-def test_clients_of_a_dead_master_who_write_to_a_slave_lose_that_when_they_go_back() -> None:
-    """HAProxy's `backup` leads them there and back, and each server keeps what it was told."""
+def test_writes_to_a_backup_slave_are_lost_on_failback() -> None:
+    """Writes that HAProxy sent to its `backup` would survive the return to the master."""
     world = MySqlWorld(2)
     world.do(world["db01"].process.kill)
     world.write("db01", 0.0)
@@ -121,7 +121,7 @@ def test_clients_of_a_dead_master_who_write_to_a_slave_lose_that_when_they_go_ba
 
 
 def test_errant_writes_spread_by_catching_up() -> None:
-    """If this fails, a candidate that fetches from a slave does not get its errant writes."""
+    """A candidate that fetches from a replica would not get its errant transactions."""
     world = MySqlWorld(3)
     world.write("db03", 5.0)
     world.run(10.0)
@@ -135,8 +135,8 @@ def test_errant_writes_spread_by_catching_up() -> None:
     assert world["db02"].errant_sources((world["db01"],)) == 1
 
 
-def test_a_rebuilt_server_discards_what_it_had_beyond() -> None:
-    """If this fails, an operator's rebuild keeps errant or diverged transactions."""
+def test_a_rebuild_discards_extra_transactions() -> None:
+    """A rebuild would keep errant or diverged transactions."""
     world = failed_over(MySqlWorld(2))
     world.run(60.0)
     world.write("db01", 10.0)
@@ -148,9 +148,9 @@ def test_a_rebuilt_server_discards_what_it_had_beyond() -> None:
     assert old.errant_sources((new,)) == 0
     assert world.group.in_sync(old)
     world.run(10.0)
-    assert old.missing_sources(new) == 1  # What is under way.
+    assert old.missing_sources(new) == 1  # The writes in flight.
     assert world.acked_writes.lost == pytest.approx(lost)
-    # And it can be promoted in turn, with numbers of its own that go on.
+    # It can be promoted again, and continues its own numbering.
     world.do(new.process.kill)
     world.run(5.0)
     world.promote("db01")
@@ -162,7 +162,7 @@ def test_a_rebuilt_server_discards_what_it_had_beyond() -> None:
 
 
 def test_rebuilding_the_authoritative_server_brings_nothing_back() -> None:
-    """If this fails, writes that were lost come back when another server becomes authoritative."""
+    """Lost writes would reappear when another server becomes authoritative."""
     world = MySqlWorld(2)
     world.run(10.0)
     world.do(world["db02"].reset_slave_all)
@@ -177,7 +177,7 @@ def test_rebuilding_the_authoritative_server_brings_nothing_back() -> None:
 
 
 def test_a_master_that_lacks_a_slaves_transactions_is_followed_silently() -> None:
-    """If this fails, 5.6 and 5.7 notice that a slave has more than its new master."""
+    """5.6 and 5.7 would notice that a replica is ahead of its new master."""
     world = failed_over(MySqlWorld(2))
     world.run(60.0)
     old, new = world["db01"], world["db02"]
@@ -187,7 +187,7 @@ def test_a_master_that_lacks_a_slaves_transactions_is_followed_silently() -> Non
 
 
 def test_a_server_that_cannot_be_reached_is_never_caught_up_with() -> None:
-    """If this fails, a tool believes that it has fetched from a dead server."""
+    """A tool would believe that it has caught up with a dead server."""
     world = MySqlWorld(3)
     world.run(10.0)
     world.do(world["db01"].process.stop, world["db03"].process.stop)
@@ -195,18 +195,18 @@ def test_a_server_that_cannot_be_reached_is_never_caught_up_with() -> None:
 
 
 def test_changing_the_master_drops_what_is_not_applied() -> None:
-    """If this fails, CHANGE MASTER keeps a relay log that it purges, or refetches nothing."""
+    """CHANGE MASTER would keep the relay log."""
     world = MySqlWorld(3)
     world.run(10.0)
     world.do(world["db01"].process.kill)
     own = world["db01"].own
-    had = world["db03"].received_now().count(own)
+    before = world["db03"].received_now().count(own)
     world["db03"].change_master(world["db02"])
-    assert world["db03"].received_now().count(own) < had
+    assert world["db03"].received_now().count(own) < before
 
 
-def test_who_is_eligible_and_registered() -> None:
-    """If this fails, a tool promotes a server without GTIDs, or forgets who is registered."""
+def test_eligibility_and_registration() -> None:
+    """A server without GTIDs would be promotable, or a restart would lose the registration."""
     plain = MySqlWorld(2, a_spec(gtid_mode=False))
     assert not plain["db02"].is_eligible
     assert not MySqlWorld(2, a_spec(rpl_user=False))["db02"].is_eligible
@@ -219,14 +219,14 @@ def test_who_is_eligible_and_registered() -> None:
 
 
 def test_killed_connections_are_counted() -> None:
-    """If this fails, clients do not learn that a hook script has cut them off."""
+    """Clients would not notice that a hook script has disconnected them."""
     world = MySqlWorld(2)
     world.do(world["db01"].kill_connections)
     assert world["db01"].disconnections == 1
 
 
-def test_the_line_can_be_chosen_by_hand() -> None:
-    """If this fails, people who go back to the old master lose its writes in the books for ever."""
+def test_operators_can_choose_the_authoritative_server() -> None:
+    """Writes to an old master that operators returned to would keep counting as lost."""
     world = failed_over(MySqlWorld(2))
     world.run(60.0)
     world.write("db02", 0.0)
@@ -238,7 +238,7 @@ def test_the_line_can_be_chosen_by_hand() -> None:
 
 
 def test_a_group_counts_its_writes_together() -> None:
-    """If this fails, servers whose books are apart are taken for one group."""
+    """Servers with separate write accounting would be accepted as one group."""
     world, other = MySqlWorld(2), MySqlWorld(1)
     with pytest.raises(ValueError, match="one AckedWrites"):
         MySqlGroup((world["db01"], other["db01"]))

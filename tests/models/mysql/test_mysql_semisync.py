@@ -1,4 +1,4 @@
-"""Semi-synchronous replication: what it saves, what it blocks, what a crash leaves behind."""
+"""Semi-synchronous replication: the writes that it saves, blocks and leaves unacknowledged."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ POINTS = ("AFTER_COMMIT", "AFTER_SYNC")
 
 @pytest.mark.parametrize("point", POINTS)
 def test_a_crash_loses_nothing_acknowledged(point: str) -> None:
-    """If this fails, semi-sync loses writes that a slave had acknowledged."""
+    """Semi-sync would lose writes that a replica had acknowledged."""
     spec = semi_sync(version="5.7", rpl_semi_sync_master_wait_point=point)
     world = MySqlWorld(2, spec)
     world.run(100.0)
@@ -25,7 +25,7 @@ def test_a_crash_loses_nothing_acknowledged(point: str) -> None:
 
 @pytest.mark.parametrize("point", POINTS)
 def test_a_restarted_master_has_an_unacknowledged_tail(point: str) -> None:
-    """If this fails, the crashed master comes back without the transactions that were waiting."""
+    """A crashed master would recover without the commits that were waiting."""
     spec = semi_sync(version="5.7", rpl_semi_sync_master_wait_point=point)
     world = MySqlWorld(2, spec)
     world.run(100.0)
@@ -41,7 +41,7 @@ def test_a_restarted_master_has_an_unacknowledged_tail(point: str) -> None:
 
 
 def test_no_more_transactions_wait_than_there_are_connections() -> None:
-    """If this fails, a master blocked for long leaves more behind than clients could send."""
+    """A long-blocked master would have more waiting commits than connections."""
     spec = semi_sync(rpl_semi_sync_master_timeout="infinite", max_connections=20)
     world = MySqlWorld(2, spec)
     world.run(10.0)
@@ -53,7 +53,7 @@ def test_no_more_transactions_wait_than_there_are_connections() -> None:
 
 @pytest.mark.parametrize(("window_s", "diverged_s"), [(6.0, 0.0), (30.0, 20.0), (100.0, 90.0)])
 def test_an_isolated_master_diverges_after_the_timeout(window_s: float, diverged_s: float) -> None:
-    """If this fails, diverged writes are not rate x max(0, window - 10 s)."""
+    """Diverged writes would not equal rate x max(0, window - 10 s)."""
     world = MySqlWorld(2, semi_sync())
     world.run(50.0)
     world.do(lambda: world.isolate("db01"))
@@ -65,7 +65,7 @@ def test_an_isolated_master_diverges_after_the_timeout(window_s: float, diverged
 
 
 def test_an_infinite_timeout_fences() -> None:
-    """If this fails, a master without slaves goes on although it was told to wait for ever."""
+    """A master without replicas would accept writes despite an infinite timeout."""
     world = MySqlWorld(2, semi_sync(rpl_semi_sync_master_timeout="infinite"))
     world.run(50.0)
     world.do(lambda: world.isolate("db01"))
@@ -75,12 +75,12 @@ def test_an_infinite_timeout_fences() -> None:
 
 
 def test_after_the_timeout_a_crash_loses_all_that_was_not_sent() -> None:
-    """If this fails, a master that fell back to asynchronous still counts as semi-sync."""
+    """A master that fell back to asynchronous replication would still count as lossless."""
     world = MySqlWorld(2, semi_sync())
     world.run(50.0)
     world.do(lambda: world.isolate("db02"))
     world.run(30.0)
-    assert [dict(r.fields) for r in world.events("Rpl_semi_sync_master_status")] == [
+    assert [dict(record.fields) for record in world.events("Rpl_semi_sync_master_status")] == [
         {"value": "OFF"}
     ]
     world.do(world["db01"].process.kill)
@@ -89,7 +89,7 @@ def test_after_the_timeout_a_crash_loses_all_that_was_not_sent() -> None:
 
 
 def test_it_is_on_again_when_a_slave_has_caught_up() -> None:
-    """If this fails, one silence switches semi-sync off for good."""
+    """One timeout would turn semi-sync off permanently."""
     world = MySqlWorld(2, semi_sync())
     world.run(50.0)
     world.do(lambda: world.isolate("db02"))
@@ -101,7 +101,7 @@ def test_it_is_on_again_when_a_slave_has_caught_up() -> None:
 
 
 def test_a_hung_master_does_not_time_out() -> None:
-    """If this fails, a server that executes nothing decides to replicate asynchronously."""
+    """A hung server would fall back to asynchronous replication."""
     world = MySqlWorld(2, semi_sync())
     world.run(50.0)
     world.do(world["db01"].process.hang)
@@ -113,9 +113,9 @@ def test_a_hung_master_does_not_time_out() -> None:
 
 
 def test_a_promoted_slave_does_not_wait_for_slaves() -> None:
-    """``repl_semi_report_commit``: what it applied as a slave has timed out long ago.
+    """Each failover to the last server would take 10 s longer.
 
-    If this fails, each failover to the last server costs 10 s more.
+    The server timed out long ago on the transactions that it applied (``repl_semi_report_commit``).
     """
     world = MySqlWorld(2, semi_sync())
     world.run(50.0)
@@ -127,7 +127,7 @@ def test_a_promoted_slave_does_not_wait_for_slaves() -> None:
 
 
 def test_without_gtids_a_promoted_server_blocks_its_first_writes() -> None:
-    """If this fails, a slave that logs nothing of what it applies has timed out all the same."""
+    """A replica that does not log applied transactions would time out on them anyway."""
     world = MySqlWorld(2, semi_sync(gtid_mode=False))
     world.run(50.0)
     world.do(world["db01"].process.stop)
@@ -142,7 +142,7 @@ def test_without_gtids_a_promoted_server_blocks_its_first_writes() -> None:
 
 
 def test_of_two_slaves_one_has_everything() -> None:
-    """If this fails, semi-sync with two slaves loses writes, or keeps both of them in step."""
+    """Semi-sync with two replicas would lose writes, or would keep both in sync."""
     fast, slow = semi_sync(io_thread_lag=Fixed(0.1)), semi_sync(io_thread_lag=Fixed(3.0))
     world = MySqlWorld(3, specs={"db01": fast, "db02": slow, "db03": fast})
     world.run(50.0)
@@ -153,20 +153,20 @@ def test_of_two_slaves_one_has_everything() -> None:
 
 
 def test_a_slave_without_the_plugin_acknowledges_nothing() -> None:
-    """If this fails, any slave releases the waiting commits."""
+    """A replica without the plugin would release waiting commits."""
     world = MySqlWorld(
         2, specs={"db01": semi_sync(), "db02": semi_sync(rpl_semi_sync_slave_enabled=False)}
     )
     master = world["db01"]
     world.do(master.process.kill)
-    world.run(1.0 + 40.0 + 9.9)  # The supervisor, crash recovery, and nearly all of the time-out.
+    world.run(1.0 + 40.0 + 9.9)  # The restart delay, crash recovery, and almost the whole timeout.
     assert master.listening and not master.accepts_writes
     world.run(0.2)
     assert master.accepts_writes
 
 
-def test_what_a_master_waited_for_in_vain_is_years_ago() -> None:
-    """If this fails, each run begins with an outage of ``rpl-semi-sync-master-timeout``."""
+def test_a_run_starts_after_the_initial_timeout() -> None:
+    """Each run would begin with an outage of ``rpl-semi-sync-master-timeout``."""
     world = MySqlWorld(
         2, specs={"db01": semi_sync(), "db02": semi_sync(rpl_semi_sync_slave_enabled=False)}
     )

@@ -1,4 +1,4 @@
-"""What mysqlfailover notices, when, and what it takes for a failure of the master."""
+"""Failure detection by mysqlfailover: which faults it notices, and when."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from sengu.sim.engine import Kernel
 from sengu.sim.tcp import SYNS_LINEAR_NS
 from tests.support.mysqlfailover_worlds import FailoverWorld, Script
 
-# Moments in a console's cycle of 18.046 s: early in the ping, in the errant check, in the master's
-# and in the slaves' part of the report, in the sleep.
+# Offsets in a console's cycle of 18.046 s: early in the ping, in the errant check, in the master's
+# report, in the replicas' report, and in the sleep.
 PING, ERRANT, REPORT, SURVEY, SLEEP = 1.0, 3.02, 3.1, 3.16, 10.0
 FAR = {"db01": "far"}
 FAILED_OVER = "failover-starting"
 
 
 def test_a_crash_while_it_sleeps_is_detected_after_the_sleep_and_24_s() -> None:
-    """If this fails, one of the seven connects or of the waits between them is missing."""
+    """One of the seven connects, or a wait between them, would be missing."""
     world = FailoverWorld(settled=SLEEP)
     world.servers["db01"].process.kill()
     world.run(60)
@@ -28,7 +28,7 @@ def test_a_crash_while_it_sleeps_is_detected_after_the_sleep_and_24_s() -> None:
 
 @pytest.mark.parametrize(("pings", "wait_s"), [(1, 3), (5, 3), (3, 10)])
 def test_each_ping_adds_its_wait_twice(pings: int, wait_s: int) -> None:
-    """If this fails, the what-if keys miss one of the loop's two rounds of retries."""
+    """The what-if keys would miss one of the two rounds of retries."""
     world = FailoverWorld(settled=SLEEP, pings=pings, ping_wait=wait_s * NS_PER_S)
     world.servers["db01"].process.kill()
     world.run(120)
@@ -38,7 +38,7 @@ def test_each_ping_adds_its_wait_twice(pings: int, wait_s: int) -> None:
 
 
 def test_a_crash_while_it_pings_is_detected_within_12_s() -> None:
-    """If this fails, the tool asks the master before it has pinged for 3 s, or asks too late."""
+    """The tool would query the master before its 3 s ping has ended, or too late."""
     world = FailoverWorld(settled=PING)
     world.servers["db01"].process.kill()
     world.run(60)
@@ -48,7 +48,7 @@ def test_a_crash_while_it_pings_is_detected_within_12_s() -> None:
 
 @pytest.mark.parametrize("moment", [ERRANT, REPORT])
 def test_a_crash_during_the_report_ends_the_console(moment: float) -> None:
-    """If this fails, the query that nobody guards does not kill the tool."""
+    """The tool would survive a failed query that has no error handling."""
     world = FailoverWorld(settled=moment)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -58,8 +58,8 @@ def test_a_crash_during_the_report_ends_the_console(moment: float) -> None:
 
 
 @pytest.mark.parametrize(("moment", "survives"), [(ERRANT, True), (REPORT, False), (SURVEY, True)])
-def test_a_daemon_asks_before_it_reports(moment: float, survives: bool) -> None:
-    """If this fails, the daemon dies of more (or of fewer) crashes than its source says."""
+def test_a_daemon_checks_the_master_before_its_report(moment: float, survives: bool) -> None:
+    """The daemon would die in different steps than its source implies."""
     world = FailoverWorld(settled=moment, daemon=True)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -68,7 +68,7 @@ def test_a_daemon_asks_before_it_reports(moment: float, survives: bool) -> None:
 
 
 def test_a_hung_mysqld_is_never_detected() -> None:
-    """If this fails, the tool has a time-out that it did not have in 2015."""
+    """The tool would have a timeout that the real one lacks."""
     world = FailoverWorld(settled=SLEEP)
     world.servers["db01"].process.hang()
     world.run(86_400)
@@ -79,16 +79,16 @@ def test_a_hung_mysqld_is_never_detected() -> None:
     assert world.phase() == "calm"
 
 
-def test_a_time_out_of_the_connector_would_detect_it() -> None:
-    """If this fails, the option that shows what a time-out would change shows nothing."""
+def test_a_connector_timeout_would_detect_a_hung_mysqld() -> None:
+    """The what-if option `connector-timeout` would have no effect."""
     world = FailoverWorld(settled=SLEEP, connector_timeout=10 * NS_PER_S)
     world.servers["db01"].process.hang()
     world.run(120)
     assert world.time_of(FAILED_OVER) == pytest.approx(8.046 + 24 + 70, abs=0.1)
 
 
-def test_a_hung_mysqld_whose_host_loses_power_blocks_for_ever() -> None:
-    """If this fails, a question that was taken in and will never be answered is given up."""
+def test_a_hung_mysqld_whose_host_loses_power_blocks_forever() -> None:
+    """The tool would give up on an acknowledged query that is never answered."""
     world = FailoverWorld(settled=PING)
     world.servers["db01"].process.hang()
     world.at(600, world.hosts["db01"].power_off)
@@ -100,7 +100,7 @@ def test_a_hung_mysqld_whose_host_loses_power_blocks_for_ever() -> None:
 
 @pytest.mark.parametrize(("far", "retries", "connect_s"), [(0, 6, 3), (1, 5, 63), (1, 6, 127)])
 def test_a_dead_host_takes_seven_connects(far: int, retries: int, connect_s: int) -> None:
-    """If this fails, the time-outs are not those of Linux."""
+    """The connect timeouts would differ from those of Linux."""
     world = FailoverWorld(settled=SLEEP, site_of=FAR if far else None, tcp_syn_retries=retries)
     world.tool.master_link.arp_stale_ns = None
     world.hosts["db01"].power_off()
@@ -112,10 +112,10 @@ def test_a_dead_host_takes_seven_connects(far: int, retries: int, connect_s: int
     ("arp_stale_s", "fails_s"),
     [(None, 3), (-5, 14), (2, 14), (5, 22), (10, 38), (19, 38), (30, 70)],
 )
-def test_a_host_that_was_just_there_fails_a_connect_later(
+def test_a_fresh_arp_entry_delays_the_failure_of_a_connect(
     arp_stale_s: int | None, fails_s: int
 ) -> None:
-    """If this fails, Linux asks for an address that it still has. Measured: 3.1, 14, 23, 39 s."""
+    """Linux would send ARP requests despite a valid entry. Measured: 3.1, 14, 23, 39 s."""
     world = FailoverWorld(syns_ns=SYNS_LINEAR_NS)
     link = world.tool.master_link
     link.arp_stale_ns = None if arp_stale_s is None else from_seconds(arp_stale_s)
@@ -123,7 +123,7 @@ def test_a_host_that_was_just_there_fails_a_connect_later(
 
 
 def test_only_the_first_connect_to_a_silent_host_takes_longer() -> None:
-    """If this fails, an address that did not answer is still in the ARP table, or never was."""
+    """The ARP entry of a silent host would never expire, or never exist."""
     world = FailoverWorld(settled=SLEEP, syns_ns=SYNS_LINEAR_NS)
     world.hosts["db01"].power_off()
     world.run(200)
@@ -132,9 +132,7 @@ def test_only_the_first_connect_to_a_silent_host_takes_longer() -> None:
 
 
 def test_a_newer_kernel_tries_for_four_seconds_more() -> None:
-    """Linux 6.5, ``tcp_syn_linear_timeouts``: if this fails, a connect ends after 127 s as
-    before.
-    """
+    """A connect would ignore `tcp_syn_linear_timeouts` of Linux 6.5, and end after 127 s."""
     world = FailoverWorld(settled=SLEEP, site_of=FAR, syns_ns=SYNS_LINEAR_NS)
     world.hosts["db01"].power_off()
     world.run(2000)
@@ -142,7 +140,7 @@ def test_a_newer_kernel_tries_for_four_seconds_more() -> None:
 
 
 def test_a_host_that_dies_under_an_open_connection_takes_924_s() -> None:
-    """If this fails, a query into silence is given up before TCP gives it up."""
+    """A query to a silent host would time out before TCP does."""
     world = FailoverWorld(settled=PING)
     world.hosts["db01"].power_off()
     world.run(2000)
@@ -151,7 +149,7 @@ def test_a_host_that_dies_under_an_open_connection_takes_924_s() -> None:
 
 
 def test_an_open_connection_resumes_after_a_cut() -> None:
-    """If this fails, a cut that begins during the ping fails over though TCP survives it."""
+    """A partition that begins during the ping would cause a failover although TCP survives it."""
     world = FailoverWorld(settled=PING)
     world.cut("admin01", "db01")
     world.at(300, lambda: world.cut("admin01", "db01", -1))
@@ -160,8 +158,8 @@ def test_an_open_connection_resumes_after_a_cut() -> None:
     assert not world.events("failed-to-reconnect")
 
 
-def test_a_syn_sent_again_rescues_a_connect() -> None:
-    """If this fails, a connect that is under way when the path heals fails all the same."""
+def test_a_retransmitted_syn_completes_a_connect() -> None:
+    """A connect that is pending when the partition heals would still fail."""
     world = FailoverWorld(settled=SLEEP, site_of=FAR)
     world.cut("admin01", "db01")
     # The first connect begins at 8.046 s; its SYNs leave 0, 1, 3, 7, 15, 31, 63 s later.
@@ -173,8 +171,8 @@ def test_a_syn_sent_again_rescues_a_connect() -> None:
     assert not world.events("master-may-be-down")
 
 
-def test_a_way_that_refuses_fails_at_once_and_ends_the_ping() -> None:
-    """If this fails, an interface that is down costs as much as a black hole."""
+def test_a_rejecting_path_fails_at_once_and_ends_the_ping() -> None:
+    """An interface that is down would take as long to detect as a black hole."""
     world = FailoverWorld(settled=SLEEP)
     world.cut("admin01", "db01", refuse=True)
     world.run(60)
@@ -182,7 +180,7 @@ def test_a_way_that_refuses_fails_at_once_and_ends_the_ping() -> None:
 
 
 def test_blocked_icmp_alone_never_fails_over() -> None:
-    """If this fails, a firewall that drops ping would promote a slave."""
+    """A firewall that drops ICMP would cause a failover."""
     world = FailoverWorld(ping_answered=False)
     world.run(86_400)
     assert not world.events(FAILED_OVER)
@@ -190,7 +188,7 @@ def test_blocked_icmp_alone_never_fails_over() -> None:
 
 
 def test_a_master_without_a_free_connection_is_failed_over() -> None:
-    """If this fails, error 1040 counts as a sign of life, which it does not for this tool."""
+    """Error 1040 (too many connections) would count as a sign of life."""
     world = FailoverWorld(settled=SLEEP)
     world.servers["db01"].refuses_logins = True
     world.run(60)
@@ -202,19 +200,19 @@ def test_a_master_without_a_free_connection_is_failed_over() -> None:
 def test_a_name_that_is_not_found_fails_over_from_a_healthy_master(
     candidates: tuple[str, ...],
 ) -> None:
-    """If this fails, getaddrinfo's error does not count as a failed connect."""
+    """A getaddrinfo error would not count as a failed connect."""
     world = FailoverWorld(settled=SLEEP, candidates=candidates)
     world.servers["db01"].named = False
     world.servers["db03"].named = False
     world.run(60)
-    # ping fails at once; the slaves' connections are open, a candidate's name is looked up again.
+    # ping fails at once. The replicas' connections stay open, but a candidate is looked up again.
     assert world.time_of(FAILED_OVER) == pytest.approx(8.046 + 21, abs=0.01)
     assert world.reason() == ("candidate-unreachable" if candidates else "")
 
 
 @pytest.mark.parametrize(("recovers_s", "fails_over"), [(20.0, False), (40.0, True)])
 def test_crash_recovery_races_with_the_verdict(recovers_s: float, fails_over: bool) -> None:
-    """If this fails, a mysqld that recovers in time is failed over, or a slow one is not."""
+    """A mysqld that recovers in time would be replaced, or a slow one would not."""
     world = FailoverWorld(settled=SLEEP)
     server = world.servers["db01"]
     server.process.kill()
@@ -227,7 +225,7 @@ def test_crash_recovery_races_with_the_verdict(recovers_s: float, fails_over: bo
 
 @pytest.mark.parametrize("ping", [1, 30])
 def test_the_option_ping_does_not_change_detection(ping: int) -> None:
-    """If this fails, --ping does what its help text says and its program does not."""
+    """--ping would do what its help text claims, although the program ignores it."""
     world = FailoverWorld(settled=SLEEP, ping=ping * NS_PER_S)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -235,7 +233,7 @@ def test_the_option_ping_does_not_change_detection(ping: int) -> None:
 
 
 def test_master_fail_retry_adds_its_wait() -> None:
-    """If this fails, the option of 1.6.4 delays nothing."""
+    """--master-fail-retry would not delay the failover."""
     world = FailoverWorld(settled=SLEEP, version="1.6.5", master_fail_retry=30 * NS_PER_S)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -245,7 +243,7 @@ def test_master_fail_retry_adds_its_wait() -> None:
 
 @pytest.mark.parametrize("code", [0, 1])
 def test_the_fail_check_script_replaces_all_checks(code: int) -> None:
-    """If this fails, one non-zero exit is tried again, or a zero is not believed."""
+    """A non-zero exit code would be retried, or exit code 0 would be ignored."""
 
     def hooks(kernel: Kernel) -> dict[str, Hook]:
         return {"exec_fail_check": Script(kernel, "check", 2.0, code)}
@@ -257,7 +255,7 @@ def test_the_fail_check_script_replaces_all_checks(code: int) -> None:
 
 
 def test_1_5_3_never_calls_the_fail_check_script() -> None:
-    """``mysqlfailover.py`` of 1.5.3 hands it on as fail_check, ``rpl_admin.py`` reads exec_fail."""
+    """1.5.3 would run a script that it passes as fail_check but reads as exec_fail."""
 
     def hooks(kernel: Kernel) -> dict[str, Hook]:
         return {"exec_fail_check": Script(kernel, "check", 2.0, 1)}
@@ -269,7 +267,7 @@ def test_1_5_3_never_calls_the_fail_check_script() -> None:
 
 
 def test_a_slave_behind_a_black_hole_hides_the_masters_death() -> None:
-    """If this fails, the loop goes on although its query to a slave hangs for 924 s."""
+    """The loop would continue although its query to a replica blocks for 924 s."""
     world = FailoverWorld(settled=PING, site_of={"db03": "far"})
     world.hosts["db03"].power_off()
     world.at(30, world.servers["db01"].process.kill)
@@ -280,7 +278,7 @@ def test_a_slave_behind_a_black_hole_hides_the_masters_death() -> None:
 
 
 def test_a_dead_slave_makes_the_loop_longer() -> None:
-    """If this fails, the report does not ping a slave that it cannot reach, 3 s each time."""
+    """The report would skip its 3 s ping of an unreachable replica."""
     world = FailoverWorld(settled=SLEEP, daemon=True)
     calm_s = world.tool.cycle_now().period_ns / 1e9
     world.servers["db03"].process.kill()
@@ -290,8 +288,8 @@ def test_a_dead_slave_makes_the_loop_longer() -> None:
     assert not world.tool.busy
 
 
-def test_a_slow_admin_host_is_more_often_in_the_report() -> None:
-    """If this fails, slow queries do not widen the window in which a crash kills the tool."""
+def test_a_slow_admin_host_lengthens_the_report() -> None:
+    """Slow queries would not widen the window in which a crash ends the tool."""
     world = FailoverWorld(settled=SLEEP)
     world.hosts["admin01"].slow_factor = 30.0
     world.run(30)

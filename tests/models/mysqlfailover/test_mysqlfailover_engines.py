@@ -1,4 +1,4 @@
-"""Naive, fast and audit give the same trace of a mysqlfailover world under a storm of faults."""
+"""The three engines give the same trace of mysqlfailover under frequent random faults."""
 
 from __future__ import annotations
 
@@ -24,25 +24,25 @@ KINDS = (
 
 
 def _effect(world: FailoverWorld, kind: str, draw: Stream) -> tuple[Callable[[], object], ...]:
-    """Return what begins and what ends one fault."""
+    """Return the functions that begin and end a fault."""
     name = draw.choice(sorted(world.servers))
     server, admin = world.servers[name], draw.choice(sorted(world.tools))
     process = draw.choice((server.process, server.process, world.tools[admin].process))
     host = world.hosts[draw.choice(sorted(world.hosts))]
     other = world.servers[draw.choice(sorted(world.servers))]
 
-    def put(target: object, field: str, value: object) -> Callable[[], object]:
+    def setter(target: object, field: str, value: object) -> Callable[[], object]:
         return lambda: setattr(target, field, value)
 
-    def start_again() -> None:
+    def restart() -> None:
         if not process.alive:
             process.start()
 
     def point(at: FakeServer | None) -> Callable[[], object]:
-        return put(server, "master", None if at is server else at)
+        return setter(server, "master", None if at is server else at)
 
     effects: dict[str, tuple[Callable[[], object], ...]] = {
-        "kill": (process.kill, start_again),
+        "kill": (process.kill, restart),
         "power": (host.power_off, host.power_on),
         "hang": (process.hang, lambda: process.proceed() if process.hung else None),
         "pause": (host.pause, host.resume),
@@ -52,20 +52,20 @@ def _effect(world: FailoverWorld, kind: str, draw: Stream) -> tuple[Callable[[],
             lambda: world.cut(admin, name, -1, refuse=True),
         ),
         "isolate": (lambda: world.isolate(host.name), lambda: world.isolate(host.name, -1)),
-        "slow": (put(host, "slow_factor", 7.0), put(host, "slow_factor", 1.0)),
-        "recovering": (put(server, "recovering", True), put(server, "recovering", False)),
-        "denied": (put(server, "refuses_logins", True), put(server, "refuses_logins", False)),
-        "errant": (put(server, "holds", (name,)), put(server, "holds", ())),
-        "lag": (put(server, "relay_s", 40.0), put(server, "relay_s", None)),
+        "slow": (setter(host, "slow_factor", 7.0), setter(host, "slow_factor", 1.0)),
+        "recovering": (setter(server, "recovering", True), setter(server, "recovering", False)),
+        "denied": (setter(server, "refuses_logins", True), setter(server, "refuses_logins", False)),
+        "errant": (setter(server, "holds", (name,)), setter(server, "holds", ())),
+        "lag": (setter(server, "relay_s", 40.0), setter(server, "relay_s", None)),
         "master": (point(other), point(world.servers["db01"])),
     }
     return effects[kind]
 
 
 def storm(seed: int, engine: Engine, *, daemon: bool, slaves: int = 2) -> list[Record]:
-    """Return the trace of forty minutes with a fault a minute.
+    """Return the trace of forty minutes with one fault per minute.
 
-    A single slave is cut off for most of that time, so that the tool looks for it in vain.
+    A sole replica is partitioned for most of that time, so the tool keeps probing it.
     """
     world = FailoverWorld(
         engine=engine,
@@ -102,7 +102,7 @@ def storm(seed: int, engine: Engine, *, daemon: bool, slaves: int = 2) -> list[R
 @pytest.mark.parametrize("daemon", [False, True])
 @pytest.mark.parametrize("seed", slow_unless(lambda seed: seed < 5, range(15)))
 def test_engines_agree(seed: int, daemon: bool) -> None:
-    """If this fails, a tick that the fast engine sleeps through would have changed something."""
+    """The fast engine would skip a tick that changes something."""
     fast = storm(seed, "fast", daemon=daemon)
     assert storm(seed, "naive", daemon=daemon) == fast
     assert storm(seed, "audit", daemon=daemon) == fast
@@ -113,7 +113,7 @@ def test_engines_agree(seed: int, daemon: bool) -> None:
 @pytest.mark.parametrize("daemon", [False, True])
 @pytest.mark.parametrize("seed", slow_unless(lambda seed: seed < 4, range(10)))
 def test_engines_agree_on_a_lost_slave(seed: int, daemon: bool) -> None:
-    """If this fails, the tool is elsewhere in its search for a slave than it would be by steps."""
+    """The engines would disagree on the progress of probing a silent replica."""
     fast = storm(seed, "fast", daemon=daemon, slaves=1)
     assert storm(seed, "naive", daemon=daemon, slaves=1) == fast
     assert storm(seed, "audit", daemon=daemon, slaves=1) == fast
@@ -121,12 +121,12 @@ def test_engines_agree_on_a_lost_slave(seed: int, daemon: bool) -> None:
 
 @pytest.mark.parametrize("far", [False, True])
 @pytest.mark.parametrize("daemon", [False, True])
-def test_a_lost_slave_is_found_as_by_steps(
+def test_skipping_probes_does_not_change_when_a_slave_is_found(
     far: bool, daemon: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """If this fails, a search that was slept through ends elsewhere than one that was not."""
+    """Skipping the probes would find a returning replica at a different time."""
 
-    def found_at_s(back_s: float) -> list[float]:
+    def found_at_s(heal_s: float) -> list[float]:
         world = FailoverWorld(
             slaves=1,
             site_of={"db02": "far"} if far else {},
@@ -145,19 +145,19 @@ def test_a_lost_slave_is_found_as_by_steps(
             initial=link.incarnation,
         )
         world.at(1.0, lambda: world.isolate("db02"), "lost")
-        world.at(back_s, lambda: world.isolate("db02", -1), "found")
-        world.run(back_s + 200.0)
+        world.at(heal_s, lambda: world.isolate("db02", -1), "found")
+        world.run(heal_s + 200.0)
         return seen_s
 
-    backs_s = [600.0 + 0.7 * number for number in range(130)]
-    slept = [found_at_s(back_s) for back_s in backs_s]
-    assert all(len(seen_s) == 2 for seen_s in slept)
+    heal_times_s = [600.0 + 0.7 * number for number in range(130)]
+    skipping = [found_at_s(heal_s) for heal_s in heal_times_s]
+    assert all(len(seen_s) == 2 for seen_s in skipping)
     monkeypatch.setattr(MysqlFailover, "stays_silent", lambda tool, slave: False)
-    assert [found_at_s(back_s) for back_s in backs_s] == slept
+    assert [found_at_s(heal_s) for heal_s in heal_times_s] == skipping
 
 
 def test_a_year_without_its_slave_costs_nothing() -> None:
-    """If this fails, each search for a slave that is gone is simulated, one in 22 s."""
+    """Every probe of a lost replica would be simulated, one per 22 s."""
     world = FailoverWorld(slaves=1)
     world.at(60.0, lambda: world.isolate("db02"), "lost")
     world.run(366 * 86_400.0)
@@ -166,7 +166,7 @@ def test_a_year_without_its_slave_costs_nothing() -> None:
 
 
 def test_a_quiet_year_costs_nothing() -> None:
-    """If this fails, the calm loop is simulated cycle by cycle, 1.7 million of them a year."""
+    """All 1.7 million healthy cycles of a year would be simulated."""
     world = FailoverWorld()
     world.run(366 * 86_400.0)
     assert world.kernel.events < 10

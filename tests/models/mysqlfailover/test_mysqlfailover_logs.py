@@ -1,7 +1,7 @@
-"""mysqlfailover against logs that operators published, to the second.
+"""mysqlfailover compared with published production and lab logs, to the second.
 
-Each test is set up as its log says: which server died when, and where in the loop the tool was. The
-lines of the trace must have the times of the log.
+Each test reproduces its log: which server died when, and where the tool was in its cycle. The trace
+must then have the same timestamps.
 """
 
 from __future__ import annotations
@@ -19,26 +19,26 @@ CONFIRMED = "master-is-confirmed-down"
 
 
 def seconds_of_day(clock: str) -> int:
-    """Return hh:mm:ss as seconds."""
+    """Convert hh:mm:ss to seconds."""
     hours, minutes, seconds = (int(part) for part in clock.split(":"))
     return 3600 * hours + 60 * minutes + seconds
 
 
 def clock_of(record: Record, began: str) -> str:
-    """Return when that was logged, in a run whose time 0 was at ``began``."""
+    """Return a record's wall-clock time, for a run that started at ``began``."""
     at = seconds_of_day(began) + record.time_ns // 1_000_000_000
     return f"{at // 3600:02}:{at // 60 % 60:02}:{at % 60:02}"
 
 
 def logged(world: FailoverWorld, began: str, *events: str) -> list[tuple[str, str]]:
-    """Return (clock, event) of the lines of these kinds, in order."""
-    found = [record for record in world.trace.records if record.event in events]
-    return [(clock_of(record, began), record.event) for record in found]
+    """Return (wall-clock time, event) for each record of these events, in order."""
+    records = [record for record in world.trace.records if record.event in events]
+    return [(clock_of(record, began), record.event) for record in records]
 
 
 def test_vagrant_demo_of_2015() -> None:
-    """If this fails, the tool takes another time than 15 s from its suspicion to its verdict."""
-    # The demo's first line is the suspicion: 24 - 15 = 9 s after the sleep ended.
+    """The time from suspicion to verdict would differ from the logged 15 s."""
+    # The log's first line is the suspicion, 24 - 15 = 9 s after the end of the sleep.
     world = FailoverWorld(settled=10.0)
     world.servers["db01"].process.kill()
     world.run(120)
@@ -48,7 +48,7 @@ def test_vagrant_demo_of_2015() -> None:
 
 
 def test_korean_lab_of_2014() -> None:
-    """If this fails, a killed mysqld is not detected after R + 24 s, or the loop is not of 18 s."""
+    """Detection would not take the remaining sleep plus 24 s, or a cycle not 18 s."""
     world = FailoverWorld(settled=16.0)
     period_s = world.tool.cycle_now().period_ns / 1e9
     assert period_s == pytest.approx(18.0, abs=0.3)
@@ -59,9 +59,9 @@ def test_korean_lab_of_2014() -> None:
 
 
 def test_chinese_lab_of_2019() -> None:
-    """If this fails, two forced monitors, or look-ups that time out, come out otherwise than there.
+    """Two forced monitors, or slow DNS lookups, would behave differently than in the log.
 
-    The two steps with host alias checks took 60 and 70 s there: 65 s each here.
+    The two alias checks took 60 and 70 s in the log; here each takes 65 s.
     """
     world = FailoverWorld(
         admins=("admin01", "admin02"), force=True, settled=None, alias_check=Fixed(65.0)
@@ -75,24 +75,24 @@ def test_chinese_lab_of_2019() -> None:
     world.run(260)
     began = "15:10:26"
     records = world.trace.records
-    mine = [one for one in records if one.entity == "mysqlfailover@admin01"]
-    times = {one.event: clock_of(one, began) for one in mine}
+    own_records = [record for record in records if record.entity == "mysqlfailover@admin01"]
+    times = {record.event: clock_of(record, began) for record in own_records}
     assert times[MAY_BE_DOWN] == "15:10:50"
     assert times[CONFIRMED] == "15:11:05"
     promoted = seconds_of_day(times["starting-slaves"]) - seconds_of_day(times[CONFIRMED])
     assert promoted == pytest.approx(132, abs=2)
     assert len(world.events("failover-complete")) == 2
-    # The one that comes second finds the other's row, and falls back to mode fail.
+    # The second monitor finds the first one's registration, and falls back to mode fail.
     assert sorted(tool.mode for tool in world.tools.values()) == ["auto", "fail"]
     promoted_server = world.tool.master.process
     world.at(300.0, promoted_server.kill)
     world.run(400)
-    reasons = [dict(one.fields)["reason"] for one in world.events("exit")]
+    reasons = [dict(record.fields)["reason"] for record in world.events("exit")]
     assert "mode-fail" in reasons
 
 
 def test_pacemaker_recipe_of_2017() -> None:
-    """If this fails, a script in the middle of a failover is cut short, or not waited for."""
+    """A script in the middle of a failover would be interrupted, or not waited for."""
     scripts: list[Script] = []
 
     def hooks(kernel: Kernel) -> dict[str, Hook]:

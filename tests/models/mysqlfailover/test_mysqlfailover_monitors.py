@@ -1,4 +1,4 @@
-"""Registration, several monitors, restarts: how a database loses its monitor without a word."""
+"""Registration, multiple monitors and restarts: how a database silently loses its monitor."""
 
 from __future__ import annotations
 
@@ -12,17 +12,17 @@ ROW = "mysqlfailover@admin01"
 
 
 def test_a_second_monitor_falls_back_to_mode_fail_after_a_notice_of_10_s() -> None:
-    """If this fails, two monitors without --force would both fail over."""
+    """Two monitors without --force would both fail over."""
     world = FailoverWorld(admins=("admin01", "admin02"), settled=None)
     world.run(60)
     first, second = world.tools.values()
     assert (first.mode, second.mode) == ("auto", "fail")
     assert world.servers["db01"].failover_console == ROW
-    assert [one.time_ns for one in world.events("started")[-2:]] == [0, 10 * NS_PER_S]
+    assert [record.time_ns for record in world.events("started")[-2:]] == [0, 10 * NS_PER_S]
 
 
-def test_the_stand_by_does_not_survive_to_take_over() -> None:
-    """If this fails, a monitor in mode fail goes on watching after the first failure."""
+def test_a_monitor_in_mode_fail_exits_at_the_first_failure() -> None:
+    """A monitor in mode fail would keep monitoring after the first failure."""
     world = FailoverWorld(admins=("admin01", "admin02"))
     world.servers["db01"].process.kill()
     world.run(100)
@@ -32,7 +32,7 @@ def test_the_stand_by_does_not_survive_to_take_over() -> None:
 
 
 def test_a_supervised_restart_comes_back_in_mode_fail() -> None:
-    """If this fails, a restarted monitor would still promote: its own row is on the master."""
+    """A restarted monitor would still promote, despite its own old registration."""
     world = FailoverWorld(supervisor_s=2.0)
     world.at(30.0, world.tool.process.kill)
     world.run(60)
@@ -44,7 +44,7 @@ def test_a_supervised_restart_comes_back_in_mode_fail() -> None:
 
 
 def test_force_takes_the_registration_over() -> None:
-    """If this fails, --force in the unit file does not bring a restarted monitor back."""
+    """--force in the unit file would not restore a restarted monitor's mode."""
     world = FailoverWorld(supervisor_s=2.0, force=True)
     world.at(30.0, world.tool.process.kill)
     world.run(60)
@@ -52,7 +52,7 @@ def test_force_takes_the_registration_over() -> None:
 
 
 def test_a_restart_after_a_failover_cannot_start() -> None:
-    """If this fails, the command line on disk follows the promotion."""
+    """The command line would be updated by a failover."""
     world = FailoverWorld(supervisor_s=600.0, settled=16.0)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -64,7 +64,7 @@ def test_a_restart_after_a_failover_cannot_start() -> None:
 
 
 def test_a_restart_watches_the_old_master_if_it_is_back() -> None:
-    """If this fails, nobody would believe that the monitor guards a server without slaves."""
+    """A restarted monitor would find the new master instead of the old one."""
     world = FailoverWorld(supervisor_s=5.0, settled=16.0, force=True)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -76,7 +76,7 @@ def test_a_restart_watches_the_old_master_if_it_is_back() -> None:
 
 
 def test_a_candidate_that_is_down_keeps_the_tool_from_starting() -> None:
-    """If this fails, the check of privileges does without the candidates."""
+    """The privilege check at start-up would skip the candidates."""
     world = FailoverWorld(settled=None, candidates=("db03",), supervisor_s=5.0)
     world.servers["db03"].process.kill()
     world.tool.process.kill()
@@ -90,7 +90,7 @@ def test_a_candidate_that_is_down_keeps_the_tool_from_starting() -> None:
 def test_a_normal_stop_leaves_the_row_while_the_tool_sleeps(
     version: str, at_s: float, row: str
 ) -> None:
-    """If this fails, cleaning up needs no connection before 1.6.5, or fails with one."""
+    """Before 1.6.5, unregistering would work without a connection, or fail with one."""
     world = FailoverWorld(version=version)
     world.at(at_s, world.tool.process.stop)
     world.run(20)
@@ -98,7 +98,7 @@ def test_a_normal_stop_leaves_the_row_while_the_tool_sleeps(
 
 
 def test_a_killed_tool_leaves_its_row() -> None:
-    """If this fails, kill -9 cleans up."""
+    """kill -9 would remove the registration."""
     world = FailoverWorld(version="1.6.5")
     world.at(1.0, world.tool.process.kill)
     world.run(20)
@@ -106,7 +106,7 @@ def test_a_killed_tool_leaves_its_row() -> None:
 
 
 def test_two_forced_monitors_both_fail_over() -> None:
-    """If this fails, --force everywhere still excludes one from the other."""
+    """Monitors with --force would still exclude each other."""
     world = FailoverWorld(admins=("admin01", "admin02"), force=True)
     world.servers["db01"].process.kill()
     world.run(100)
@@ -114,8 +114,8 @@ def test_two_forced_monitors_both_fail_over() -> None:
     assert sorted(tool.mode for tool in world.tools.values()) == ["auto", "fail"]
 
 
-def test_a_monitor_that_stands_still_is_only_late() -> None:
-    """If this fails, a paused monitor forgets where it was, or fails over on its return."""
+def test_a_hung_monitor_is_only_delayed() -> None:
+    """A paused monitor would lose its position, or fail over when it resumes."""
     world = FailoverWorld(settled=10.0)
     world.at(1.0, world.tool.process.hang)
     world.at(501.0, world.tool.process.proceed)
@@ -131,8 +131,8 @@ def test_a_monitor_that_stands_still_is_only_late() -> None:
     assert 910 + 9 <= verdict <= 910 + 24.1
 
 
-def test_somebody_may_start_it_for_other_servers() -> None:
-    """If this fails, a person who repairs the topology cannot repair its monitor."""
+def test_it_can_be_restarted_with_a_new_topology() -> None:
+    """An operator who repairs the topology could not repair its monitor."""
     world = FailoverWorld(settled=16.0, candidates=("db03",))
     world.servers["db01"].process.kill()
     world.run(100)
@@ -148,7 +148,7 @@ def test_somebody_may_start_it_for_other_servers() -> None:
 
 
 @pytest.mark.parametrize(
-    ("options", "said"),
+    ("options", "message"),
     [
         ({"interval": 4 * NS_PER_S, "slaves": ("b",)}, "5s or more"),
         ({"interval": 15 * NS_PER_S + 1, "slaves": ("b",)}, "whole seconds"),
@@ -163,7 +163,7 @@ def test_somebody_may_start_it_for_other_servers() -> None:
         ({"slaves": ("b",), "connection_timeout": NS_PER_S}, "not permitted"),
     ],
 )
-def test_what_the_command_line_refuses(options: dict[str, object], said: str) -> None:
-    """If this fails, an option is accepted that the program refuses, or that does nothing."""
-    with pytest.raises(ValueError, match=said):
+def test_invalid_options_are_rejected(options: dict[str, object], message: str) -> None:
+    """An option that the real program rejects or ignores would be accepted."""
+    with pytest.raises(ValueError, match=message):
         MysqlFailoverSpec.model_validate({"master": "a", **options})

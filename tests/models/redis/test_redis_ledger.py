@@ -1,4 +1,4 @@
-"""Whatever happens to the servers, every acknowledged write has exactly one fate."""
+"""Under any sequence of faults, each acknowledged write either survives or is lost once."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ ACTS = (*COMMON, "stop", "enable", "promote", "follow")
 
 
 def act(world: RedisWorld, name: str, target: int) -> None:
-    """Do one thing to one server, if it can be done to it now."""
+    """Apply an action to a server, if it is currently possible."""
     server, other = world[NAMES[target]], world[NAMES[(target + 1) % 3]]
     process = server.process
 
@@ -35,7 +35,7 @@ def act(world: RedisWorld, name: str, target: int) -> None:
 
 
 RING = [("follow", 1, 1.0), ("follow", 0, 5.0), ("kill", 1, 0.0)]
-"""Three replicas follow each other; one of them dies."""
+"""Three replicas follow each other in a ring, and one of them dies."""
 
 
 @settings(max_examples=150, deadline=None)
@@ -47,18 +47,18 @@ RING = [("follow", 1, 1.0), ("follow", 0, 5.0), ("kill", 1, 0.0)]
     version=st.sampled_from(["7.0", "2015"]),
     delay_s=st.sampled_from([50e-6, 0.2]),
 )
-def test_every_acknowledged_write_has_one_fate(
+def test_every_acknowledged_write_survives_or_is_lost(
     steps: Story,
     save: str | None,
     appendonly: bool,
     version: str,
     delay_s: float,
 ) -> None:
-    """If this fails, writes are lost twice, come back, or vanish from the books."""
+    """Writes would be lost twice, reappear, or go unaccounted for."""
     spec = RedisSpec.model_validate({"save": save, "appendonly": appendonly, "version": version})
     world = RedisWorld(3, spec, delay_s=delay_s)
     for name, target, seconds in steps:
         act(world, name, target)
         world.run(seconds)
-        acked, lost, held = world.acked_writes(), world.history.lost, world.held_writes()
-        assert abs(acked - lost - held) < 1e-3
+        acked, lost, surviving = world.acked_writes(), world.history.lost, world.held_writes()
+        assert abs(acked - lost - surviving) < 1e-3

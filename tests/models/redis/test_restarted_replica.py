@@ -1,4 +1,4 @@
-"""Master and replica fail at once, and only the replica comes back."""
+"""Master and replica fail together, and only the replica recovers."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ FAULTS = "kill redis@b at 60s", "kill redis@a at 61s", "restart redis@b at 62s a
     ("version", "promoted"), [("3.0.7", False), ("6.2.1", False), ("6.2.2", True), ("7.0.15", True)]
 )
 def test_redis_since_6_2_2_promotes_a_replica_that_never_saw_its_master(version, promoted) -> None:
-    """If this fails, a power failure of both hosts ends by itself with a Redis of 2015.
+    """A Redis of 2015 would recover by itself from a power failure of both hosts.
 
-    Of real ones 7.0.15 was promoted at the first attempt, and 3.0.7 never, in five attempts.
+    On real servers, 7.0.15 was promoted at the first attempt, and 3.0.7 in none of five.
     """
     design = sengu.design(
         {
@@ -29,6 +29,6 @@ def test_redis_since_6_2_2_promotes_a_replica_that_never_saw_its_master(version,
             "applications": {"web": {"instances": ["c"], "stores": ["shop"]}},
         }
     ).spec
-    order = TrialConfig(design, parse_script(design, FAULTS), from_seconds(600))
-    down_s = run_trial(order).recorder.seconds("down")
+    config = TrialConfig(design, parse_script(design, FAULTS), from_seconds(600))
+    down_s = run_trial(config).recorder.seconds("down")
     assert (down_s < 60) == promoted

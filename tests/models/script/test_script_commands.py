@@ -1,4 +1,4 @@
-"""What scripts can ask: the commands of each kind of program."""
+"""The commands that scripts can send to each kind of program."""
 
 from __future__ import annotations
 
@@ -35,17 +35,17 @@ WEB = {"instances": ["a", "b"]}
 
 
 def answers(stores: dict[str, object], asks: list[tuple[str, str]]) -> list[object]:
-    """What a script on host b is told, first to last."""
+    """Return the replies that a script on host b receives, in order."""
     own = {"own": {"hosts": ["b"], "options": {"asks": json.dumps(asks)}}}
     rest = {"hosts": {"a": "east", "b": "west", "c": "middle"}, "applications": {"web": WEB}}
     with use_code([Code.from_text(CODE, "own.py")]):
         spec = sengu.design({**rest, **stores, "scripts": own}).spec
-    # The audit finds what a question reads that cannot be watched.
+    # The audit engine detects a request that reads unobservable state.
     kernel = Kernel(engine="audit")
     world = build_world(spec, sengu.profile("no-faults").spec, kernel, traced=True)
     kernel.run_until(30 * NS_PER_S)
-    said = (one for one in world.trace.records if one.event == "says")
-    return [eval(str(dict(one.fields)["text"])) for one in said]
+    logged = (record for record in world.trace.records if record.event == "says")
+    return [eval(str(dict(record.fields)["text"])) for record in logged]
 
 
 @pytest.mark.parametrize(
@@ -104,5 +104,5 @@ def answers(stores: dict[str, object], asks: list[tuple[str, str]]) -> list[obje
     ],
 )
 def test_answers(stores: dict[str, object], expected: dict[tuple[str, str], object]) -> None:
-    """A script would be told what is not so."""
+    """A script would receive a wrong reply."""
     assert dict(zip(expected, answers(stores, [*expected]), strict=True)) == expected

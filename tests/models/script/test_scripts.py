@@ -1,4 +1,4 @@
-"""Programs of the user's own: what they learn, what they can do, and how they end."""
+"""User scripts: their requests, their lifecycle and their errors."""
 
 from __future__ import annotations
 
@@ -27,15 +27,15 @@ ENGINES = ("naive", "fast", "audit")
 
 
 def run(code: str, *faults: str, engine: str = "fast", until_s: int = 100) -> list[Record]:
-    """What is traced of a script and others; times count from the start of the run."""
+    """Run a script under these faults and return the trace."""
     with use_code([Code.from_text(code, "own.py")]):
         design = sengu.parse_design(SHOP).spec
-    order = TrialConfig(design, parse_script(design, faults), until_s * NS_PER_S, engine=engine)
-    return run_trial(order).world.trace.records
+    config = TrialConfig(design, parse_script(design, faults), until_s * NS_PER_S, engine=engine)
+    return run_trial(config).world.trace.records
 
 
-def said(records: list[Record]) -> list[str]:
-    return [str(dict(one.fields)["text"]) for one in records if one.event == "says"]
+def logged(records: list[Record]) -> list[str]:
+    return [str(dict(record.fields)["text"]) for record in records if record.event == "says"]
 
 
 PROMOTER = """
@@ -56,7 +56,7 @@ def own(host):
 
 
 @pytest.mark.parametrize(
-    ("fault", "heard"),
+    ("fault", "expected"),
     [
         ("down a at 10s", "TimeoutError redis@a did not answer within 1 s"),
         ("cut a-b at 10s", "TimeoutError redis@a did not answer within 1 s"),
@@ -65,14 +65,14 @@ def own(host):
         ("cut a-b at 10s refuse", "ConnectionRefusedError redis@a refuses connections"),
     ],
 )
-def test_silence_and_refusal_differ(fault: str, heard: str) -> None:
-    """A script would take a dead program for a dead host, or the other way round."""
-    assert said(run(PROMOTER, fault)) == [heard] * 3 + ["master"]
+def test_silence_and_refusal_differ(fault: str, expected: str) -> None:
+    """A script could not distinguish a dead program from a dead host."""
+    assert logged(run(PROMOTER, fault)) == [expected] * 3 + ["master"]
 
 
 @pytest.mark.parametrize("engine", ENGINES)
 def test_a_script_dies_and_starts_with_its_process(engine: str) -> None:
-    """A script would go on on a host that is down, or never come back."""
+    """A script would keep running on a host that is down, or never restart."""
     code = """
 def own(host):
     host.log("begins")
@@ -82,18 +82,18 @@ def own(host):
 """
     faults = ("kill own@b at 10s", "hang own@b at 20s for 20s", "down b at 50s for 5s")
     records = run(code, *faults, engine=engine, until_s=60)
-    mine = [one.event for one in records if one.entity == "own@b"]
-    assert [one for one in mine if one != "says"] == [
+    events = [record.event for record in records if record.entity == "own@b"]
+    assert [event for event in events if event != "says"] == [
         "killed",
         "started",
         "hung",
         "resumed",
         "lost",
     ]
-    assert said(records).count("begins") == 2
+    assert logged(records).count("begins") == 2
 
 
-def test_an_error_that_nobody_catches_ends_the_program_only() -> None:
+def test_an_uncaught_os_error_ends_only_the_script() -> None:
     """A failure of the simulated network would end the simulation."""
     code = """
 def own(host):
@@ -102,12 +102,12 @@ def own(host):
         yield host.ask("redis@a", "PING")
 """
     records = run(code, "down a at 10s")
-    events = [one.event for one in records if one.entity == "own@b"]
+    events = [record.event for record in records if record.entity == "own@b"]
     assert events[:3] == ["raised", "killed", "started"]
 
 
 @pytest.mark.parametrize(
-    ("code", "told"),
+    ("code", "message"),
     [
         ("def own(host):\n    yield host.timeout(1)\n    oops", "own.py:3: NameError: name 'oops'"),
         ("def own(host):\n    return 1", "own.py: TypeError: it never waits"),
@@ -138,15 +138,15 @@ def own(host):
         ),
     ],
 )
-def test_a_mistake_in_a_script_names_its_line(code: str, told: str) -> None:
-    """The writer of a script would get an error of sengu's, and not learn which line it is."""
+def test_a_mistake_in_a_script_names_its_line(code: str, message: str) -> None:
+    """A script's author would get an internal error without a line number."""
     with pytest.raises(CodeError) as error:
         run(code, "down a at 10s")
-    assert str(error.value).startswith(told)
+    assert str(error.value).startswith(message)
 
 
 def test_a_loop_that_never_waits_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The command would hang, and nobody would know where."""
+    """The command would hang without saying where."""
     monkeypatch.setattr(cpu_limit, "CPU_LIMIT_S", 0.1)
     code = "def own(host):\n    yield host.timeout(1)\n    while True:\n        pass"
     with pytest.raises(CodeError, match=r"own\.py:[34]: an endless loop"):
@@ -154,7 +154,7 @@ def test_a_loop_that_never_waits_is_named(monkeypatch: pytest.MonkeyPatch) -> No
 
 
 def test_a_design_runs_no_code_by_itself() -> None:
-    """Whoever simulates the design of a stranger would run the stranger's code."""
+    """Simulating someone else's design would run their code."""
     design = sengu.parse_design(SHOP)
     with pytest.raises(
         sengu.SpecError, match=r"pass its function own\(host\) with scripts='FILE\.py'"
@@ -165,7 +165,7 @@ def test_a_design_runs_no_code_by_itself() -> None:
 
 
 def test_a_mistake_that_shows_late_ends_the_study(tmp_path: Path) -> None:
-    """A study would go on for hours, and each of its years would fail."""
+    """A study would run for hours, with every year failing."""
     code = 'def own(host):\n    yield host.timeout(3600)\n    yield host.ask("redis@a", "PNIG")'
     (tmp_path / "own.py").write_text(code, encoding="utf-8")
     design = sengu.design(SHOP, scripts=tmp_path / "own.py")
@@ -206,13 +206,13 @@ def own(host):
         ("File.failures", "int"),
     ],
 )
-def test_a_script_knows_what_it_remembers_wherever_that_is(
+def test_state_is_preserved_wherever_a_script_stores_it(
     place: str, kind: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A promoter that counts in `host.failures` would take over ten minutes late."""
     monkeypatch.setenv("SENGU_TEST_FAILURES", "0")
     monkeypatch.setattr(math, "failures", 0, raising=False)
-    kept = f"""
+    file_backed = f"""
 from pathlib import Path
 
 class Kept(type):
@@ -224,14 +224,16 @@ class Kept(type):
 class File(metaclass=Kept):
     pass
 """
-    code = REMEMBERS.format(place=place, kind=kind, elsewhere=kept if "File" in place else "")
-    (five,) = (one for one in run(code, "down a at 60s") if one.event == "says")
-    # A run begins with 30 calm seconds.
+    code = REMEMBERS.format(
+        place=place, kind=kind, elsewhere=file_backed if "File" in place else ""
+    )
+    (five,) = (record for record in run(code, "down a at 60s") if record.event == "says")
+    # A run begins with 30 s of warm-up.
     assert five.time_ns // NS_PER_S == 30 + 69
 
 
-def test_chance_in_a_script_follows_the_seed(capsys: pytest.CaptureFixture[str]) -> None:
-    """The same command would give other numbers each time, or JSON with the words of a script."""
+def test_random_numbers_in_a_script_follow_the_seed(capsys: pytest.CaptureFixture[str]) -> None:
+    """The same command would give different numbers, or print script output into JSON."""
     code = """
 import random
 from random import choice
@@ -242,14 +244,14 @@ def own(host):
     host.log([random.random(), choice(range(99)), random.Random().random()])
     host.log([random.getrandbits(200), random.Random(5).random(), "a\\nb"])
 """
-    first, again = said(run(code, "down a at 9s")), said(run(code, "down a at 9s"))
-    assert first == again and len(set(first)) == 2
+    first, second = logged(run(code, "down a at 9s")), logged(run(code, "down a at 9s"))
+    assert first == second and len(set(first)) == 2
     assert str(random.Random(5).random()) in first[1]
     assert capsys.readouterr() == ("", "begins\nbegins\n")
 
 
-def test_a_script_whose_memory_grows_is_not_compared_for_ever() -> None:
-    """A year of a script that notes the time each hour would take minutes."""
+def test_a_growing_state_is_not_compared_forever() -> None:
+    """A year of a script that appends the time each hour would take minutes."""
     code = """
 seen = []
 
@@ -265,8 +267,8 @@ def own(host):
     assert MAX_COMPARED_BYTES < compared < 1.1 * MAX_COMPARED_BYTES
 
 
-def test_what_may_surprise_is_told_with_its_line() -> None:
-    """A script that sleeps for real, or is another than its writer thinks, would say nothing."""
+def test_suspicious_code_causes_warnings() -> None:
+    """A real sleep, a duplicate function or an unused file would go unreported."""
     own = Code.from_text("import time\ndef own(host):\n    time.sleep(1)\n    yield", "own.py")
     other = Code.from_text("def own(host):\n    yield\ndef more(host):\n    yield", "other.py")
     clock, name = code_warnings([own, other])

@@ -1,4 +1,4 @@
-"""Scripts under all engines: rounds that are skipped change nothing, whatever a script is like."""
+"""Skipping idle rounds of a script does not change the trace, for any style of script."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ import simpy
 rounds = 0
 
 def watchdog(host, patience=4):
-    """Remembers when it last heard of somebody."""
+    """Remember when a server last replied."""
     last, known = host.now, "master"
     while True:
         for name in ("a", "c"):
@@ -48,7 +48,7 @@ def watchdog(host, patience=4):
             last = host.now
 
 def beats(host):
-    """Has several loops, which never come round together."""
+    """Run several loops with different periods."""
     seen = {}
     def beat(name, every):
         while True:
@@ -65,7 +65,7 @@ def beats(host):
     yield from beat("c", 2)
 
 def jitter(host):
-    """Never does the same twice."""
+    """Never repeat a round exactly."""
     global rounds
     while True:
         yield host.timeout(host.random.uniform(20, 90))
@@ -76,7 +76,7 @@ def jitter(host):
             host.log(f"{error} in round {rounds} after {host.now:.3f} s")
 
 def cron(host):
-    """Waits for one of two, and has another process act."""
+    """Wait for the first of two events, and hand the work to another process."""
     jobs = simpy.Store(host)
     def worker():
         while True:
@@ -120,17 +120,17 @@ def simulated(design: DesignSpec, engine: Engine, minutes: int) -> tuple[list[Re
 
 
 def test_the_engines_agree(design: DesignSpec) -> None:
-    """A script would do something else as soon as nobody checks each of its rounds."""
-    naive, many = simulated(design, "naive", 60)
-    fast, few = simulated(design, "fast", 60)
+    """A script would behave differently when its rounds are skipped."""
+    naive, naive_events = simulated(design, "naive", 60)
+    fast, fast_events = simulated(design, "fast", 60)
     assert fast == naive
-    assert few < many / 2
-    assert sum(one.event == "says" for one in naive) > 20
+    assert fast_events < naive_events / 2
+    assert sum(record.event == "says" for record in naive) > 20
     assert simulated(design, "audit", 10)[0] == simulated(design, "fast", 10)[0]
 
 
 def test_a_calm_day_costs_nothing() -> None:
-    """A year with a watchdog that looks every second would take minutes."""
+    """A year with a watchdog that polls every second would take minutes."""
     with use_code([Code.from_text(CODE, "own.py")]):
         spec = sengu.parse_design(DESIGN.partition(", beats")[0] + "}").spec
     kernel = Kernel()
@@ -140,9 +140,9 @@ def test_a_calm_day_costs_nothing() -> None:
 
 
 def test_trials_in_one_world_are_like_trials_in_new_ones(design: DesignSpec) -> None:
-    """`sengu faults` would tell other consequences than `sengu inject`."""
-    rig = TrialRunner(TrialConfig(design, (), 0))
+    """`sengu faults` would report different effects from `sengu inject`."""
+    runner = TrialRunner(TrialConfig(design, (), 0))
     for fault in possible_faults(design, 60 * NS_PER_S)[::9]:
-        order = TrialConfig(design, fault.script, 150 * NS_PER_S)
-        records = rig.run(order.faults, order.until_ns).world.trace.records
-        assert records == run_trial(order).world.trace.records
+        config = TrialConfig(design, fault.script, 150 * NS_PER_S)
+        records = runner.run(config.faults, config.until_ns).world.trace.records
+        assert records == run_trial(config).world.trace.records

@@ -1,4 +1,4 @@
-"""What is gone for good goes by itself: nobody has to look for it as garbage."""
+"""Retired objects are freed by reference counting, without garbage collection."""
 
 from __future__ import annotations
 
@@ -17,21 +17,21 @@ from tests.support.sentinel_worlds import trial
 
 @pytest.fixture
 def _no_collection() -> Iterator[None]:
-    """Garbage stays."""
+    """Disable the garbage collector."""
     gc.disable()
     yield
     gc.enable()
 
 
 def _links(sentinel: Sentinel) -> set[str]:
-    """Whom the links go to that are in memory."""
-    links = (one for one in gc.get_objects() if type(one) is Link)
-    return {one.peer.path for one in links if one.own is sentinel.process}
+    """Return the peers of the Sentinel's links that are still in memory."""
+    links = (obj for obj in gc.get_objects() if type(obj) is Link)
+    return {obj.peer.path for obj in links if obj.own is sentinel.process}
 
 
 @pytest.mark.usefixtures("_no_collection")
-def test_what_a_sentinel_forgets_needs_no_garbage_collection() -> None:
-    """A year of resets would keep hundreds of closed links, which everything they read wakes."""
+def test_a_reset_frees_links_without_garbage_collection() -> None:
+    """A year of resets would leave hundreds of closed links, which keep being woken."""
     world = trial("hang redis@a at 1s for 10ms", until_s=20).world
     sentinel = world.managers["foo"].group.members[0]
     assert _links(sentinel) == {"redis@a", "redis@b", "redis@c", "s2@b", "s3@c"}
@@ -45,12 +45,12 @@ class Lamp(Entity):
 
     @computed
     def dark(self) -> bool:
-        """Whether it is out."""
+        """Whether the lamp is off."""
         return not self.lit
 
 
-def test_whoever_has_read_a_retired_thing_still_hears_of_it() -> None:
-    """If this fails, somebody who looks at a closed connection goes on with an old answer."""
+def test_readers_of_a_retired_entity_are_still_notified() -> None:
+    """A reader of a closed connection would keep a stale value."""
     kernel = Kernel()
     lamp, seen = Lamp(kernel, "lamp"), []
     Watch(kernel, "reader", lambda: lamp.dark, seen.append, initial=True)
@@ -63,7 +63,7 @@ def test_whoever_has_read_a_retired_thing_still_hears_of_it() -> None:
 
 
 def test_a_retired_watch_does_not_react() -> None:
-    """If this fails, a connection that was closed in this instant still answers."""
+    """A connection that was closed at this instant would still react."""
     kernel = Kernel()
     lamp, seen = Lamp(kernel, "lamp"), []
     second = Watch(kernel, "second", lambda: lamp.lit, seen.append, initial=False)
