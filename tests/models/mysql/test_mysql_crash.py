@@ -65,7 +65,7 @@ def test_a_recovery_stopped_on_purpose_begins_again() -> None:
 
 
 def test_a_crash_of_the_process_keeps_the_logs() -> None:
-    """kill -9 would lose writes that are in the page cache."""
+    """SIGKILL would lose writes that are in the page cache."""
     world = MySqlWorld(2)
     world.run(10.0)
     world.do(world["db01"].process.kill)

@@ -179,6 +179,18 @@ def test_a_rejecting_path_fails_at_once_and_ends_the_ping() -> None:
     assert world.time_of(FAILED_OVER) == pytest.approx(8.046 + 21, abs=0.01)
 
 
+@pytest.mark.parametrize(("lasts_s", "fails_over"), [(17.9, False), (18.2, True)])
+def test_a_rejecting_link_causes_a_false_failover_after_18_s(
+    lasts_s: float, fails_over: bool
+) -> None:
+    """The model card would misstate the shortest outage that causes a failover."""
+    world = FailoverWorld(settled=18.0)
+    world.cut("admin01", "db01", refuse=True)
+    world.at(lasts_s, lambda: world.cut("admin01", "db01", -1, refuse=True))
+    world.run(60)
+    assert bool(world.events(FAILED_OVER)) == fails_over
+
+
 def test_blocked_icmp_alone_never_fails_over() -> None:
     """A firewall that drops ICMP would cause a failover."""
     world = FailoverWorld(ping_answered=False)

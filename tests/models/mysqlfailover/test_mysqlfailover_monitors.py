@@ -98,7 +98,7 @@ def test_a_normal_stop_leaves_the_row_while_the_tool_sleeps(
 
 
 def test_a_killed_tool_leaves_its_row() -> None:
-    """kill -9 would remove the registration."""
+    """SIGKILL would remove the registration."""
     world = FailoverWorld(version="1.6.5")
     world.at(1.0, world.tool.process.kill)
     world.run(20)
