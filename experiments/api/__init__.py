@@ -18,5 +18,5 @@ evidence.py        the models behind an answer, and their levels of evidence
 
 planning.py        builds a study from arguments
 studies.py         runs, resumes or extends it
-dominant_assumptions.py  the assumed values that dominate its result
+missing_operators.py     warns about a profile in which no operator is on call
 """

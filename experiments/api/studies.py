@@ -13,10 +13,7 @@ from typing import Any, Final
 from sengu.experiments.api.answer import ExitStatus
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import read_duration, read_workers
-from sengu.experiments.api.dominant_assumptions import (
-    describe_dominant_assumptions,
-    describe_missing_operators,
-)
+from sengu.experiments.api.missing_operators import describe_missing_operators
 from sengu.experiments.api.planning import ADVANCED_OPTIONS, build_study
 from sengu.experiments.api.progress import Notes, is_command_line, print_status_once, show_progress
 from sengu.experiments.study.claiming import claim_directory, holds_part_of
@@ -76,7 +73,7 @@ def simulate_designs(
     first(study, how)
     result = simulate_study(study, how, out, force=force)
     unattended = describe_missing_operators(study, result)
-    return result, [*notes, *unattended, *describe_dominant_assumptions(study, result)]
+    return result, [*notes, *unattended]
 
 
 def simulate_study(

@@ -2,12 +2,16 @@
 
 failure_modes.py     the faults that a design can have
 symmetry.py          symmetry reduction: skips the faults of interchangeable hosts
-survey.py            injects each fault at several moments
+survey.py            injects each fault with several seeds
 consequences.py      the effects of a fault in one trial
 table.py             the FMEA table; wording.py: its cells
-findings.py          the ranked findings; exposure.py: how often each occurs
+findings.py          the ranked findings; exposure.py: the rate of each fault
+verdict.py           what the design survives, and its worst fault
 clauses.py           describes a fault and its effect
-remedies.py          the simulated changes that remove a finding
+placements.py        where the master runs after a failover
+candidates.py        the changes that may fix a finding
+evaluator.py         simulates a change against all single faults, for every command
+remedies.py          selects the fix of a finding; attribution.py: the settings that cause it
 changes.py           the differences between the tables of two designs
 counterparts.py      matches faults across designs
 contrast.py          describes the faults that distinguish designs

@@ -99,14 +99,14 @@ def effect_of(outcome: FaultOutcome, harm: HarmKind) -> str:
     if harm == "outage":
         return describe_outage(row, masterless=outcome.masterless)
     stores = f" of {join_words(row.two_masters_of)}" if row.two_masters_of else ""
-    text = f"two masters{stores} accept writes {_duration(row.two_masters)}"
-    if row.writes_lost > 1:
-        text += (
-            f", and up to {lost}"
-            if row.two_masters.is_brief
-            else ", and one of them loses its writes"
+    if row.writes_lost <= 1:
+        return (
+            f"two masters{stores} are writable {_duration(row.two_masters)}, but only one is used"
         )
-    return text
+    text = f"two masters{stores} accept writes {_duration(row.two_masters)}"
+    if row.two_masters.is_brief:
+        return f"{text}, and up to {lost}"
+    return f"{text}, and one of them loses its writes"
 
 
 def describe_outage(row: FaultRow, *, masterless: bool = False) -> str:

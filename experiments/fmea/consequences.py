@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
+from itertools import groupby
 from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.simulation.trials.causes import CauseRecorder, HarmKind
@@ -60,7 +62,6 @@ class Consequences:
         protection: how redundancy was restored.
         mended: all harm ended before the repair, so no duration depends on the trial's length.
         after_repair_s: downtime after the repair, if the outage lasted until then.
-        reconnect_s: downtime during which clients had not yet connected to the published master.
         masterless_s: downtime during which there was no master.
         unserved: the users who were affected for most of the outage.
         two_masters_s_of: the split-brain duration of each data store that had one.
@@ -68,6 +69,9 @@ class Consequences:
         both_s: downtime during a split brain.
         failover_s: the time from the fault until a replica accepted writes; None if none did.
         causes: the cause of each harm, as a clause.
+        new_masters: the host of each store's master at the end, if it has moved.
+        if_balanced: the consequences if the implicit load balancer removed hung application
+            instances; None if they are the same.
     """
 
     unserved_s: float
@@ -78,7 +82,6 @@ class Consequences:
     protection: Return
     mended: bool = False
     after_repair_s: float = 0.0
-    reconnect_s: float = 0.0
     masterless_s: float = 0.0
     unserved: UnservedUsers = EVERYBODY
     two_masters_s_of: Mapping[str, float] = field(default_factory=dict)
@@ -86,6 +89,8 @@ class Consequences:
     both_s: float = 0.0
     failover_s: float | None = None
     causes: Mapping[HarmKind, str] = field(default_factory=dict, compare=False)
+    new_masters: Mapping[str, str] = field(default_factory=dict, compare=False)
+    if_balanced: Consequences | None = None
 
     @property
     def down_s(self) -> float:
@@ -128,76 +133,34 @@ def simulate_consequences(config: TrialConfig, *, passes: bool) -> Consequences:
 class ConsequenceRecorder:
     """Records the `Consequences` of a trial."""
 
-    def __init__(self) -> None:
-        self._meters: list[_ConditionMeter] = []
-
     def attach(self, trial: Trial) -> None:
         """Start recording."""
         service = trial.world.service
-        self._meters = [
-            _ConditionMeter(trial, "down", lambda: bool(service.failing)),
-            _ConditionMeter(trial, "split-brain", lambda: service.second == "split-brain"),
-            _ConditionMeter(trial, "unprotected", lambda: not service.protected),
-        ]
+        self._split = _ConditionMeter(trial, "split-brain", lambda: service.second == "split-brain")
+        self._unprotected = _ConditionMeter(trial, "unprotected", lambda: not service.protected)
         self._causes = CauseRecorder(trial)
         self._stages = trial.recorder.stages.keep()
-        initial: UnservedUsers | None = None
-        read = partial(_unserved, service)
-        self._unserved = StateMeter(trial.world.kernel, "faults/unserved", read, initial)
-
-    def _spent_s(self, stage: Stage) -> float:
-        """Return the downtime spent in one stage."""
-        return _seconds((start, end) for name, start, end in self._stages if name == stage)
+        self._unserved = StateMeter[_UnservedPair](
+            trial.world.kernel, "faults/unserved", partial(_read_unserved, service), (None, None)
+        )
+        self._unserved_history = self._unserved.keep()
 
     def consequences(self, trial: Trial, *, passes: bool) -> Consequences:
         """Return the consequences of a finished trial; ``passes``: its faults need no repair."""
-        over_ns = trial.start_ns + max(
-            fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults
-        )
-        interventions_ns = _operator_actions_ns(trial)
-
-        def lasts_until_repair(start_ns: int, end_ns: int) -> bool:
-            return not passes and start_ns < over_ns <= end_ns
-
-        def recovery_of(start_ns: int, end_ns: int) -> Return:
-            repaired = lasts_until_repair(start_ns, end_ns)
-            # An action before the repair did not end harm that lasted until the repair.
-            since_ns = over_ns if repaired else start_ns
-            if end_ns == trial.end_ns or any(
-                since_ns <= at_ns <= end_ns for at_ns in interventions_ns
-            ):
-                return "by a person"
-            return "after repair" if repaired else "by itself"
-
-        def worst_recovery(intervals: Iterable[Interval]) -> Return:
-            return max(
-                (recovery_of(*span) for span in intervals), key=RETURNS.index, default="never gone"
-            )
-
-        down, split, unprotected = (meter.intervals(trial) for meter in self._meters)
+        recovery, stores = _Recovery(trial, passes=passes), harm_of(trial)
+        split = self._split.intervals(trial)
         self._unserved.close()
-        unserved_ns = {
-            users: ns for users, ns in self._unserved.totals_ns.items() if users is not None
-        }
-        stores = harm_of(trial)
-        after_repair = [
-            (over_ns, end) for start, end in down if recovery_of(start, end) == "after repair"
-        ]
-        return Consequences(
-            unserved_s=_seconds(down),
+        without_outage = Consequences(
+            unserved_s=0.0,
             split_brain_s=_seconds(split),
             writes_lost=sum(store.lost for store in stores),
-            serving=worst_recovery(down),
-            one_master=worst_recovery(split),
-            protection=worst_recovery(unprotected),
-            mended=not any(
-                end == trial.end_ns or lasts_until_repair(start, end)
-                for start, end in (*down, *split)
+            serving="never gone",
+            one_master=recovery.worst(split),
+            protection=recovery.worst(self._unprotected.intervals(trial)),
+            mended=recovery.ends_early(split),
+            masterless_s=_seconds(
+                (start, end) for stage, start, end in self._stages if stage in MASTERLESS
             ),
-            after_repair_s=_seconds(after_repair),
-            reconnect_s=self._spent_s("reconnect") + self._spent_s("stuck"),
-            masterless_s=sum(map(self._spent_s, MASTERLESS)),
-            unserved=max(unserved_ns, key=lambda users: unserved_ns[users], default=EVERYBODY),
             two_masters_s_of={
                 store.store: store.two_masters_s for store in stores if store.two_masters_s
             },
@@ -205,27 +168,117 @@ class ConsequenceRecorder:
             both_s=to_seconds(trial.recorder.unserved.totals_ns.get(True, 0)),
             failover_s=self._causes.failover_s(trial),
             causes=self._causes.causes(trial),
+            new_masters={
+                name: store.accepting[0].process.host.name
+                for name, store in trial.world.stores.items()
+                if len(store.accepting) == 1 and store.accepting[0] is not store.first_master
+            },
+        )
+        actual, balanced = (
+            _add_outage(
+                without_outage,
+                [
+                    (users[side], max(start, trial.fault_ns), end)
+                    for users, start, end in self._unserved_history
+                    if end > trial.fault_ns
+                ],
+                recovery,
+            )
+            for side in (0, 1)
+        )
+        return actual if actual == balanced else replace(actual, if_balanced=balanced)
+
+
+class _Recovery:
+    """Classifies how the intervals of a harm ended in a finished trial."""
+
+    def __init__(self, trial: Trial, *, passes: bool) -> None:
+        self.repair_ns = trial.start_ns + max(
+            fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults
+        )
+        self._end_ns, self._passes = trial.end_ns, passes
+        self._actions_ns = _operator_actions_ns(trial)
+
+    def classify(self, start_ns: int, end_ns: int) -> Return:
+        """Return how one interval ended."""
+        is_repaired = self._spans_repair(start_ns, end_ns)
+        # An action before the repair did not end harm that lasted until the repair.
+        since_ns = self.repair_ns if is_repaired else start_ns
+        if end_ns == self._end_ns or any(since_ns <= at_ns <= end_ns for at_ns in self._actions_ns):
+            return "by a person"
+        return "after repair" if is_repaired else "by itself"
+
+    def worst(self, intervals: Iterable[Interval]) -> Return:
+        """Return the worst kind of recovery among some intervals."""
+        kinds = (self.classify(*interval) for interval in intervals)
+        return max(kinds, key=RETURNS.index, default="never gone")
+
+    def ends_early(self, intervals: Iterable[Interval]) -> bool:
+        """Return whether no interval lasts until the repair or the end of the trial."""
+        return not any(
+            end == self._end_ns or self._spans_repair(start, end) for start, end in intervals
         )
 
+    def _spans_repair(self, start_ns: int, end_ns: int) -> bool:
+        return not self._passes and start_ns < self.repair_ns <= end_ns
 
-def _unserved(service: ServiceState) -> UnservedUsers | None:
+
+def _add_outage(
+    consequences: Consequences,
+    history: list[tuple[UnservedUsers | None, int, int]],
+    recovery: _Recovery,
+) -> Consequences:
+    """Fill in the outage of a trial from the history of its unserved users."""
+    runs = groupby(history, key=lambda entry: entry[0] is not None)
+    episodes = ([*entries] for is_down, entries in runs if is_down)
+    down = [(episode[0][1], episode[-1][2]) for episode in episodes]
+    unserved_ns = Counter[UnservedUsers]()
+    for users, start_ns, end_ns in history:
+        if users is not None:
+            unserved_ns[users] += end_ns - start_ns
+    return replace(
+        consequences,
+        unserved_s=_seconds(down),
+        serving=recovery.worst(down),
+        mended=consequences.mended and recovery.ends_early(down),
+        after_repair_s=_seconds(
+            (recovery.repair_ns, end)
+            for start, end in down
+            if recovery.classify(start, end) == "after repair"
+        ),
+        unserved=max(unserved_ns, key=unserved_ns.__getitem__, default=EVERYBODY),
+        both_s=min(consequences.both_s, _seconds(down)),
+    )
+
+
+_UnservedPair = tuple[UnservedUsers | None, UnservedUsers | None]
+"""The unserved users, and those who would be unserved if hung instances got no requests."""
+
+
+def _read_unserved(service: ServiceState) -> _UnservedPair:
+    if not service.failing:
+        return None, None
+    return _unserved(service, skip_hung=False), _unserved(service, skip_hung=True)
+
+
+def _unserved(service: ServiceState, *, skip_hung: bool) -> UnservedUsers | None:
     """Return the users who are not served now; None while service is up."""
-    if not (failing := service.failing):
+    shares = service.balanced_shares if skip_hung else service.shares
+    if not (failing := service.failing_among(shares)):
         return None
     active = [
-        instance for name in failing for instance in service.applications[name] if instance.is_asked
+        instance
+        for name in failing
+        for instance in service.applications[name]
+        if instance.is_asked and not (skip_hung and service.is_hung(instance))
     ]
     limits = service.design.applications
     affected = [
         instance for instance in active if instance.success_share < limits[instance.name].down_below
     ]
-    served = sum(service.shares[name] for name in failing) / len(failing)
-    hosts = (
-        sorted({instance.process.host.name for instance in affected})
-        if len(affected) < len(active)
-        else []
-    )
-    return UnservedUsers(round(1.0 - served, 2), tuple(hosts))
+    served = sum(shares[name] for name in failing) / len(failing)
+    hosts = {instance.process.host.name for instance in affected if len(affected) < len(active)}
+    return UnservedUsers(round(1.0 - served, 2), tuple(sorted(hosts)))
 
 
 def _operator_actions_ns(trial: Trial) -> list[int]:

@@ -1,13 +1,14 @@
-"""Exposure: how often a fault of the FMEA table happens under a profile, and what it costs a year.
+"""Exposure: the rate of each fault of the FMEA table under a profile, and its annual harm.
 
-This is arithmetic on the table's trials, for ranking. The yearly totals that sengu prints are
-simulated instead (``annual/``, `sengu.run`).
+The annual harm is rough arithmetic on the table's trials, and is used only to rank findings. The
+annual figures that sengu prints are simulated.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator
+from statistics import fmean
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.changes import MANY_WRITES
@@ -28,14 +29,25 @@ STRATA: Final = 64
 """Chosen: the quantiles at which a distribution of durations is evaluated."""
 
 _IN_TABLE: Final = {"reboot": "down", "shutdown": "down", "disk-stall": "slow"}
-"""Fault kinds of a profile that the table does not try, and the most similar one that it does."""
+"""The most similar kind in the table for each fault kind that only profiles have."""
+
+_ALWAYS_COUNTED: Final = ("down", "kill", "restart")
+"""Fault kinds that stop a process, however short they are."""
 
 
-class Incidents(NamedTuple):
-    """Incidents of one size: their rate, and for how long each harms all users."""
+class Frequency(NamedTuple):
+    """The annual rate of a fault; ``excludes_blips``: those under a minute are omitted."""
 
     per_year: float
-    cost_s: float
+    excludes_blips: bool
+
+
+class _Source(NamedTuple):
+    """A fault of the profile: its kind, its rate on one target, and quantiles of its duration."""
+
+    kind: str
+    per_year: float
+    durations_s: list[float]
 
 
 class FaultRates:
@@ -43,29 +55,47 @@ class FaultRates:
 
     def __init__(self, design: DesignSpec, profile: ProfileSpec) -> None:
         self._design, self._people = design, profile.people
-        self._sources = defaultdict[str, list[tuple[float, list[float]]]](list)
+        self._sources = defaultdict[str, list[_Source]](list)
         for spec in profile.faults.values():
             if spec.every is not None:
                 per_year = to_seconds(YEAR_NS) / spec.every.mean_s
                 durations_s = _quantiles(self._duration(spec))
                 for fault, share in self._faults_of(spec):
-                    self._sources[fault].append((share * per_year, durations_s))
+                    self._sources[fault].append(_Source(spec.fault, share * per_year, durations_s))
 
-    def incidents(self, outcome: FaultOutcome, harm: HarmKind) -> list[Incidents]:
-        """Return the incidents in which a fault does a harm; none if the profile has no rate."""
-        return [
-            Incidents(rate / len(durations_s) / len(outcome.trials), cost_s)
-            for rate, durations_s in self._sources.get(outcome.fault, ())
-            for trial in outcome.trials
-            for duration_s in durations_s
-            if (cost_s := self._cost_s(trial, harm, duration_s))
-        ]
+    def frequency(self, fault: str) -> Frequency:
+        """Return the profile's rate of exactly this fault. No setting of a design affects it.
+
+        The table describes long faults, so a pause or a partition counts from one minute on.
+        """
+        kind = fault.partition(" ")[0]
+        sources = [source for source in self._sources.get(fault, ()) if source.kind == kind]
+        total = sum(source.per_year for source in sources)
+        if kind in _ALWAYS_COUNTED:
+            return Frequency(total, excludes_blips=False)
+        long = sum(
+            source.per_year * fmean(duration_s >= LONG_S for duration_s in source.durations_s)
+            for source in sources
+        )
+        return Frequency(long, excludes_blips=long < total)
+
+    def annual_harm_s(self, outcome: FaultOutcome, harm: HarmKind) -> float:
+        """Estimate a fault's harm a year, in seconds of a full outage; 0 if it has no rate."""
+        return sum(
+            source.per_year
+            * fmean(
+                self._cost_s(trial, harm, duration_s)
+                for trial in outcome.trials
+                for duration_s in source.durations_s
+            )
+            for source in self._sources.get(outcome.fault, ())
+        )
 
     def _cost_s(self, trial: Consequences, harm: HarmKind, duration_s: float) -> float:
-        """The harm if the trial's fault had another duration, in seconds of a full outage."""
+        """Scale a trial's harm to another fault duration, in seconds of a full outage."""
         amount, failover_s = trial.amount_of(harm), trial.failover_s or 0.0
         if trial.failover_s is None and harm != "outage":
-            failover_s = min(trial.unserved_s, LONG_S)  # all members write: none is promoted
+            failover_s = min(trial.unserved_s, LONG_S)  # multi-master: nothing is promoted
         if not amount:
             return 0.0
         if duration_s < failover_s:
@@ -82,7 +112,7 @@ class FaultRates:
         return amount * (trial.unserved.share if harm == "outage" else 1.0)
 
     def _response_s(self, trial: Consequences, harm: HarmKind) -> float:
-        """How long an operator takes to end a harm: to restart clients, promote, or reconcile."""
+        """Return an operator's time to end a harm: by restart, promotion or reconciliation."""
         if (people := self._people) is None:
             return to_seconds(REPAIRED_NS)
         work = people.fix
@@ -97,7 +127,7 @@ class FaultRates:
         return spec.lasts
 
     def _faults_of(self, spec: FaultSpec) -> Iterator[tuple[str, float]]:
-        """Yield the table's faults that a fault of the profile amounts to, each with its chance."""
+        """Yield the table's equivalents of a profile's fault, each with its probability."""
         kind, share = _IN_TABLE.get(spec.fault, spec.fault), spec.options.share or 1.0
         for target in targets_of(spec, self._design):
             hosts = [name for name, host in self._design.hosts.items() if host.site == target]
@@ -111,7 +141,7 @@ class FaultRates:
 
 
 def _quantiles(duration: Distribution | None) -> list[float]:
-    """Durations that stand for a distribution, s; without one, the table's own."""
+    """Return the quantiles of a duration in s; without a distribution, the table's MTTR."""
     if duration is None:
         return [to_seconds(REPAIRED_NS)]
     return [duration.quantile((stratum + 0.5) / STRATA) for stratum in range(STRATA)]

@@ -1,6 +1,7 @@
-"""Findings: what breaks in a design, why, how often, and which simulated change removes it.
+"""Findings: the weaknesses of a design, with their causes and frequencies, ranked.
 
-The terminal, the review page, the board and the figures all render this one ranked list.
+The terminal, the review page and the board all render this one list. ``remedies.py`` adds the
+fixes, and the settings that are shown to matter.
 """
 
 from __future__ import annotations
@@ -9,17 +10,15 @@ import re
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.clauses import (
-    describe_fault,
-    effect_of,
-    hosts_of_masters,
-    struck_hosts,
-)
-from sengu.experiments.fmea.consequences import LONG_S
-from sengu.experiments.fmea.exposure import FaultRates, Incidents
+from sengu.experiments.fmea.changes import MANY_WRITES
+from sengu.experiments.fmea.clauses import describe_fault, effect_of, struck_hosts
+from sengu.experiments.fmea.evaluator import Regression, list_costs, summarise_costs
+from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.failure_modes import STOP_ALL
-from sengu.experiments.fmea.wording import fault_row
+from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.results.formatting import format_rate
+from sengu.experiments.simulation.trials.causes import REPLICATION_LAG
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
@@ -29,45 +28,69 @@ if TYPE_CHECKING:
     from sengu.models.base.system import ProposedChange
 
 SHOWN: Final = 3
-"""Chosen: the number of findings that a first answer shows."""
+"""Chosen: the number of findings that are printed by default, each with its fix."""
 
-BLIP_S: Final = 5.0
-"""Chosen: a shorter outage is not worth one of those places."""
+FEW_WRITES: Final = 10
+"""Chosen: up to this many writes may be in flight during a normal failover."""
+
+HUNG_INSTANCE: Final = (
+    "an application instance hangs, and the model's load balancer has no health check"
+)
+"""The cause of downtime that is due to a simplification of the model, not to the design."""
 
 
 class Remedy(NamedTuple):
-    """A change that was simulated against a finding.
+    """A change that was simulated against a finding, and against all other single faults.
 
     Attributes:
-        change: what to do, and the same as ``--set`` takes it.
+        change: the instruction, and its ``--set`` arguments.
         result: the effect of the finding's fault after the change, as a clause.
-        side_effect: a fault that gets worse, or that still does the harm, as a clause; or empty.
+        remains: another fault of the finding that still does the harm, as a clause; or empty.
+        regressions: the other faults that the change makes worse, the most serious first.
     """
 
     change: ProposedChange
     result: str
-    side_effect: str = ""
+    remains: str = ""
+    regressions: tuple[Regression, ...] = ()
+
+    @property
+    def costs(self) -> tuple[str, ...]:
+        """Everything that gets worse, each as a clause."""
+        return list_costs(self.change, self.regressions)
+
+    @property
+    def cost(self) -> str:
+        """The costs in one short clause; empty if there are none."""
+        return summarise_costs(self.change, self.regressions)
 
     @property
     def text(self) -> str:
-        """The change, its result and its price, as sentences."""
-        text = f"{self.change.text}. Then {self.result}."
-        text += f" However, {self.side_effect}." * bool(self.side_effect)
-        return text + f" Note: {self.change.price}." * bool(self.change.price)
+        """The change, its result, what remains and its costs, as sentences."""
+        sentences = (
+            f"{self.change.text}. Then {self.result}.",
+            self.remains and f"It still happens when {self.remains}.",
+            self.cost and f"Cost: {self.cost}.",
+            self.change.note and f"Note: {self.change.note}.",
+        )
+        return " ".join(filter(None, sentences))
 
 
 class Finding(NamedTuple):
-    """A harm, the faults that do it by one mechanism, and its cause.
+    """A harm, the faults that cause it by one mechanism, and that mechanism.
 
     Attributes:
         harm: split brain, lost writes or outage.
         when: the fault or chain, such as "When the master's host (a) dies".
         effect: what users see, as a clause.
-        cause: why, from the models; it follows a label, as it may begin with a lower-case name.
-        outcome: the trials of the fault that costs most; ``others``: the other faults.
-        per_year: how often these faults do the harm; None if the profile has no rate for them.
-        assumed: the fault strikes only hosts that sengu has assumed.
-        remedy: None if none was tried, or none helped.
+        cause: the mechanism. It is printed after a label, since it may begin in lower case.
+        outcome: the trials of the costliest fault; ``others``: those of the other faults.
+        per_year: the profile's rate for the fault in ``when``; None if it has none.
+        assumed: the fault affects only hosts that sengu has assumed.
+        remedy: None if no fix was tried, or none helped.
+        placement: where the master is when the fault occurs.
+        settings: the overrides that give the design that placement.
+        excludes_blips: the profile also has shorter faults of this kind, which ``per_year`` omits.
     """
 
     harm: HarmKind
@@ -79,6 +102,9 @@ class Finding(NamedTuple):
     per_year: float | None = None
     assumed: bool = False
     remedy: Remedy | None = None
+    placement: Placement = INITIAL
+    settings: tuple[str, ...] = ()
+    excludes_blips: bool = False
 
     @property
     def title(self) -> str:
@@ -87,17 +113,37 @@ class Finding(NamedTuple):
 
     @property
     def advice(self) -> str:
-        """The remedy, or that none was found; for a finding whose remedies were tried."""
-        if self.remedy is not None:
-            return self.remedy.text
-        if self.harm == "outage" and fault_row(self.outcome).worst.is_brief:
-            return "`sengu tune` weighs shorter timeouts against needless failovers."
-        return "None of the simulated changes helps."
+        """The fix, or a statement that none was found; valid once fixes have been tried."""
+        return self.remedy.text if self.remedy else "None of the simulated changes helps."
 
     @property
     def frequency(self) -> str:
-        """How often it happens, in words; empty if the profile has no rate for it."""
-        return f"about {format_rate(self.per_year)}" if self.per_year else ""
+        """The rate of the fault, in words; empty if the profile has none."""
+        if not self.per_year:
+            return ""
+        return f"about {format_rate(self.per_year)}" + " for a minute or more" * self.excludes_blips
+
+    @property
+    def is_lasting(self) -> bool:
+        """Whether the harm lasts until the fault is repaired, or an operator acts."""
+        return _is_lasting(self.outcome, self.harm)
+
+    @property
+    def seed(self) -> int:
+        """The seed of the trial in which the harm is greatest."""
+        return self.outcome.seed_of(self.harm)
+
+
+class PlacedTable(NamedTuple):
+    """The outcomes of faults at one master placement, and the design that starts there.
+
+    ``share`` is the weight of these outcomes in a ranking: the placement's share of the time.
+    """
+
+    placement: Placement
+    design: DesignSpec
+    outcomes: Sequence[FaultOutcome]
+    share: float = 1.0
 
 
 def harms_of(outcome: FaultOutcome) -> list[HarmKind]:
@@ -111,10 +157,30 @@ def harms_of(outcome: FaultOutcome) -> list[HarmKind]:
         harms.append("split brain")
     elif row.writes_lost:
         harms.append("lost writes")
-    if row.worst.ends and outcome.cause_of("outage") != outcome.cause_of("split brain"):
+    if row.worst.ends:
         # A long outage matters more than a few seconds of two masters, or a few lost writes.
         harms.insert(int(row.worst.is_brief or not row.two_masters.is_brief), "outage")
     return harms
+
+
+def weaknesses_of(outcome: FaultOutcome) -> list[HarmKind]:
+    """Return the harms of a fault that exceed those of a normal failover or a planned stop."""
+    row = fault_row(outcome)
+    harms: list[HarmKind] = []
+    is_lag = outcome.cause_of("lost writes") == REPLICATION_LAG
+    if row.two_masters >= LONG:
+        harms.append("split brain")
+    elif row.writes_lost > (MANY_WRITES if is_lag else FEW_WRITES):
+        harms.append("lost writes")
+    if not row.worst.is_brief or (row.worst >= LONG and not outcome.fault.startswith(STOP_ALL)):
+        harms.append("outage")
+    return harms
+
+
+def describe_cause(outcome: FaultOutcome, harm: HarmKind) -> str:
+    """Return the cause of a harm as a clause, without unverified hints."""
+    is_hung = harm == "outage" and outcome.balanced.down_worst_s < outcome.down_worst_s / 2
+    return HUNG_INSTANCE if is_hung else outcome.balanced.cause_of(harm)
 
 
 def finding_of(
@@ -125,101 +191,106 @@ def finding_of(
     if harm is None:
         return None
     when, effect = f"When {describe_fault(outcome, design)}", effect_of(outcome, harm)
-    return Finding(harm, when, effect, f"{outcome.cause_of(harm)}.", outcome)
-
-
-def describe_failover(outcomes: Iterable[FaultOutcome], design: DesignSpec) -> str:
-    """Return the slowest failover after the death of a master's host; empty without a replica."""
-    deaths = {f"down {host}" for host in hosts_of_masters(design)}
-    tried = [outcome for outcome in outcomes if outcome.fault in deaths]
-    if not tried:
-        return ""
-    slowest = max(tried, key=lambda outcome: (fault_row(outcome).worst, fault_row(outcome).down))
-    text = f"When {describe_fault(slowest, design)}, {effect_of(slowest, 'outage')}"
-    if not fault_row(slowest).two_masters.is_brief:
-        text += f"; once it is back, {effect_of(slowest, 'split brain')}"
-    return f"{text}."
+    return Finding(harm, when, effect, f"{describe_cause(outcome, harm)}.", outcome)
 
 
 def rank_findings(
     design: DesignSpec,
     profile: ProfileSpec,
     outcomes: Iterable[FaultOutcome],
+    moved: Sequence[PlacedTable] = (),
 ) -> list[Finding]:
-    """Group faults by harm and mechanism, and rank the groups by their harm a year.
+    """Group the weaknesses by harm and mechanism, and rank the groups by their annual harm.
 
-    Faults without a rate follow, the worst first; then those of assumed hosts; last come blips and
-    the loss of the only site.
+    Faults without a rate follow, the worst first, and then those of assumed hosts. The first
+    lasting split brain is always among the first `SHOWN`. ``moved`` are the tables of other master
+    placements; they add the mechanisms that the initial placement does not have.
     """
     rates = FaultRates(design, profile)
-    # Files that name no host are still about their data store.
-    stores = {program.host for program in design.programs() if program.system.stores_data}
-    invented = design.assumed_hosts - stores
-    groups: dict[_Group, list[_Member]] = {}
-    for outcome in outcomes:
-        is_assumed = struck_hosts(outcome, design) <= invented
-        for harm in harms_of(outcome):
-            if harm == "outage" and _is_planned_outage(outcome):
-                continue
-            is_news = harm != "outage" or _is_news(outcome, design)
-            group = _Group(harm, _mechanism(outcome.cause_of(harm), design), is_assumed, is_news)
-            groups.setdefault(group, []).append(_Member(outcome, rates.incidents(outcome, harm)))
+    groups: dict[_Group, tuple[PlacedTable, list[FaultOutcome]]] = {}
+    for table in (PlacedTable(INITIAL, design, [*outcomes]), *moved):
+        for group, members in _group(table).items():
+            groups.setdefault(group, (table, members))
 
     def rank(group: _Group) -> tuple[object, ...]:
-        seconds = sum(member.seconds_per_year for member in groups[group])
-        badness = max(member.outcome.badness for member in groups[group])
-        return group.is_news, not group.is_assumed, seconds, badness
+        table, members = groups[group]
+        annual_s = sum(rates.annual_harm_s(member, group.harm) for member in members)
+        return (
+            not group.is_assumed,
+            table.share * annual_s,
+            max(member.badness for member in members),
+        )
 
-    return [
-        _merge(groups[group], design, group.harm)._replace(assumed=group.is_assumed)
+    findings = [
+        _merge(group, *groups[group], rates)._replace(
+            settings=groups[group][0].placement.settings(design)
+        )
         for group in sorted(groups, key=rank, reverse=True)
     ]
+    splits = [finding for finding in findings if finding.harm == "split brain"]
+    if splits and findings.index(splits[0]) >= SHOWN:
+        findings.remove(splits[0])
+        findings.insert(SHOWN - 1, splits[0])
+    return findings
 
 
 class _Group(NamedTuple):
     harm: HarmKind
     mechanism: str
+    is_lasting: bool
     is_assumed: bool
-    is_news: bool
 
 
-class _Member(NamedTuple):
-    outcome: FaultOutcome
-    incidents: list[Incidents]
-
-    @property
-    def seconds_per_year(self) -> float:
-        return sum(per_year * cost_s for per_year, cost_s in self.incidents)
-
-
-def _is_planned_outage(outcome: FaultOutcome) -> bool:
-    """Whether all servers were stopped on purpose, and service came back with them."""
-    return outcome.fault.startswith(STOP_ALL) and not fault_row(outcome).is_lasting
-
-
-def _is_news(outcome: FaultOutcome, design: DesignSpec) -> bool:
-    """Whether an outage is more than a blip, and not the loss of the only site."""
-    is_everything = len(design.sites) == 1 and outcome.fault == f"down {design.sites[0]}"
-    return outcome.down_worst_s >= BLIP_S and not is_everything
+def _group(table: PlacedTable) -> dict[_Group, list[FaultOutcome]]:
+    """Group the weaknesses of one table. The loss of the only site is not one."""
+    design = table.design
+    # Configuration files that name no host still describe their data store.
+    stores = {program.host for program in design.programs() if program.system.stores_data}
+    invented = design.assumed_hosts - stores
+    groups: dict[_Group, list[FaultOutcome]] = {}
+    for outcome in (outcome.balanced for outcome in table.outcomes):
+        if len(design.sites) == 1 and outcome.fault == f"down {design.sites[0]}":
+            continue
+        is_assumed = struck_hosts(outcome, design) <= invented
+        for harm in weaknesses_of(outcome):
+            mechanism = generalise_cause(outcome.cause_of(harm), design)
+            group = _Group(harm, mechanism, _is_lasting(outcome, harm), is_assumed)
+            groups.setdefault(group, []).append(outcome)
+    return groups
 
 
-def _mechanism(cause: str, design: DesignSpec) -> str:
-    """A cause without its hosts and counts."""
+def _is_lasting(outcome: FaultOutcome, harm: HarmKind) -> bool:
+    row = fault_row(outcome)
+    duration = row.worst if harm == "outage" else row.two_masters
+    return harm != "lost writes" and not duration.is_brief
+
+
+def generalise_cause(cause: str, design: DesignSpec) -> str:
+    """Return a cause without its hosts, application instances and counts."""
+    names = {
+        *design.hosts,
+        *(program.process for program in design.programs() if program.place[0] == "applications"),
+    }
     words = re.findall(r"[\w.-]+", cause)
-    return " ".join(word for word in words if word not in design.hosts and not word.isdigit())
+    return " ".join(word for word in words if word not in names and not word.isdigit())
 
 
-def _merge(members: Sequence[_Member], design: DesignSpec, harm: HarmKind) -> Finding:
-    """Return the finding of the costliest fault, with the rate of all that do as much harm."""
-    ranked = sorted(members, key=lambda member: member.seconds_per_year, reverse=True)
-    first, *others = (member.outcome for member in ranked)
-    finding = finding_of(first, design, harm)
+def _merge(
+    group: _Group, table: PlacedTable, members: Sequence[FaultOutcome], rates: FaultRates
+) -> Finding:
+    """Return the finding of a group, named after its costliest fault."""
+    first, *others = sorted(members, key=lambda member: -rates.annual_harm_s(member, group.harm))
+    finding = finding_of(first, table.design, group.harm)
     assert finding is not None
-    # A pause of 50 ms is a hang, too, but not the outage that the finding states.
-    stated_s = {
-        "outage": min(LONG_S, first.down_median_s) * first.unserved.share,
-        "split brain": min(LONG_S, first.split_brain_s),
-    }.get(harm, 0.0)
-    incidents = [incident for member in members for incident in member.incidents]
-    per_year = sum(rate for rate, cost_s in incidents if cost_s >= stated_s / 2)
-    return finding._replace(others=tuple(others), per_year=per_year or None)
+    if table.placement != INITIAL:
+        store = f" of {table.placement.store}" * first.several_stores
+        moved = f"After a failover{store} to {table.placement.host}"
+        finding = finding._replace(when=f"{moved}, w{finding.when[1:]}")
+    frequency = rates.frequency(first.fault)
+    return finding._replace(
+        others=tuple(others),
+        per_year=frequency.per_year or None,
+        excludes_blips=frequency.excludes_blips,
+        assumed=group.is_assumed,
+        placement=table.placement,
+    )

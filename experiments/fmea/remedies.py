@@ -1,68 +1,105 @@
-"""Remedies for findings: each change is simulated before it is recommended."""
+"""Complete the findings of a design by simulation: other placements, causes and fixes."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 from itertools import islice
-from operator import itemgetter
 from statistics import fmean
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.designs import Design
-from sengu.experiments.fmea.clauses import describe_fault, describe_outage, effect_of
-from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.findings import Finding, Remedy, harms_of
-from sengu.experiments.fmea.survey import FaultOutcome, survey_with
-from sengu.experiments.fmea.wording import PERSON, SOME_TIME, fault_row
+from sengu.experiments.fmea.annual.estimator import estimate_year
+from sengu.experiments.fmea.attribution import find_decisive_timer, verify_hints
+from sengu.experiments.fmea.candidates import affects, candidate_fixes
+from sengu.experiments.fmea.changes import MANY_WRITES
+from sengu.experiments.fmea.clauses import (
+    describe_fault,
+    describe_outage,
+    effect_of,
+    hosts_of_masters,
+)
+from sengu.experiments.fmea.evaluator import (
+    BASELINE,
+    FixEvaluator,
+    Scenario,
+    is_serious,
+    worsened_harm,
+)
+from sengu.experiments.fmea.findings import (
+    FEW_WRITES,
+    Finding,
+    PlacedTable,
+    Remedy,
+    harms_of,
+    weaknesses_of,
+)
+from sengu.experiments.fmea.placements import INITIAL, host_signature, reached_placements
+from sengu.experiments.fmea.wording import PERSON, fault_row
 from sengu.experiments.spec.phrases import join_words
-from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.files.errors import SpecError
 
 if TYPE_CHECKING:
+    from sengu.experiments.api.designs import Design
+    from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.simulation.trials.causes import HarmKind
+    from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.workers import MapInOrder
-    from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.system import ProposedChange
+    from sengu.models.base.system import Harm, ProposedChange
 
-MOST_TRIED: Final = 16
-"""Chosen: the changes that are tried against the fault of one finding."""
+MAX_SCREENED: Final = 16
+"""Chosen: the changes that are tried against the worst trial of one finding."""
 
-MOST_CHECKED: Final = 2
-"""Chosen: of those that help, so many are tried against all faults, for side effects."""
+MAX_EVALUATED: Final = 3
+"""Chosen: the helpful changes for one finding that are tried against all faults."""
 
-TRIALS: Final = 2
-"""Chosen: the trials of a finding's fault with each change."""
+MAX_PLACEMENTS: Final = 4
+"""Chosen: the master placements that are examined besides the initial one."""
 
 ENOUGH: Final = 0.5
-"""Chosen: a change helps if at most this share of the harm is left."""
+"""Chosen: a change helps if at most this share of the harm remains."""
 
-_MEANT_FOR: Final[dict[HarmKind, tuple[str, ...]]] = {
+PLACEMENT_FAULTS: Final = ("down ", "cut ", "partition ")
+"""The fault kinds whose effect depends on the site and the host of the master."""
+
+_TARGETED_HARMS: Final[dict[HarmKind, tuple[Harm, ...]]] = {
     "outage": ("down_s",),
     "split brain": ("split_brain_s", "writes_lost"),
-    "lost writes": ("writes_lost",),
+    "lost writes": ("writes_lost", "split_brain_s"),
 }
 
 
-def proposed_changes(design: DesignSpec) -> list[ProposedChange]:
-    """Return the changes that the systems of a design propose, each once."""
-    used = {one.system for one in design.programs()}
-    found = {
-        one.settings: one
-        for system in SYSTEMS
-        if system in used
-        for changes in system.changes
-        for one in changes(design, system)
+def survey_placements(evaluator: FixEvaluator, profile: ProfileSpec) -> list[PlacedTable]:
+    """Return the weaknesses of each other master placement that failovers lead to.
+
+    A host that is interchangeable with one already examined is skipped. Each placement is weighted
+    by its share of the service life under ``profile``.
+    """
+    design, screen = evaluator.design.spec, evaluator.seeds[:1]
+    deaths = [f"down {host}" for host in hosts_of_masters(design)]
+    seen = {
+        (program.group, host_signature(design, program.copies))
+        for program in design.programs()
+        if program.copies
     }
-    return [*found.values()]
-
-
-def strikes(targets: str, struck: Sequence[str]) -> bool:
-    """Whether a fault strikes one of these: itself, a process on it, or a path from it."""
-    return any(
-        target == one or target.endswith((f"@{one}", f"-{one}")) or target.startswith(f"{one}-")
-        for target in targets.split(", ")
-        for one in struck
-    )
+    queue, tables = reached_placements(evaluator.replay(BASELINE, deaths).values()), []
+    for placement in islice(queue, MAX_PLACEMENTS):
+        scenario = Scenario((), placement)
+        key = placement.store, host_signature(design, placement.host)
+        if key in seen or (moved := evaluator.build(scenario)) is None:
+            continue
+        seen.add(key)
+        faults = [name for name in evaluator.faults(scenario) if name.startswith(PLACEMENT_FAULTS)]
+        screened = evaluator.replay(scenario, faults, screen)
+        queue += [new for new in reached_placements(screened.values()) if new not in queue]
+        weak = [name for name, outcome in screened.items() if fault_row(outcome).is_lasting]
+        initial = evaluator.replay(BASELINE, weak)
+        worse = [name for name in weak if worsened_harm(initial.get(name), screened[name])]
+        if worse:
+            outcomes = [*evaluator.replay(scenario, worse).values()]
+            tables.append(PlacedTable(placement, moved, outcomes))
+    if not tables:
+        return []
+    shares = estimate_year(design, profile, evaluator.seeds.start, rough=True).placements
+    return [table._replace(share=table.placement.share_in(design, shares)) for table in tables]
 
 
 def with_remedies(
@@ -71,120 +108,149 @@ def with_remedies(
     outcomes: Sequence[FaultOutcome],
     map_over: MapInOrder,
 ) -> list[Finding]:
-    """Return findings with their remedies; ``outcomes``: the design's table of single faults."""
-    search = RemedySearch(design, outcomes, map_over)
-    return [finding._replace(remedy=search.find(finding)) for finding in findings]
+    """Apply `complete_finding` to each finding; ``outcomes``: the design's table."""
+    evaluator = FixEvaluator(design, map_over, outcomes)
+    return [complete_finding(finding, evaluator) for finding in findings]
 
 
-class RemedySearch:
-    """Tries the changes that a design's systems propose, and remembers their side effects."""
-
-    def __init__(
-        self, design: Design, outcomes: Sequence[FaultOutcome], map_over: MapInOrder
-    ) -> None:
-        self._design, self._map_over = design, map_over
-        self._before = {outcome.fault: outcome for outcome in outcomes}
-        self._tables: dict[ProposedChange, list[FaultOutcome]] = {}
-
-    def find(self, finding: Finding) -> Remedy | None:
-        """Return a change that helps: if possible one without a new harm, that leaves nothing."""
-        remedies = []
-        for change, changed, after in islice(self._helpful(finding), MOST_CHECKED):
-            if change not in self._tables:
-                self._tables[change] = self._survey(changed, after.first_seed)
-            lasting = [outcome for outcome in self._tables[change] if fault_row(outcome).is_lasting]
-            new_harm = self._new_harm(lasting, changed)
-            side_effect = new_harm or _remaining_harm(finding, lasting, changed)
-            remedy = Remedy(change, _result(finding, after), side_effect)
-            if not side_effect:
-                return remedy
-            remedies.append((bool(new_harm), remedy))
-        return min(remedies, key=itemgetter(0))[1] if remedies else None
-
-    def _helpful(
-        self, finding: Finding
-    ) -> Iterator[tuple[ProposedChange, DesignSpec, FaultOutcome]]:
-        """Yield each change that reduces the harm, the changed design, and the fault's outcome."""
-        before = finding.outcome
-        seeds = range(before.worst_seed, before.worst_seed + TRIALS)
-        for change in islice(self._candidates(finding), MOST_TRIED):
-            try:
-                changed = Design.of(self._design, change.settings).spec
-            except SpecError:
-                continue  # the change does not fit this design
-            faults = possible_faults(changed, REPAIRED_NS)
-            same = [fault for fault in faults if fault.orders == before.orders]
-            for after in survey_with(self._map_over, changed, same, seeds):
-                if _helps(before, after, finding.harm):
-                    yield change, changed, after
-
-    def _candidates(self, finding: Finding) -> list[ProposedChange]:
-        """The changes that may help: those meant for the harm first, and then the smallest."""
-        target, meant = finding.outcome.fault.partition(" ")[2], _MEANT_FOR[finding.harm]
-        changes = [
-            change
-            for change in proposed_changes(self._design.spec)
-            if change.against != "hosts" and (not change.struck or strikes(target, change.struck))
-        ]
-        return sorted(
-            changes, key=lambda change: (change.against not in meant, len(change.settings))
-        )
-
-    def _survey(self, changed: DesignSpec, seed: int) -> list[FaultOutcome]:
-        """Try once each fault of the changed design that the unchanged one has, too."""
-        faults = possible_faults(changed, REPAIRED_NS)
-        known = [fault for fault in faults if fault.name in self._before]
-        return survey_with(self._map_over, changed, known, range(seed, seed + 1))
-
-    def _new_harm(self, lasting: Sequence[FaultOutcome], changed: DesignSpec) -> str:
-        """The worst lasting harm that a fault has with a change, and did not have without it."""
-        for after in lasting:
-            if not fault_row(self._before[after.fault]).is_lasting:
-                effect = effect_of(after, harms_of(after)[0])
-                return f"when {describe_fault(after, changed)}, {effect}"
-        return ""
+def complete_finding(finding: Finding, evaluator: FixEvaluator) -> Finding:
+    """Return a finding with its best fix, and with the settings that are shown to cause it."""
+    finding = verify_cause(finding, evaluator)
+    return finding._replace(remedy=find_remedy(finding, evaluator))
 
 
-def _remaining_harm(finding: Finding, lasting: Sequence[FaultOutcome], changed: DesignSpec) -> str:
-    """Another fault of a finding that still does its harm after a change."""
-    others = {outcome.fault for outcome in finding.others}
-    for after in lasting:
-        if after.fault in others and harms_of(after)[0] == finding.harm:
-            return f"it still happens when {describe_fault(after, changed)}"
-    return ""
+def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
+    """Add to a cause the settings whose change alters the harm of the finding's worst trial."""
+    outcome, design = finding.outcome.balanced, evaluator.design.spec
+    if not (cause := outcome.cause_of(finding.harm, hints=True)):
+        return finding
+    harm = max(trial.amount_of(finding.harm) for trial in outcome.trials)
+
+    def harm_with(settings: tuple[str, ...]) -> float | None:
+        after = _replay_worst(finding, evaluator, settings)
+        return after.trials[0].amount_of(finding.harm) if after else None
+
+    cause = verify_hints(cause, design, harm, harm_with)
+    is_delay = finding.harm == "outage" and not finding.is_lasting and not cause.endswith(")")
+    if is_delay and (timer := find_decisive_timer(design, harm, harm_with)):
+        cause += f" ({timer})"
+    return finding._replace(cause=f"{cause}.")
 
 
-def _helps(before: FaultOutcome, after: FaultOutcome, harm: HarmKind) -> bool:
-    """Whether a harm has become much smaller, or needs no operator any more."""
+def find_remedy(finding: Finding, evaluator: FixEvaluator) -> Remedy | None:
+    """Return the best change that helps: without a serious cost, and complete, if possible."""
+    demerits: dict[Remedy, tuple[bool, bool, int]] = {}
+    for change in islice(_helpful_changes(finding, evaluator), MAX_EVALUATED):
+        remedy, after = _evaluate(finding, change, evaluator)
+        serious = sum(regression.is_serious for regression in remedy.regressions)
+        serious += is_serious(finding.outcome.balanced, after)
+        demerits[remedy] = bool(serious), bool(remedy.remains), serious
+        if not any(demerits[remedy]):
+            break
+    return min(demerits, key=demerits.__getitem__, default=None)
+
+
+def _replay_worst(
+    finding: Finding, evaluator: FixEvaluator, settings: tuple[str, ...]
+) -> FaultOutcome | None:
+    """Replay a finding's worst trial with some overrides; None if they are invalid."""
+    fault, seeds = finding.outcome.fault, range(finding.seed, finding.seed + 1)
+    return evaluator.replay(Scenario(settings, finding.placement), [fault], seeds).get(fault)
+
+
+def _helpful_changes(finding: Finding, evaluator: FixEvaluator) -> Iterator[ProposedChange]:
+    """Yield the changes that reduce a finding's harm over all its trials, and keep redundancy."""
+    fault, before = finding.outcome.fault, finding.outcome.balanced
+    worst = _replay_worst(finding, evaluator, ())
+
+    def helps_worst(change: ProposedChange) -> bool:
+        after = _replay_worst(finding, evaluator, change.settings)
+        return worst is not None and after is not None and _is_reduced(worst, after, finding.harm)
+
+    candidates = (
+        change
+        for change in candidate_fixes(evaluator.design.spec, _TARGETED_HARMS[finding.harm])
+        if not change.struck or affects(fault.partition(" ")[2], change.struck)
+    )
+    for change in filter(helps_worst, islice(candidates, MAX_SCREENED)):
+        if safe := evaluator.preserve_redundancy(change, helps_worst):
+            after = evaluator.replay(Scenario(safe.settings, finding.placement), [fault])[fault]
+            if _is_reduced(before, after, finding.harm):
+                yield safe
+
+
+def _evaluate(
+    finding: Finding, change: ProposedChange, evaluator: FixEvaluator
+) -> tuple[Remedy, FaultOutcome]:
+    """Simulate a change against all faults; return it with the new outcome of the finding's."""
+    scenario, fault = Scenario(change.settings, finding.placement), finding.outcome.fault
+    changed = evaluator.build(scenario)
+    assert changed is not None
+    others = {outcome.fault: outcome for outcome in finding.others}
+    outcomes = evaluator.replay(scenario, [fault, *others])
+    remaining = (
+        describe_fault(after, changed)
+        for name, after in outcomes.items()
+        if name in others
+        and finding.harm in weaknesses_of(after)
+        and not _is_reduced(others[name], after, finding.harm)
+    )
+    regressions = {
+        regression.fault: regression
+        for placement in dict.fromkeys((INITIAL, finding.placement))
+        for regression in evaluator.regressions(change, placement)
+        # The result already describes the finding's own fault.
+        if (regression.fault, placement) != (fault, finding.placement)
+    }
+    remedy = Remedy(
+        change,
+        _describe_result(finding, outcomes[fault]),
+        next(remaining, ""),
+        tuple(sorted(regressions.values(), key=lambda regression: not regression.is_serious)),
+    )
+    return remedy, outcomes[fault]
+
+
+def _is_reduced(before: FaultOutcome, after: FaultOutcome, harm: HarmKind) -> bool:
+    """Return whether a harm is much smaller, on average and at worst, without a loss of data."""
     old, new = fault_row(before), fault_row(after)
-    if new.two_masters.ends > max(SOME_TIME, old.two_masters.ends):
+    is_lossy = new.writes_lost > 2 * old.writes_lost + MANY_WRITES
+    if is_lossy or worsened_harm(before, after) == "split brain":
         return False
     if harm == "outage" and new.worst.ends < old.worst.ends == PERSON:
         return True
-    if harm == "split brain" and {*new.two_masters_of} < {*old.two_masters_of}:
-        return True  # each data store needs a change of its own
-    return _mean(after, harm) <= ENOUGH * _mean(before, harm)
+    if harm == "split brain":
+        if set() < {*new.two_masters_of} < {*old.two_masters_of}:
+            return True  # Each data store needs its own change.
+        if old.writes_lost > FEW_WRITES and new.writes_lost > ENOUGH * old.writes_lost:
+            return False
+    earlier, now = map(partial(_amounts, harm), (before, after))
+    return fmean(now) <= ENOUGH * fmean(earlier) and max(now) <= ENOUGH * max(earlier)
 
 
-def _mean(outcome: FaultOutcome, harm: HarmKind) -> float:
-    return fmean(
+def _amounts(harm: HarmKind, outcome: FaultOutcome) -> list[float]:
+    """Return a harm in each trial; an outage is weighted by the share of users affected."""
+    return [
         trial.amount_of(harm) * (trial.unserved.share if harm == "outage" else 1.0)
         for trial in outcome.trials
-    )
+    ]
 
 
-def _result(finding: Finding, after: FaultOutcome) -> str:
-    """What the fault of a finding does after a change, as a clause."""
-    outage = describe_outage(fault_row(after), masterless=after.masterless)
+def _describe_result(finding: Finding, after: FaultOutcome) -> str:
+    """Describe the effect of a finding's fault after a change, as a clause."""
+    row = fault_row(after)
+    outage = describe_outage(row, masterless=after.masterless)
     if finding.harm == "outage":
-        return outage
-    if after.two_masters_of and finding.harm == "split brain":
-        mended = [
-            name for name in finding.outcome.two_masters_of if name not in after.two_masters_of
-        ]
-        if mended:
-            return f"{join_words(mended)} has one master; the other stores need their own fix"
-    if finding.harm in harms_of(after):
-        return effect_of(after, finding.harm)
-    gone = "there is one master only" if finding.harm == "split brain" else "no write is lost"
-    return f"{gone}, {'and' if fault_row(after).worst.is_brief else 'but'} {outage}"
+        is_lossier = worsened_harm(finding.outcome, after) == "lost writes"
+        return outage + f", but {effect_of(after, 'lost writes')}" * is_lossier
+    fixed = [name for name in finding.outcome.two_masters_of if name not in after.two_masters_of]
+    if finding.harm == "split brain" and fixed and after.two_masters_of:
+        return f"{join_words(fixed)} has one master; the other stores need their own fix"
+    if finding.harm == "split brain" and "split brain" in harms_of(after):
+        data = effect_of(after, "split brain")
+    elif row.writes_lost:
+        data = "there is one master only, " * (finding.harm == "split brain")
+        data += effect_of(after, "lost writes")
+    else:
+        data = "there is one master only" if finding.harm == "split brain" else "no write is lost"
+    return f"{data}, {'and' if row.worst.is_brief else 'but'} {outage}"

@@ -37,12 +37,18 @@ Redis Sentinel retries a failed failover after twice ``failover-timeout``, 6 min
 MAX_WORLDS: Final = 16
 """Chosen: limits memory. A world of 10 hosts takes megabytes, and a run may have 1,000 trials."""
 
+BATCH_SEEDS: Final = MAX_WORLDS // 2
+"""The seeds of one batch. Their worlds stay cached when the older half is evicted."""
+
 PAIR_MARGIN_S: Final = 60.0
 """Chosen: a pair is worse than its two faults if its harm lasts this much longer."""
 
 
 MIN_SPLIT_BRAIN_S: Final = 0.5
 """Chosen: a shorter split brain is not reported."""
+
+HINT: Final = re.compile(r" \([^()]*\)(?=;|$)")
+"""A suspected setting at the end of a cause; see ``simulation/trials/causes.py``."""
 
 _HOST_NAMED: Final = re.compile(r"(?<= on )[\w.-]+")
 
@@ -88,9 +94,19 @@ class FaultOutcome:
         return max(trial.split_brain_s for trial in self.trials)
 
     @property
-    def reconnect_s(self) -> float:
-        """The longest downtime that is due to clients alone."""
-        return max(trial.reconnect_s for trial in self.trials)
+    def seeds(self) -> range:
+        """The seeds of its trials."""
+        return range(self.first_seed, self.first_seed + len(self.trials))
+
+    @property
+    def balanced(self) -> FaultOutcome:
+        """The outcome if the implicit load balancer removed hung application instances.
+
+        It never does, which is a simplification of the model and not a weakness of a design.
+        """
+        if not any(trial.if_balanced for trial in self.trials):
+            return self
+        return replace(self, trials=tuple(trial.if_balanced or trial for trial in self.trials))
 
     @property
     def masterless(self) -> bool:
@@ -167,10 +183,18 @@ class FaultOutcome:
         worst = max(self.trials, key=lambda trial: trial.badness)
         return self.first_seed + self.trials.index(worst)
 
-    def cause_of(self, harm: HarmKind) -> str:
-        """Return the cause of a harm as a clause, from the trial in which it is greatest."""
-        worst = max(self.trials, key=lambda trial: trial.amount_of(harm))
-        return worst.causes.get(harm, "") if worst.amount_of(harm) else ""
+    def seed_of(self, harm: HarmKind) -> int:
+        """Return the seed of the trial in which a harm is greatest."""
+        return max(self.seeds, key=lambda seed: self.trials[seed - self.first_seed].amount_of(harm))
+
+    def cause_of(self, harm: HarmKind, *, hints: bool = False) -> str:
+        """Return the cause of a harm as a clause, from the trial in which it is greatest.
+
+        With ``hints``, the cause includes suspected settings, which the caller must verify.
+        """
+        worst = self.trials[self.seed_of(harm) - self.first_seed]
+        cause = worst.causes.get(harm, "") if worst.amount_of(harm) else ""
+        return cause if hints else HINT.sub("", cause)
 
     @property
     def badness(self) -> tuple[float, ...]:
@@ -282,6 +306,7 @@ def _translate(
         unserved=trial.unserved._replace(hosts=tuple(hosts)),
         two_masters_s_of=renamed(trial.two_masters_s_of),
         writes_lost_of=renamed(trial.writes_lost_of),
+        if_balanced=trial.if_balanced and _translate(fault, simulated, trial.if_balanced, symmetry),
         causes={
             harm: _HOST_NAMED.sub(lambda name: names.get(name[0], name[0]), cause)
             for harm, cause in trial.causes.items()
@@ -310,45 +335,46 @@ def _batches(
         part = parts.struck_by(fault)
         by_part[id(part)].append((part, fault))
     for group in by_part.values():
-        for first in range(0, len(seeds), MAX_WORLDS):
+        for first in range(0, len(seeds), BATCH_SEEDS):
             for part, fault in group:
-                yield TrialBatch(part, seeds[first : first + MAX_WORLDS], fault)
+                yield TrialBatch(part, seeds[first : first + BATCH_SEEDS], fault)
 
 
 def run_batch(batch: TrialBatch) -> tuple[FailureMode, dict[int, Consequences]]:
     """Return the batch's fault, and its consequences by seed."""
     design, seeds, fault = batch
     results = {}
-    for seed, (runner, recorder) in zip(seeds, _RUNNERS.runners_for(design, seeds), strict=True):
+    for seed in seeds:
+        runner, recorder = _RUNNERS.get(design, seed)
         trial = runner.run(fault.script, _until_ns(fault))
         results[seed] = recorder.consequences(trial, passes=fault.passes)
     return fault, results
 
 
 class _RunnerCache:
-    """The trial runners of the last batch that this process ran."""
+    """The trial runners that this process used last, up to `MAX_WORLDS` of them."""
 
     def __init__(self) -> None:
-        self._key: tuple[DesignSpec, range] | None = None
-        self._runners: list[tuple[TrialRunner, ConsequenceRecorder]] = []
+        self._entries: list[tuple[DesignSpec, int, TrialRunner, ConsequenceRecorder]] = []
 
-    def runners_for(
-        self, design: DesignSpec, seeds: range
-    ) -> list[tuple[TrialRunner, ConsequenceRecorder]]:
-        """Return a design's runners for these seeds, built on first use."""
-        if (design, seeds) != self._key:
-            self.clear()
-            for seed in seeds:
-                recorder = ConsequenceRecorder()
-                self._runners.append(
-                    (TrialRunner(TrialConfig(design, (), 0, seed), recorder.attach), recorder)
-                )
-            self._key = design, seeds
-        return self._runners
+    def get(self, design: DesignSpec, seed: int) -> tuple[TrialRunner, ConsequenceRecorder]:
+        """Return a design's runner for a seed, built on first use."""
+        for index, (cached, cached_seed, _, _) in enumerate(self._entries):
+            if cached_seed == seed and (cached is design or cached == design):
+                _, _, runner, recorder = self._entries.pop(index)
+                break
+        else:
+            if len(self._entries) == MAX_WORLDS:
+                del self._entries[MAX_WORLDS // 2 :]
+                collect_after_run()
+            recorder = ConsequenceRecorder()
+            runner = TrialRunner(TrialConfig(design, (), 0, seed), recorder.attach)
+        self._entries.insert(0, (design, seed, runner, recorder))
+        return runner, recorder
 
     def clear(self) -> None:
         """Drop all runners."""
-        self._key, self._runners = None, []
+        self._entries = []
         collect_after_run()
 
 

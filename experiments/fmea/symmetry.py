@@ -119,14 +119,7 @@ class DesignParts:
 
     def __init__(self, design: DesignSpec) -> None:
         self.design = design
-        world = build_world(design, no_faults(), Kernel(), traced=False)
-        # A weakness that exists at rest is part of the consequences of every fault.
-        is_separable = design.operator is None and world.service.second == "good"
-        self._peers = {
-            host: frozenset(world.network.peers_of(host)) & design.hosts.keys()
-            for host in (design.hosts if is_separable else ())
-            if host not in design.sites
-        }
+        self._peers = _peer_groups(design) if len(design.applications) > 1 else {}
         self._parts: dict[frozenset[str], DesignSpec] = {}
 
     def struck_by(self, fault: FailureMode) -> DesignSpec:
@@ -141,6 +134,19 @@ class DesignParts:
             part = _restrict_to(hosts, self.design)
             self._parts[hosts] = part if part.applications else self.design
         return self._parts[hosts]
+
+
+def _peer_groups(design: DesignSpec) -> dict[str, frozenset[str]]:
+    """Return the hosts that each host communicates with; none if the design cannot be split."""
+    world = build_world(design, no_faults(), Kernel(), traced=False)
+    # A weakness that exists at rest is part of the consequences of every fault.
+    if design.operator is not None or world.service.second != "good":
+        return {}
+    return {
+        host: frozenset(world.network.peers_of(host)) & design.hosts.keys()
+        for host in design.hosts
+        if host not in design.sites
+    }
 
 
 def _restrict_to(hosts: Collection[str], design: DesignSpec) -> DesignSpec:

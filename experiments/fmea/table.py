@@ -10,10 +10,11 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
 from sengu.experiments.fmea.changes import Change
-from sengu.experiments.fmea.findings import SHOWN, Finding, harms_of
+from sengu.experiments.fmea.findings import SHOWN, Finding, describe_cause, harms_of
 from sengu.experiments.fmea.survey import FaultOutcome, worst_first
-from sengu.experiments.fmea.wording import LONG, FaultRow, fault_row
+from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
+from sengu.experiments.spec.phrases import pluralise
 from sengu.models.script.code import available_files, option_for
 
 if TYPE_CHECKING:
@@ -28,6 +29,9 @@ UNPROTECTED: Final = (
 _MAX_LIVE_ROWS: Final = 10
 """Chosen: the rows that fit a terminal of 24 lines."""
 
+_MAX_NAME: Final = 30
+"""Chosen: a longer list of faults is abbreviated in the short table."""
+
 BEFORE: Final = "Each `before` row shows only the cells that changed."
 
 ABSENT: Final = " (not there)"
@@ -35,32 +39,36 @@ ABSENT: Final = " (not there)"
 
 
 def finding_lines(number: int, finding: Finding) -> list[str]:
-    """Return a finding for a terminal: what happens and how often, then its cause."""
-    notes = [finding.frequency, "an assumed host" * finding.assumed]
+    """Return a finding for a terminal: its title with the rate of its fault, and its cause."""
+    notes = [
+        finding.frequency and f"this fault: {finding.frequency}",
+        "an assumed host" * finding.assumed,
+    ]
     brackets = f" ({'; '.join(filter(None, notes))})" * any(notes)
     title = f"{number}. {finding.title.removesuffix('.')}{brackets}."
     return [_hanging(title), _hanging(f"   Cause: {finding.cause}")]
 
 
-def fix_line(finding: Finding) -> str:
-    """Return the line below a finding for which remedies were tried."""
-    return _hanging(f"   Fix: {finding.advice}")
+def fix_lines(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
+    """Return the fix of a finding, if it has one. A change is spelled out only once."""
+    if (remedy := finding.remedy) is None:
+        return []
+    for number, other in enumerate(earlier, 1):
+        if other.remedy and other.remedy.change == remedy.change:
+            return [_hanging(f"   Fix: As for {number}. Then {remedy.result}.")]
+    return [_hanging(f"   Fix: {remedy.text}")]
 
 
 def other_findings(findings: Sequence[Finding]) -> Iterator[str]:
-    """Name the faults that rank below the first findings, but whose harm is long."""
-    shown = {
-        one.fault for finding in findings[:SHOWN] for one in (finding.outcome, *finding.others)
-    }
-    long = [
-        finding.when.removeprefix("When ")
-        for finding in findings[SHOWN:]
-        if not finding.assumed and finding.outcome.fault not in shown
-        if fault_row(finding.outcome).gone >= LONG
-    ]
-    if faults := [*dict.fromkeys(long)]:
-        more = f"; and {len(faults) - SHOWN} more" * (len(faults) > SHOWN)
-        yield _hanging(f"Lower in rank, but long: {'; '.join(faults[:SHOWN])}{more}.")
+    """Yield a line that counts the findings after the first, and names each split brain."""
+    if others := findings[SHOWN:]:
+        splits = [
+            f"{finding.when[:1].lower()}{finding.when[1:]}"
+            for finding in others
+            if finding.harm == "split brain"
+        ]
+        text = f"{pluralise(len(others), 'more finding')} (--all)"
+        yield _hanging(f"{text}; split brain also {'; '.join(splits)}." if splits else f"{text}.")
 
 
 def _hanging(text: str) -> str:
@@ -79,14 +87,21 @@ def design_words(word: str, settings: Iterable[str] = ()) -> list[str]:
     return [word, *sets, *option_for(available_files())]
 
 
-def command(outcome: FaultOutcome, design: Iterable[str]) -> str:
-    """Return the command that replays a fault's worst trial; ``design``: its arguments."""
+def command(outcome: FaultOutcome, design: Iterable[str], seed: int | None = None) -> str:
+    """Return the command that replays a trial, by default the worst; ``design``: its arguments."""
+    seed = outcome.worst_seed if seed is None else seed
     words = ["sengu", "inject", *design]
     for order in outcome.orders:
         words += ["--fault", order]
     words += ["--until", outcome.until]
-    words += ["--seed", str(outcome.worst_seed)] if outcome.worst_seed else []
+    words += ["--seed", str(seed)] if seed else []
     return shlex.join([*words, "--timeline", "fault.png"])
+
+
+def finding_command(finding: Finding, design: Iterable[str]) -> str:
+    """Return the command that replays the harm of a finding; ``design``: its arguments."""
+    overrides = (word for setting in finding.settings for word in ("--set", setting))
+    return command(finding.outcome, [*design, *overrides], finding.seed)
 
 
 def row_of(outcome: FaultOutcome) -> dict[str, object]:
@@ -103,7 +118,7 @@ def row_of(outcome: FaultOutcome) -> dict[str, object]:
         "unserved_share": outcome.unserved.share if outcome.down_worst_s else 0.0,
         "two_masters_of": ", ".join(outcome.two_masters_of),
         "writes_lost_of": ", ".join(outcome.writes_lost_of),
-        "cause": next(map(outcome.cause_of, harms_of(outcome)), ""),
+        "cause": next((describe_cause(outcome, harm) for harm in harms_of(outcome)), ""),
     }
 
 
@@ -120,6 +135,19 @@ def fault_table(outcomes: Iterable[FaultOutcome], title: str) -> Table:
     return _table(
         title, [(name_of(group), *_cells(fault_row(group[0]))) for group in alike(outcomes)]
     )
+
+
+def short_table(groups: Iterable[Sequence[FaultOutcome]], title: str) -> Table:
+    """Return a table with one line for each group of equal faults: the harm of the worst trial."""
+    table = number_table(title, HEADS[:-1])
+    for group in groups:
+        row, name = fault_row(group[0]), name_of(group)
+        if len(name) > _MAX_NAME and len(group) > 1:
+            name = f"{group[0].fault} and {len(group) - 1} more"
+        down = row.worst.text.partition(" (")[0] + row.partly
+        lost = f"{row.writes_lost:,}" * bool(row.writes_lost)
+        table.add_row(name, *(cell or "-" for cell in (down, row.two_masters.text, lost)))
+    return table
 
 
 def table_so_far(outcomes: Iterable[FaultOutcome]) -> Table | str:

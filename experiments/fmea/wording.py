@@ -251,25 +251,6 @@ def _describe_recovery(rows: Sequence[FaultRow]) -> str:
     return f"{text}; {unprotected} leave it unprotected" if unprotected else text
 
 
-def describe_stale_connections(outcomes: Sequence[FaultOutcome], *, assumed: bool = False) -> str:
-    """The note on outages that only stale connections prolong; empty if there are none.
-
-    ``assumed``: the design is drafted from files, so its application is a guess.
-    """
-    long = [one for one in outcomes if one.reconnect_s >= LONG_S]
-    if not long:
-        return ""
-    first = max(long, key=lambda one: (one.service == "by a person", one.reconnect_s))
-    others = f" (and {len(long) - 1} more)" if len(long) > 1 else ""
-    by_hand = first.service == "by a person"
-    lasts = "until an operator acts" if by_hand else f"for {format_seconds(first.reconnect_s)}"
-    return (
-        f"After {first.fault}{others} a master accepts writes, but the "
-        f"{'assumed ' * assumed}application's connections do not lead there {lasts}: "
-        "see max-lifetime, read-timeout and connect-timeout."
-    )
-
-
 def returns_rank(recovery: Return) -> int:
     """Rank a kind of recovery; 0 if it is automatic."""
     return max(0, RETURNS.index(recovery) - 1)

@@ -122,8 +122,4 @@ APPLICATION: Final = System(
         propose_reconnect,
         propose_supervisor,
     ),
-    decides={
-        "reconnect": (("applications", "connect-timeout"), ("applications", "read-timeout")),
-        "stuck": (("applications", "retry-interval"),),
-    },
 )

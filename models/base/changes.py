@@ -106,7 +106,7 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
             settings = (setting, _move_setting(place, group, moved, host))
             where = at_site(design, free[0])
             yield ProposedChange(
-                f"{text} {where}", settings, "down_s", (site,), price=system.leaving
+                f"{text} {where}", settings, "down_s", (site,), note=system.leaving
             )
 
 
@@ -146,7 +146,7 @@ def propose_more_voters(design: DesignSpec, system: System) -> Iterator[Proposed
 
 
 def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose one more replica, at a site that has none."""
+    """Propose one more replica: at a site that has none, or beside the only one."""
     for path, name, block in groups_of(design, system):
         first, others = block.short_form[:2]
         master, copies = getattr(block, first), getattr(block, others)
@@ -155,7 +155,8 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
         if design.hosts[master].pod:
             yield from _propose_pod_changes(design, name, f"{path}.{others}", master, copies)
             continue
-        for site in [name for name in design.sites if name not in used] or [free_site(design)]:
+        sites = [site for site in design.sites if site not in used] or [free_site(design)]
+        for site in (*sites, *(design.hosts[host].site for host in copies if len(copies) == 1)):
             host, where, host_settings = _host_for_replica(design, site)
             text = f"Add a {kind} of {name} {where}"
             added = _list_setting(f"{path}.{others}", (*copies, host))
@@ -209,7 +210,7 @@ def _propose_pod_changes(
                 f"hosts.{host}.site={zone}" for host, zone in moved.items() if zone != first.site
             ),
             struck=(first.site,),
-            price="control plane and applications must be spread, too; a disk stays in its zone, "
+            note="control plane and applications must be spread, too; a disk stays in its zone, "
             "so each replica must be recreated",
         )
 

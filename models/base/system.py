@@ -17,6 +17,7 @@ from sengu.models.base.log_lines import ProgramLog
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.hosts.process import Process
+    from sengu.models.base.spec.releases import Since
 
 Look = Literal[
     "nominal",
@@ -101,7 +102,8 @@ class ProposedChange(NamedTuple):
         against: the harm that it may reduce.
         struck: the sites, hosts and processes whose faults it may mitigate; empty for all.
         slower_ns: the added latency of each write.
-        price: any other cost, in words.
+        price: a cost that no single fault shows, in words.
+        note: what else an operator must do to apply it.
     """
 
     text: str
@@ -110,6 +112,7 @@ class ProposedChange(NamedTuple):
     struck: tuple[str, ...] = ()
     slower_ns: int = 0
     price: str = ""
+    note: str = ""
 
 
 Changes = Callable[["DesignSpec", "System"], Iterable[ProposedChange]]
@@ -153,6 +156,7 @@ class System:
         milestones: columns of a table of trials, each with the event whose first time it holds.
         log: the messages of the real program's log about an outage.
         changes: the changes that are tried as fixes (see ``models/base/changes.py``).
+        option_releases: the release that introduced an option; no older one is offered it.
     """
 
     singular: str
@@ -185,8 +189,8 @@ class System:
     marks: Mapping[str, Label] = field(default_factory=dict)
     milestones: Mapping[str, str] = field(default_factory=dict)
     log: ProgramLog | None = None
-    decides: Mapping[str, tuple[tuple[str, str], ...]] = field(default_factory=dict)
     changes: tuple[Changes, ...] = ()
+    option_releases: Mapping[str, Since] = field(default_factory=dict)
 
 
 class PlacedProgram(NamedTuple):

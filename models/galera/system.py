@@ -81,7 +81,6 @@ GALERA: Final = System(
     marks={"suspects": by_name, "view": by_name},
     milestones={"suspected": "suspects", "removed": "view"},
     log=GALERA_LOG,
-    decides={"detect": (("galera", "evs-suspect-timeout"),)},
     changes=(propose_voter_move, propose_more_voters, propose_arbitrator, propose_supervisor),
 )
 

@@ -90,7 +90,6 @@ GROUP_REPLICATION: Final = System(
     },
     milestones={"expelled": "expelled", "elected": "primary-elected"},
     log=GROUP_LOG,
-    decides={"agree": (("group-replication", "group-replication-member-expel-timeout"),)},
     changes=(
         propose_voter_move,
         propose_more_voters,

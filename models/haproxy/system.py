@@ -94,5 +94,4 @@ HAPROXY: Final = System(
         propose_local_proxies,
         propose_supervisor,
     ),
-    decides={"publish": (("haproxy", "inter"),)},
 )

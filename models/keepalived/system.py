@@ -28,6 +28,14 @@ def propose_track_script(design: DesignSpec, system: System) -> Iterator[Propose
                 yield ProposedChange("Let keepalived track HAProxy (track_script)", (setting,))
 
 
+def propose_reannouncement(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose the option that makes a returning master announce its address again."""
+    for name, instance in design.keepalived.items():
+        if not instance.higher_prio_send_advert:
+            setting = f"keepalived.{name}.higher-prio-send-advert=yes"
+            yield ProposedChange(f"Set higher_prio_send_advert in keepalived {name}", (setting,))
+
+
 KEEPALIVED: Final = System(
     singular="keepalived",
     plural="keepaliveds",
@@ -60,6 +68,5 @@ KEEPALIVED: Final = System(
     beliefs={"keepalived": "keepalived"},
     marks={f"Entering {role} STATE": _label_state for role in ("MASTER", "BACKUP", "FAULT")},
     log=KEEPALIVED_LOG,
-    changes=(propose_track_script, propose_supervisor),
-    decides={"publish": (("keepalived", "advert-int"),)},
+    changes=(propose_track_script, propose_reannouncement, propose_supervisor),
 )

@@ -46,7 +46,7 @@ def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[Propose
             yield ProposedChange(
                 f"Let Orchestrator, on a new host {at_site(design, site)}, fail {name} over",
                 (host_setting, f"orchestrator.{name}={block}", *needed),
-                price="it needs GTIDs, and read_only in each my.cnf",
+                note="it needs GTIDs, and read_only in each my.cnf",
             )
 
 
@@ -71,8 +71,20 @@ def propose_semi_sync(design: DesignSpec, system: System) -> Iterator[ProposedCh
         slower_ns = min(round_trip_ns(design, group.master, host) for host in group.slaves)
         text = f"Turn on semi-synchronous replication in MySQL {name}"
         # "Semisynchronous Replication Installation": MySQL does not start with the options alone.
-        price = "each my.cnf needs its plugins as well: plugin_load_add"
-        yield ProposedChange(text, settings, "writes_lost", (), slower_ns, price)
+        note = "each my.cnf needs its plugins as well: plugin_load_add"
+        yield ProposedChange(text, settings, "writes_lost", (), slower_ns, note=note)
+
+
+def propose_no_restart(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose leaving a crashed master down, so that it cannot return beside its successor."""
+    for name in dict.fromkeys(monitor.of for monitor in design.mysqlfailover.values()):
+        if (group := design.mysql[name]).restart is not None:
+            yield ProposedChange(
+                f"Do not restart the MySQL servers of {name} automatically after a crash",
+                (f"mysql.{name}.restart=null",),
+                "split_brain_s",
+                tuple(f"mysql@{host}" for host in group.hosts),
+            )
 
 
 def propose_durable_logs(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -130,6 +142,7 @@ MYSQL: Final = System(
         propose_monitored_replica,
         propose_fewer_replicas,
         propose_semi_sync,
+        propose_no_restart,
         propose_durable_logs,
         propose_supervisor,
     ),

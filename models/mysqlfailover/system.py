@@ -61,6 +61,5 @@ MYSQLFAILOVER: Final = System(
         "db_monitor_exit": "exit",
     },
     changes=(propose_host_move, propose_supervisor),
-    decides={"detect": (("mysqlfailover", "interval"),)},
     log=MYSQLFAILOVER_LOG,
 )

@@ -82,9 +82,5 @@ ORCHESTRATOR: Final = System(
         by_name,
     ),
     log=ORCHESTRATOR_LOG,
-    decides={
-        "detect": (("orchestrator", "instance-poll-seconds"),),
-        "agree": (("mysql", "slave-net-timeout"),),
-    },
     changes=(propose_advised_settings, propose_voter_move, propose_more_voters, propose_supervisor),
 )

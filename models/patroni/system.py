@@ -9,7 +9,7 @@ from sengu.models.base.changes import propose_supervisor, round_trip_ns
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, Fields, ProposedChange, System, by_name
 from sengu.models.patroni.log_lines import PATRONI_LOG
-from sengu.models.patroni.versions import HAS_QUORUM_COMMIT
+from sengu.models.patroni.versions import HAS_QUORUM_COMMIT, RELEASES
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
@@ -64,8 +64,8 @@ def propose_watchdog(design: DesignSpec, system: System) -> Iterator[ProposedCha
             text = "Give Patroni a watchdog on each database host (mode required)"
             hosts = design.postgresql[name].hosts
             # docs/watchdog.rst; Debian's unit has the commands for it, commented out.
-            price = "postgres must be able to open the device, or no host becomes the leader"
-            yield ProposedChange(text, (device,), "split_brain_s", hosts, price=price)
+            note = "postgres must be able to open the device, or no host becomes the leader"
+            yield ProposedChange(text, (device,), "split_brain_s", hosts, note=note)
 
 
 def propose_failsafe_mode(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -119,6 +119,8 @@ PATRONI: Final = System(
         "promoted": "promoted",
     },
     log=PATRONI_LOG,
+    # Its docs/releases.rst, "Version 3.0.0".
+    option_releases={"failsafe-mode": RELEASES.since("3.0.0")},
     changes=(
         propose_default_lease,
         propose_synchronous_mode,
@@ -126,5 +128,4 @@ PATRONI: Final = System(
         propose_failsafe_mode,
         propose_supervisor,
     ),
-    decides={"detect": (("patroni", "ttl"),)},
 )

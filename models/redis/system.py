@@ -20,8 +20,7 @@ def propose_min_replicas(design: DesignSpec, system: System) -> Iterator[Propose
         if group.replicas and not group.min_replicas_to_write:
             path = f"redis.{name}.min-replicas-to-write=1"
             text = f"Set min-replicas-to-write 1 in Redis {name}"
-            price = "writes stop while no replica is in step"
-            yield ProposedChange(text, (path,), "writes_lost", price=price)
+            yield ProposedChange(text, (path,), "writes_lost")
 
 
 def propose_append_only(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -29,9 +28,9 @@ def propose_append_only(design: DesignSpec, system: System) -> Iterator[Proposed
     for name, group in design.redis.items():
         if not group.appendonly:
             path = f"redis.{name}.appendonly=yes"
-            first = "on a running server CONFIG SET it first, or the next start finds no data"
+            note = "on a running server, use CONFIG SET first, or the next start finds no data"
             text = f"Set appendonly yes in Redis {name}"
-            yield ProposedChange(text, (path,), "writes_lost", price=first)
+            yield ProposedChange(text, (path,), "writes_lost", note=note)
 
 
 REDIS: Final = System(

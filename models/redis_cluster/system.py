@@ -19,7 +19,7 @@ REDIS_CLUSTER: Final = System(
         "redis-cli --cluster call <host>:6379 INFO replication | grep -E 'role|link_status'"
         "   # a master for each shard, and up for all replicas"
     ),
-    omits="Slots that move from shard to shard are left out.",
+    omits="Slot migration is left out.",
     lanes={
         "cluster-bus": {
             "ok": "nominal",

@@ -78,5 +78,4 @@ SENTINEL: Final = System(
     },
     log=SENTINEL_LOG,
     changes=(propose_majority_quorum, propose_voter_move, propose_more_voters, propose_supervisor),
-    decides={"detect": (("sentinel", "down-after-milliseconds"),)},
 )

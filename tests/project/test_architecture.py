@@ -2,7 +2,6 @@
 
 import re
 from importlib import import_module
-from itertools import chain
 
 from sengu.experiments.api.question import Question
 from sengu.experiments.cli.questions import QUESTIONS
@@ -51,13 +50,13 @@ def test_every_question_is_a_command() -> None:
     assert found == {one.function for one in QUESTIONS}
 
 
-def test_what_decides_a_stage_is_an_option() -> None:
-    """`sengu FILE` would end in an error once such a stage was most of a downtime."""
+def test_each_versioned_option_exists() -> None:
+    """After an option is renamed, it would be offered to versions that lack it."""
     schema = DesignSpec.model_json_schema(by_alias=True)
-    keys = {key for one in schema["$defs"].values() for key in one.get("properties", {})}
-    for system in SYSTEMS:
-        for block, key in chain(*system.decides.values()):
-            assert (block in schema["properties"], key in keys) == (True, True), (block, key)
+    keys = {key for block in schema["$defs"].values() for key in block.get("properties", {})}
+    options = {option for system in SYSTEMS for option in system.option_releases}
+    assert options
+    assert options <= keys
 
 
 def test_a_folder_that_lists_its_files_lists_all() -> None:

@@ -18,10 +18,12 @@ def one_trial_each() -> Iterator[None]:
     from sengu.experiments.commands.faults import answer as faults
     from sengu.experiments.commands.faults.search import preview
     from sengu.experiments.commands.review import review
+    from sengu.experiments.fmea import evaluator
     from sengu.experiments.fmea.annual import estimator
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(faults, "TRIALS", 1)
+        patch.setattr(evaluator, "TRIALS", 1)
         patch.setattr(comparison, "TRIALS", 1)
         patch.setattr(review, "TRIALS", 1)
         for name in ("FULL", "ROUGH"):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any
 
@@ -13,13 +13,14 @@ from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.display import Verbatim, format_paragraph
 from sengu.experiments.api.planning import build_study
-from sengu.experiments.api.progress import emit, show_progress
+from sengu.experiments.api.progress import show_progress
 from sengu.experiments.fmea.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.fmea.annual.table import describe_year, yearly_row, yearly_table
 from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, changes
 from sengu.experiments.fmea.clauses import hosts_of_masters, struck_hosts
 from sengu.experiments.fmea.contrast import contrast_designs
+from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import (
     REPAIRED_NS,
     STOP_ALL,
@@ -29,21 +30,27 @@ from sengu.experiments.fmea.failure_modes import (
 from sengu.experiments.fmea.findings import (
     SHOWN,
     Finding,
-    describe_failover,
+    harms_of,
     rank_findings,
 )
-from sengu.experiments.fmea.survey import FaultOutcome, survey_faults, worse_together
+from sengu.experiments.fmea.remedies import complete_finding, survey_placements
+from sengu.experiments.fmea.survey import FaultOutcome, survey_faults, worse_together, worst_first
 from sengu.experiments.fmea.table import (
     alike,
     change_table,
     command,
     design_words,
     fault_table,
+    finding_command,
     finding_lines,
+    fix_lines,
+    other_findings,
     row_of,
+    short_table,
     table_so_far,
 )
-from sengu.experiments.fmea.wording import describe_stale_connections, headline
+from sengu.experiments.fmea.verdict import design_verdict
+from sengu.experiments.fmea.wording import headline
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.phrases import first_of, join_words
 from sengu.experiments.study.analysis.sweep import label
@@ -61,16 +68,23 @@ if TYPE_CHECKING:
 
 TRIALS = 8
 TRIALS_OF_PAIRS = 2
-"""At how many moments a fault is tried. Pairs are many."""
+"""The default number of trials of each fault. Pairs get fewer, since there are many."""
 
 MOST_TRIALS = 1_000_000
 
-MOST_COMMANDS = 3
-"""Chosen: the rows for which the command that draws them is printed; ``--json`` has all."""
+MAX_ROWS = 8
+"""Chosen: the table rows that are printed without ``--all``."""
+
+HUNG_NOT_COUNTED = (
+    "Hung application instances are not counted: the model's load balancer has no health check."
+)
+
+MAX_COMMANDS = 3
+"""Chosen: the replay commands that ``--all`` prints; ``--json`` has one for each row."""
 
 
 def analyse_design(
-    chosen: Design,
+    design: Design,
     *,
     pairs: bool = False,
     lasts: str = "30min",
@@ -79,92 +93,81 @@ def analyse_design(
     workers: int = 0,
     dask: str | None = None,
     called: Sequence[str] = (),
-    at_first: Callable[[str], object] | None = emit,
 ) -> Faults:
     """Inject each single fault of a design, or each pair, and return the FMEA table.
 
-    ``called``: the design as a command's words, with the ``--set`` that it needs. ``at_first``
-    gets the failover time as soon as it is known; it is the first sentence of the result, too.
+    ``called`` are the command-line arguments that select the design, with any ``--set``.
     """
     so_far, lasts_ns = list[FaultOutcome](), read_duration("lasts", lasts)
-    chosen.require_service()
+    design.require_service()
     if trials is None:
         trials = TRIALS_OF_PAIRS if pairs else TRIALS
-    number = read_integer("trials", trials, 1, MOST_TRIALS)
-    single = possible_faults(chosen.spec, lasts_ns)
-    double = possible_pairs(chosen.spec, lasts_ns) if pairs else ()
-    deaths = {f"down {host}" for host in hosts_of_masters(chosen.spec)}
-
-    def known(one: FaultOutcome) -> None:
-        so_far.append(one)
-        if (
-            at_first
-            and not pairs
-            and one.fault in deaths
-            and deaths <= {other.fault for other in so_far}
-        ):
-            at_first(describe_failover(so_far, chosen.spec))
-
+    trials = read_integer("trials", trials, 1, MOST_TRIALS)
+    single = possible_faults(design.spec, lasts_ns)
+    double = possible_pairs(design.spec, lasts_ns) if pairs else ()
+    deaths = {f"down {host}" for host in hosts_of_masters(design.spec)}
     with show_progress(0) as progress:
         if not pairs:
             progress.show(lambda: table_so_far(so_far))
-        found = survey_faults(
-            chosen.spec,
-            (*sorted(single, key=lambda one: one.name not in deaths), *double),
-            trials=number,
+        outcomes = survey_faults(
+            design.spec,
+            (*sorted(single, key=lambda mode: mode.name not in deaths), *double),
+            trials=trials,
             seed=read_integer("seed", seed),
             workers=read_workers(workers),
             dask=dask,
-            on_progress=progress.make_counter(number * (len(single) + len(double))),
-            on_outcome=known,
+            on_progress=progress.make_counter(trials * (len(single) + len(double))),
+            on_outcome=so_far.append,
         )
     if pairs:
-        alone = [one for one in found if len(one.parts) == 1]
-        found = worse_together((one for one in found if len(one.parts) > 1), alone)
-    words = called or [chosen.name]
-    return Faults(chosen, found, words, tried=len(double) or len(single))
+        alone = [outcome for outcome in outcomes if len(outcome.parts) == 1]
+        outcomes = worse_together((pair for pair in outcomes if len(pair.parts) > 1), alone)
+    tried = len(double) or len(single)
+    return Faults(design, outcomes, called or [design.name], tried, lasts_ns=lasts_ns)
 
 
-def answered(
+def tabulate_faults(
     of: DesignLike,
     against: DesignLike | None,
     max_down: str | None,
     settings: Sequence[str],
-    **how: Any,
+    **options: Any,
 ) -> Faults | FaultChanges:
     """Return the FMEA table of a design, or its differences from that of ``against``."""
     limit_s = None if max_down is None else read_duration("max_down", max_down) / NS_PER_S
     now, before = Design.of(of, settings), None if against is None else Design.of(against)
     called = design_words(now.word, settings)
     if before is None:
-        found: Faults | FaultChanges = analyse_design(now, called=called, **how)
+        result: Faults | FaultChanges = analyse_design(now, called=called, **options)
     else:
         if before.name == now.name and settings:
             now = now.named(f"{now.name}, {label(settings)}")
-        after = analyse_design(now, called=called, at_first=None, **how)
-        found = after.against(analyse_design(before, called=[before.word], at_first=None, **how))
+        after = analyse_design(now, called=called, **options)
+        result = after.against(analyse_design(before, called=[before.word], **options))
     if limit_s is not None:
-        found.ending = _check_limit(found, limit_s, str(max_down))
-    return found
+        result.ending = _check_limit(result, limit_s, str(max_down))
+    return result
 
 
-def _check_limit(found: Faults | FaultChanges, limit_s: float, limit: str) -> ExitStatus:
-    """Exit code 1 if a fault does more harm than that: which ones, and what harm."""
-    if isinstance(found, Faults):
-        over = {one.fault: OUTAGE for one in found.found if one.exceeds(limit_s)}
+def _check_limit(result: Faults | FaultChanges, limit_s: float, limit: str) -> ExitStatus:
+    """Return exit code 1, with the faults and their harms, if any fault exceeds the limit."""
+    if isinstance(result, Faults):
+        over = {outcome.fault: OUTAGE for outcome in result.found if outcome.exceeds(limit_s)}
     else:
-        over = {one.fault: one.exceeds(limit_s) for one in found.worse}
+        over = {change.fault: change.exceeds(limit_s) for change in result.worse}
     # No design serves its users while all its servers are stopped on purpose.
     over = {fault: harm for fault, harm in over.items() if not fault.startswith(STOP_ALL)}
-    why = []
+    reasons = []
     for kind in filter(None, dict.fromkeys(over.values())):
-        named = [fault for fault, harm in over.items() if harm == kind]
-        why.append(f"{kind.format(limit=limit)} after {first_of(named)}")
-    return ExitStatus(1 if why else 0, tuple(why))
+        faults = [fault for fault, harm in over.items() if harm == kind]
+        reasons.append(f"{kind.format(limit=limit)} after {first_of(faults)}")
+    return ExitStatus(1 if reasons else 0, tuple(reasons))
 
 
-def single_faults(design: DesignSpec, trials: int, seed: int, how: Execution) -> list[FaultOutcome]:
-    """Return the outcome of each single fault of a design, each tried so many times."""
+def single_faults(
+    design: DesignSpec, trials: int, seed: int, execution: Execution
+) -> list[FaultOutcome]:
+    """Simulate each single fault of a design ``trials`` times, and return the outcomes."""
     possible = possible_faults(design, REPAIRED_NS)
     with show_progress(0) as progress:
         return survey_faults(
@@ -172,8 +175,8 @@ def single_faults(design: DesignSpec, trials: int, seed: int, how: Execution) ->
             possible,
             trials=trials,
             seed=seed,
-            workers=how.workers,
-            dask=how.dask,
+            workers=execution.workers,
+            dask=execution.dask,
             on_progress=progress.make_counter(len(possible) * trials),
         )
 
@@ -228,6 +231,10 @@ class YearlyFaults(Rows):
         yield yearly_table(self.year, f"Annual cost of each fault of {self.design.name}")
         yield from describe_year(self.year, self.profile.name)
 
+    def everything(self) -> Iterable[Table | str]:
+        """Return the output of ``--all``, which is the same."""
+        return self.printed()
+
     def remarks(self) -> Iterable[str]:
         return self.design.remarks()
 
@@ -239,13 +246,12 @@ class Faults(Rows):
     """The FMEA table of a design: the consequences of each fault.
 
     Attributes:
-        design: what was tried.
-        found: the faults, the worst first; of pairs, those that do more harm than each alone.
-        tried: how many there were.
-        rows: the same as plain values: how long users are not served (median and worst of the
-            trials, s), how long two masters accept writes, acknowledged writes that are lost, how
-            service and the protection against the next failure return, and the command that draws
-            the worst trial.
+        design: the design that was simulated.
+        found: the faults, the worst first; of pairs, only those that are worse than their parts.
+        tried: the number of faults or pairs that were simulated.
+        rows: the same as plain values: the downtime (median and worst trial, s), the duration of
+            any split brain, the acknowledged writes lost, how service and redundancy recover, and
+            the command that replays the worst trial.
     """
 
     def __init__(
@@ -255,47 +261,60 @@ class Faults(Rows):
         called: Sequence[str],
         tried: int,
         assumed: Collection[str] = (),
+        *,
+        lasts_ns: int = REPAIRED_NS,
     ) -> None:
         self.design = chosen
         self.tried = tried
         self._assumed = chosen.spec.assumed_hosts | {*assumed}
         self.found = tuple(found)
-        self._called = called
+        self._called, self._lasts_ns = called, lasts_ns
 
     @cached_property
     def rows(self) -> list[dict[str, Any]]:
-        return [row_of(one) | {"command": command(one, self._called)} for one in self.found]
+        return [
+            row_of(outcome) | {"command": command(outcome, self._called)} for outcome in self.found
+        ]
 
     @cached_property
     def findings(self) -> list[Finding]:
-        """The harms with their causes, ranked under the default profile for the design's sites."""
-        return rank_findings(self.design.spec, choose_profile(self.design, None).spec, self.found)
+        """The weaknesses, ranked under the default profile; the first three have their fixes."""
+        profile = choose_profile(self.design, None).spec
+        if self._has_pairs:
+            return rank_findings(self.design.spec, profile, self.found)
+        evaluator = FixEvaluator(self.design, map, self.found, lasts_ns=self._lasts_ns)
+        moved = survey_placements(evaluator, profile)
+        ranked = rank_findings(self.design.spec, profile, self.found, moved)
+        return [*(complete_finding(first, evaluator) for first in ranked[:SHOWN]), *ranked[SHOWN:]]
 
     @property
     def harmful(self) -> list[FaultOutcome]:
         """The faults that users notice, or after which an operator must do more than repair."""
-        return [one for one in self.found if not one.harmless]
+        return [outcome for outcome in self.found if not outcome.harmless]
 
     @property
     def commands(self) -> list[str]:
-        """For each row of the table the command that draws its worst trial."""
-        of_fault = {str(row["fault"]): str(row["command"]) for row in self.rows}
-        return [of_fault[group[0].fault] for some in self._by_owner for group in alike(some)]
+        """The command that replays the worst trial of each row of the table."""
+        groups = (group for outcomes in self._by_origin for group in alike(outcomes))
+        return [command(group[0], self._called) for group in groups]
 
     @property
-    def _by_owner(self) -> tuple[list[FaultOutcome], list[FaultOutcome]]:
-        """The harmful faults, and those of them that strike an assumed host alone."""
-        own, assumed = list[FaultOutcome](), list[FaultOutcome]()
-        spec = self.design.spec
+    def _has_pairs(self) -> bool:
+        return self.tried != len(self.found)
+
+    @property
+    def _by_origin(self) -> tuple[list[FaultOutcome], list[FaultOutcome]]:
+        """The harmful faults of stated hosts, and those that affect only assumed hosts."""
+        stated, assumed = list[FaultOutcome](), list[FaultOutcome]()
         for outcome in self.harmful:
-            is_assumed = struck_hosts(outcome, spec) <= self._assumed
-            (assumed if is_assumed else own).append(outcome)
-        return own, assumed
+            is_assumed = struck_hosts(outcome, self.design.spec) <= self._assumed
+            (assumed if is_assumed else stated).append(outcome)
+        return stated, assumed
 
     def figure(
         self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
     ) -> Picture:
-        """The faults that do harm against their consequences; NotDrawable if none does any.
+        """Draw the harmful faults and their consequences; raises NotDrawable if there are none.
 
         ``ax`` and ``size`` are those of :meth:`sengu.Results.figure`.
         """
@@ -303,51 +322,77 @@ class Faults(Rows):
         from sengu.experiments.figures.picture import picture_on, place_of
 
         place = place_of(ax, size)
-        on = place.axes()
-        plot_faults(self.harmful, on, design=self.design.name, grow=place.grows)
-        return picture_on(on, on.get_title(loc="left"))
+        axes = place.axes()
+        plot_faults(self.harmful, axes, design=self.design.name, grow=place.grows)
+        return picture_on(axes, axes.get_title(loc="left"))
 
     def against(self, before: Faults) -> FaultChanges:
-        """Compare with the table of another design, which was tried in the same way."""
+        """Compare with the table of another design, which was simulated with the same options."""
         return FaultChanges(self, before)
 
     def parts(self) -> Iterable[Table | str]:
-        """The failover time, the worst findings, and the table."""
-        if self.tried == len(self.found):
-            yield from filter(None, [describe_failover(self.found, self.design.spec)])
-            for number, finding in enumerate(self.findings[:SHOWN], 1):
-                yield from finding_lines(number, finding)
-        yield from self.table_parts()
+        """Yield the verdict, the first findings with their fixes, and the worst faults."""
+        if not self._has_pairs:
+            yield from self._finding_parts(SHOWN)
+            yield from other_findings(self.findings)
+        elif self.found:
+            yield f"{headline(self.found, self.design.name)}."
+        balanced = (outcome.balanced for outcome in self._by_origin[0] or self.harmful)
+        if groups := alike(worst_first(filter(harms_of, balanced)))[:MAX_ROWS]:
+            count, noun = sum(map(len, groups)), "pairs" if self._has_pairs else "faults"
+            yield short_table(
+                groups, f"\nThe worst {count} of {self.tried} {noun} (--all has more)"
+            )
+        if any(outcome.balanced is not outcome for outcome in self.found):
+            yield HUNG_NOT_COUNTED
+        if self._has_pairs:
+            yield self._describe_harmless()
+
+    def _finding_parts(self, count: int) -> Iterable[str]:
+        yield from format_paragraph(
+            [design_verdict(self.design.spec, self.found, self.findings).text]
+        )
+        for index, finding in enumerate(self.findings[:count]):
+            yield from finding_lines(index + 1, finding)
+            yield from fix_lines(finding, self.findings[:index])
 
     def table_parts(self) -> Iterable[Table | str]:
-        """The table of harmful faults, and the number of harmless ones."""
-        harmful, spec = self.harmful, self.design.spec
-        own, assumed = self._by_owner
-        if harmful:
-            # Without any of one's own, the table of the others is enough.
-            title = f"\n{headline(own or assumed, self.design.name)}."
-            yield fault_table(own, title) if own else title
+        """Yield the full table of harmful faults, and the number of harmless ones."""
+        stated, assumed = self._by_origin
+        if self.harmful:
+            # If only assumed hosts have harmful faults, their table is enough.
+            title = f"\n{headline(stated or assumed, self.design.name)}."
+            yield fault_table(stated, title) if stated else title
             if assumed:
                 hosts = join_words(sorted(self._assumed))
                 yield fault_table(assumed, f"\nNo file names {hosts}: these are assumed.")
-            masters = sorted({one.copies for one in self.design.spec.programs() if one.copies})
-            if masters:
-                leader = hosts_of_masters(spec).get(masters[0], "master")
-                are = f"{leader} is" if len(masters) == 1 else "masters are"
-                yield f"When a fault strikes, the {are} on {join_words(masters)}."
-            if waiting := describe_stale_connections(harmful, assumed=spec.provenance is not None):
-                yield waiting
-        others = f"{self.tried - len(harmful)} {'other ' if harmful else ''}"
-        if self.tried == len(self.found):
-            yield f"{others}faults do no harm."
-        else:
-            yield (
-                f"{others}pairs of faults do no more harm than each fault alone. Short faults, and "
-                "those during a failover, were not tried: --find searches them."
-            )
+            if masters := hosts_of_masters(self.design.spec):
+                subject = f"{masters[min(masters)]} is" if len(masters) == 1 else "masters are"
+                yield f"Before each fault, the {subject} on {join_words(sorted(masters))}."
+        yield self._describe_harmless()
+
+    def _describe_harmless(self) -> str:
+        count = f"{self.tried - len(self.harmful)} {'other ' if self.harmful else ''}"
+        if not self._has_pairs:
+            return f"{count}faults do no harm."
+        return (
+            f"{count}pairs of faults do no more harm than each fault alone. Short faults, and "
+            "those during a failover, were not tried: --find searches them."
+        )
 
     def printed(self) -> Iterable[Table | str]:
-        return [*self.parts(), *_drawn_by(self.commands)]
+        yield from self.parts()
+        if not self._has_pairs and self.findings:
+            yield Verbatim(f"Replay 1: {finding_command(self.findings[0], self._called)}")
+        elif self._has_pairs and self.found:
+            yield Verbatim(f"Replay: {command(self.found[0], self._called)}")
+
+    def everything(self) -> Iterable[Table | str]:
+        """Yield the output of ``--all``: every finding, and the full table."""
+        if not self._has_pairs:
+            yield from self._finding_parts(len(self.findings))
+        yield from self.table_parts()
+        yield from _list_commands(self.commands)
 
     def remarks(self) -> Iterable[str]:
         return self.design.remarks()
@@ -357,92 +402,95 @@ class Faults(Rows):
 
 
 class FaultChanges(Rows):
-    """The faults whose consequences a change of a design makes better or worse.
+    """The faults whose consequences a change to a design makes better or worse.
 
     Attributes:
-        now, before: the faults of both designs.
-        worse: the faults with any consequence that is worse; each has ``fault``, ``now``,
-            ``before``, and is ``mixed`` if another consequence is better.
-        better: the faults of which nothing is worse.
+        now, before: the tables of both designs.
+        worse: the faults with any worse consequence. Each has ``fault``, ``now`` and ``before``,
+            and is ``mixed`` if another consequence is better.
+        better: the changed faults that have no worse consequence.
     """
 
     def __init__(self, now: Faults, before: Faults) -> None:
         self.now, self.before = now, before
-        every = changes((before.design.spec, before.found), (now.design.spec, now.found))
-        self.worse: list[Change] = [one for one in every if one.direction > 0]
-        self.better: list[Change] = [one for one in every if one.direction < 0]
+        changed = changes((before.design.spec, before.found), (now.design.spec, now.found))
+        self.worse: list[Change] = [change for change in changed if change.direction > 0]
+        self.better: list[Change] = [change for change in changed if change.direction < 0]
 
     @property
     def commands(self) -> list[str]:
-        """For each fault that is worse now the command that draws its worst trial."""
-        of_fault = {row["fault"]: str(row["command"]) for row in self.now.rows}
-        return [of_fault[one.now.fault] for one in self.worse if one.now is not None]
+        """The command that replays the worst trial of each fault that is worse now."""
+        by_fault = {row["fault"]: str(row["command"]) for row in self.now.rows}
+        return [by_fault[change.now.fault] for change in self.worse if change.now is not None]
 
     @property
     def rows(self) -> list[dict[str, Any]]:
-        """A row a fault: ``change`` is worse or better, and ``mixed`` whether it is both.
+        """One row for each fault: ``change`` is worse or better, and ``mixed`` means both.
 
-        The old values begin with ``before_``; a design that has no such thing has no values.
+        The old values have the prefix ``before_``. A design that lacks the fault has no values.
         """
         new = {row["fault"]: row for row in self.now.rows}
         old = {row["fault"]: row for row in self.before.rows}
         return [
-            {"fault": one.fault, "change": word, "mixed": one.mixed}
-            | (new[one.now.fault] if one.now is not None else {})
+            {"fault": change.fault, "change": direction, "mixed": change.mixed}
+            | (new[change.now.fault] if change.now else {})
             | {
                 f"before_{key}": value
-                for key, value in (old[one.before.fault] if one.before is not None else {}).items()
+                for key, value in (old[change.before.fault] if change.before else {}).items()
             }
-            for word, several in (("worse", self.worse), ("better", self.better))
-            for one in several
+            for direction, group in (("worse", self.worse), ("better", self.better))
+            for change in group
         ]
 
     def figure(
         self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
     ) -> Picture:
-        """The faults as they are now: :meth:`Faults.figure`."""
+        """Draw the faults of the changed design; see :meth:`Faults.figure`."""
         return self.now.figure(ax=ax, size=size)
 
     def printed(self) -> Iterable[Table | str]:
-        return [*self.parts(), *_drawn_by(self.commands)]
+        return [*self.parts(), *_list_commands(self.commands)]
+
+    def everything(self) -> Iterable[Table | str]:
+        """Return the output of ``--all``, which is the same."""
+        return self.printed()
 
     def remarks(self) -> Iterable[str]:
         return self.now.remarks()
 
     def parts(self) -> Iterable[Table | str]:
-        """A headline, and a table each of the faults that are worse, mixed and better."""
-        every = [*self.worse, *self.better]
-        yield from format_paragraph(self._apart())
-        yield f"{change_headline(every, self.now.design.name, self.before.design.name)}."
-        mixed = [one for one in self.worse if one.mixed]
-        after = [one for one in self.worse if one.only_after]
-        worse = [one for one in self.worse if not (one.mixed or one.only_after)]
-        for title, several in (
+        """Yield a headline, and a table each of the worse, mixed and better faults."""
+        yield from format_paragraph(self._contrast())
+        names = self.now.design.name, self.before.design.name
+        yield f"{change_headline([*self.worse, *self.better], *names)}."
+        mixed = [change for change in self.worse if change.mixed]
+        unprotected = [change for change in self.worse if change.only_after]
+        worse = [change for change in self.worse if not (change.mixed or change.only_after)]
+        for title, group in (
             ("\nworse", worse),
             ("\nmixed: something is worse, something better", mixed),
-            ("\nas harmful as before, but an operator must act before the next", after),
+            ("\nas harmful as before, but an operator must act before the next", unprotected),
             ("\nbetter", self.better),
         ):
-            if several:
-                yield change_table(several, title)
+            if group:
+                yield change_table(group, title)
 
-    def _apart(self) -> list[str]:
-        """The opening sentences of `sengu compare`, if single faults distinguish the designs."""
-        both = {one.design.name: one for one in (self.before, self.now)}
-        single = all(one.tried == len(one.found) for one in both.values())
-        if len(both) < 2 or not single:
+    def _contrast(self) -> list[str]:
+        """Return the opening sentences of `sengu compare`, if single faults distinguish the two."""
+        tables = {table.design.name: table for table in (self.before, self.now)}
+        if len(tables) < 2 or any(table.tried != len(table.found) for table in tables.values()):
             return []
-        designs = {name: one.design.spec for name, one in both.items()}
-        said = contrast_designs(designs, {name: one.found for name, one in both.items()})
-        return [one.text for one in said if one.differ]
+        designs = {name: table.design.spec for name, table in tables.items()}
+        sentences = contrast_designs(designs, {name: table.found for name, table in tables.items()})
+        return [sentence.text for sentence in sentences if sentence.differ]
 
     def __repr__(self) -> str:
         return f"<{len(self.worse)} faults are worse, {len(self.better)} better>"
 
 
-def _drawn_by(commands: Sequence[str]) -> Iterable[str]:
-    """The commands that draw the worst trials, to be copied."""
+def _list_commands(commands: Sequence[str]) -> Iterable[str]:
+    """Yield the first replay commands, ready to copy."""
     if commands:
-        more = " (--json has a command for each row)" * (len(commands) > MOST_COMMANDS)
-        lines = "\n".join(commands[:MOST_COMMANDS])
+        more = " (--json has a command for each row)" * (len(commands) > MAX_COMMANDS)
+        lines = "\n".join(commands[:MAX_COMMANDS])
         yield Verbatim(f"\nThe first rows as timelines{more}:\n\n{lines}")

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, overload
 
 from sengu.experiments.api.argument_types import Output
-from sengu.experiments.api.question import FileOption, question
+from sengu.experiments.api.question import FileOption, ViewOption, question
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import DesignLike, ProfileLike
@@ -95,6 +95,7 @@ def faults(
         "budget": "--budget N",
         "threshold": "--threshold AMOUNT",
     },
+    prints=(ViewOption("--all", "Print all findings, faults or chains.", "everything"),),
     writes=(
         FileOption("--csv FILE", "Write a table with one row for each fault.", "csv"),
         FileOption(
@@ -154,7 +155,7 @@ def faults(
 
     Raises SpecError for an invalid design, and ValueError for any other invalid argument.
     """
-    from sengu.experiments.commands.faults.answer import answered, estimate_yearly_faults
+    from sengu.experiments.commands.faults.answer import estimate_yearly_faults, tabulate_faults
 
     table_options: dict[str, Any] = {"pairs": pairs, "lasts": lasts, "trials": trials}
     run_options: dict[str, Any] = {"seed": seed, "workers": workers, "dask": dask}
@@ -167,7 +168,7 @@ def faults(
 
         return find_chains(of, find, profile=profile, settings=settings, **scope, **run_options)
     if profile is None:
-        return answered(of, against, max_down, settings, **table_options, **run_options)
+        return tabulate_faults(of, against, max_down, settings, **table_options, **run_options)
     return estimate_yearly_faults(of, profile, settings, seed, workers, dask)
 
 

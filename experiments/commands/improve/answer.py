@@ -6,6 +6,7 @@ import json
 import re
 import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 from shlex import join
 from typing import TYPE_CHECKING, Any
@@ -32,10 +33,12 @@ from sengu.experiments.commands.improve.wording import (
     describe_year,
     improvement_table,
 )
+from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.study.analysis.assumed_rates import describe_rates
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.base.files.errors import SpecError
+from sengu.models.base.system import ProposedChange
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -76,17 +79,31 @@ def find_improvements(
         return None if result is None else result.spec
 
     with show_progress(0) as progress, worker_map(read_workers(workers)) as map_over:
-        search = Search(
+        evaluator = FixEvaluator(design, map_over, seed=first)
+
+        def announce(variant: Variant, baseline: Variant) -> None:
+            if not (variant := _add_regressions(variant, evaluator)).is_trade_off(baseline):
+                emit(f"Recommended: {describe_result(variant, baseline)}")
+
+        result = Search(
             design.spec,
             profile.spec,
             build,
             first,
             map_over,
             on_result,
-            lambda variant, baseline: emit(f"Recommended: {describe_result(variant, baseline)}"),
+            announce,
             progress.make_counter,
-        )
-        return Improvements(design, profile, search.run(worth), prices)
+            evaluator.preserve_redundancy,
+        ).run(worth)
+        helpful = [_add_regressions(variant, evaluator) for variant in result.helpful]
+    helpful.sort(key=lambda variant: variant.is_trade_off(result.baseline))
+    return Improvements(design, profile, result._replace(helpful=helpful), prices)
+
+
+def _add_regressions(variant: Variant, evaluator: FixEvaluator) -> Variant:
+    regressions = evaluator.regressions(ProposedChange(variant.text, variant.settings))
+    return replace(variant, regressions=tuple(regressions))
 
 
 def changed(design: Design, settings: Sequence[str]) -> Design | None:
@@ -162,7 +179,7 @@ class Improvements(Rows):
             "split_brain_s_per_year": round(variant.mean_of("split_brain_s"), 3),
             "writes_lost_per_year": round(variant.mean_of("writes_lost"), 2),
             "failovers_needless_per_year": round(variant.mean_of("needless_failovers"), 3),
-            "recommended": not variant.worse(self.found.baseline),
+            "recommended": not variant.is_trade_off(self.found.baseline),
             "hosts": variant.hosts,
             "write_ms_more": variant.slower_ns / 1e6,
             "costs": [*costs_of(variant, self.found.baseline)],
@@ -204,7 +221,8 @@ class Improvements(Rows):
             price = describe_price(variant, baseline, self._prices)
             yield f"{number}. {describe_result(variant, baseline)}{price}"
         if self.found.best is not None:
-            number = self.found.helpful.index(self.found.best) + 1
+            changes = [variant.changes for variant in self.found.helpful]
+            number = changes.index(self.found.best.changes) + 1
             if redundant := describe_additions(number, self.found.redundant):
                 yield redundant
         if dominated := describe_dominated(self.found.dominated, baseline):

@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 from sengu.experiments.commands.improve.variant import NOTABLE, Variant, could_gain
 from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
-from sengu.experiments.fmea.remedies import proposed_changes
+from sengu.experiments.fmea.candidates import proposed_changes
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.workers import MapInOrder
 from sengu.models.assembly.design.design import DesignSpec
@@ -53,7 +53,8 @@ class Search:
     ``build`` returns the design with some settings, or None if it is invalid. ``on_result`` is
     called with each evaluated design, and ``on_first_gain`` with the first significant improvement
     and the baseline. ``make_counter`` receives the total number of estimates, and returns a
-    progress callback.
+    progress callback. ``make_safe`` returns a form of a change that keeps the design's redundancy,
+    or None.
     """
 
     def __init__(
@@ -68,7 +69,9 @@ class Search:
         make_counter: Callable[[int], Callable[[int], object]] = lambda total: (
             lambda estimates: None
         ),
+        make_safe: Callable[[ProposedChange], ProposedChange | None] = lambda change: change,
     ) -> None:
+        self._make_safe = make_safe
         self._design, self._profile, self._build = design, profile, build
         self._map_over, self._make_counter = map_over, make_counter
         self._on_result, self._on_first_gain = on_result, on_first_gain
@@ -79,7 +82,8 @@ class Search:
         """Evaluate the promising changes; ``worth`` rates a change against the baseline."""
         (first,) = self._simulate([()], rough=True)
         self._on_result(first)
-        proposed = [(change,) for change in self._candidates(first)]
+        safe = map(self._make_safe, self._candidates(first))
+        proposed = [(change,) for change in safe if change is not None]
         self._report_first(proposed[:EARLY_CANDIDATES], lambda variant: worth(variant, first))
         variants = self._evaluate(proposed, first)
         (baseline,) = self._simulate([()])

@@ -7,14 +7,15 @@ their differences.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Final
 
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual.estimate import HARM_OF, YearlyFault, YearlyTotal
 from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
 from sengu.experiments.fmea.annual.table import recommend_by_year
-from sengu.experiments.fmea.remedies import strikes
+from sengu.experiments.fmea.candidates import affects
+from sengu.experiments.fmea.evaluator import Regression
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ProposedChange
 
@@ -29,10 +30,12 @@ class Variant(YearlyTotal):
     Attributes:
         changes: the changes; empty for the baseline.
         design: the changed design.
+        regressions: the single faults that get worse; simulated only for helpful changes.
     """
 
     changes: tuple[ProposedChange, ...]
     design: DesignSpec
+    regressions: tuple[Regression, ...] = field(default=(), compare=False)
 
     @property
     def text(self) -> str:
@@ -69,6 +72,11 @@ class Variant(YearlyTotal):
         recommendation = recommend_by_year({"changed": self, "before": before})
         return [HARM_OF[metric] for metric in recommendation.decisive["before", "changed"]]
 
+    def is_trade_off(self, before: Variant) -> bool:
+        """Return whether an annual harm increases, or a single fault is no longer survived."""
+        is_fragile = any(regression.is_serious for regression in self.regressions)
+        return is_fragile or bool(self.worse(before))
+
     def helped(self, before: Variant) -> list[str]:
         """Return the harms that are reduced, the most important first.
 
@@ -104,6 +112,6 @@ def could_gain(change: ProposedChange, faults: Iterable[YearlyFault]) -> float:
         else sum(
             fault.mean_of(harm)
             for fault in faults
-            if not change.struck or strikes(fault.source.target, change.struck)
+            if not change.struck or affects(fault.source.target, change.struck)
         )
     )

@@ -14,6 +14,7 @@ from sengu.experiments.fmea.annual.table import (
     format_mean,
     formatter_for,
 )
+from sengu.experiments.fmea.evaluator import summarise_regressions
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.number_table import number_table
 from sengu.experiments.spec.phrases import capital, join_words, pluralise
@@ -78,8 +79,8 @@ def describe_result(variant: Variant, before: Variant) -> str:
         if harm not in helped and variant.may_help(harm, before)
     ]
     costs = [*costs_of(variant, before)]
-    summary = ", ".join(benefits) or "nothing gets worse"
-    change = f"{variant.text} (a trade-off)" if variant.worse(before) else variant.text
+    summary = ", ".join(benefits) or "the annual harm stays the same"
+    change = f"{variant.text} (a trade-off)" if variant.is_trade_off(before) else variant.text
     return f"{change}: {summary}." + (f" {capital('; '.join(costs))}." if costs else "")
 
 
@@ -98,9 +99,11 @@ def costs_of(variant: Variant, before: Variant) -> Iterator[str]:
         now, baseline = _amount(harm, variant), _amount(harm, before)
         against = "slightly more than today" if now == baseline else f"today {baseline}"
         yield f"{_format_harm(harm, variant)} a year, {against}"
-    yield from (
-        change.price for change in variant.changes if change.price and change not in before.changes
-    )
+    if variant.regressions:
+        yield summarise_regressions(variant.regressions)
+    for change in variant.changes:
+        if change not in before.changes:
+            yield from filter(None, (change.price, change.note))
 
 
 def describe_additions(number: int, redundant: Sequence[Variant]) -> str:

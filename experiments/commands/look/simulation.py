@@ -1,4 +1,4 @@
-"""The simulations of `sengu FILE`: three findings, three yearly numbers and a next step."""
+"""The simulations of `sengu FILE`: a verdict, three findings, annual figures, a next step."""
 
 from __future__ import annotations
 
@@ -13,9 +13,11 @@ from sengu.experiments.api.display import Verbatim, format_notes
 from sengu.experiments.api.evidence import describe_evidence
 from sengu.experiments.api.progress import emit
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
-from sengu.experiments.fmea.findings import SHOWN, rank_findings
-from sengu.experiments.fmea.remedies import RemedySearch
-from sengu.experiments.fmea.table import finding_lines, fix_line, other_findings
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.findings import SHOWN, Finding, rank_findings
+from sengu.experiments.fmea.remedies import complete_finding, survey_placements
+from sengu.experiments.fmea.table import finding_lines, fix_lines, other_findings
+from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.results.formatting import (
     format_percent,
 )
@@ -36,7 +38,7 @@ NOTABLE_SHARE: Final = 0.05
 
 
 class FirstLook:
-    """Simulates one design; ``word`` names it, and ``typed`` are the files that it comes from."""
+    """Simulates one design; ``word`` names it, and ``typed`` are its source files."""
 
     def __init__(
         self,
@@ -67,16 +69,17 @@ class FirstLook:
             emit("      writes a page for a design review. --all prints every fault and number.")
 
     def _print_findings(self, faults: Faults, everything: bool) -> None:
-        findings = rank_findings(self._design.spec, self._profile.spec, faults.found)
-        emit("")
-        if not findings:
-            emit(f"None of {faults.tried} single faults does harm.")
+        """Print the verdict, and then each finding as soon as its fix has been simulated."""
+        spec, printed = self._design.spec, list[Finding]()
         with worker_map(self._workers, None, short=True) as map_over:
-            remedies = RemedySearch(self._design, faults.found, map_over)
+            evaluator = FixEvaluator(self._design, map_over, faults.found)
+            moved = survey_placements(evaluator, self._profile.spec)
+            findings = rank_findings(spec, self._profile.spec, faults.found, moved)
+            emit(design_verdict(spec, faults.found, findings).text, *[""] * bool(findings))
             for number, finding in enumerate(findings if everything else findings[:SHOWN], 1):
-                emit(*finding_lines(number, finding))
-                if number <= SHOWN:
-                    emit(fix_line(finding._replace(remedy=remedies.find(finding))))
+                complete = complete_finding(finding, evaluator) if number <= SHOWN else finding
+                emit(*finding_lines(number, complete), *fix_lines(complete, printed))
+                printed.append(complete)
         if not everything:
             emit(*other_findings(findings))
 
@@ -85,7 +88,9 @@ class FirstLook:
         from sengu.experiments.commands.faults.search.preview import preview
 
         chains = preview(self._design.spec, self._called)
-        emit("", chains.text)
+        # A single fault would repeat a finding.
+        if everything or chains.chain is None or len(chains.chain.outcome.parts) > 1:
+            emit("", chains.text)
         if everything and chains.replay:
             emit(Verbatim(f"  {chains.replay}"))
         return chains.search

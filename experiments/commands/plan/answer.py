@@ -180,7 +180,7 @@ class Plan(Rows):
         lost = f", and lose {pluralise(round(rollout.middle.lost), 'write')}" * bool(
             self.writes_lost
         )
-        price = f" ({change.price})" if change.price else ""
+        price = f" ({caveat})" if (caveat := change.price or change.note) else ""
         sets = " ".join(f"--set {shlex.quote(setting)}" for setting in change.settings)
         yield (
             f"Recommended first: {change.text}{price}. Then users {self.impact_phrase} for "

@@ -6,13 +6,12 @@ import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.api.dominant_assumptions import describe_dominant_assumptions
 from sengu.experiments.results.assumed_parts import assumed_downtime_share
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import format_percent, format_rate, format_seconds
 from sengu.experiments.results.wording import cause_words
 from sengu.experiments.simulation.world.faults import targets_of
-from sengu.experiments.spec.phrases import capital, join_words, pluralise
+from sengu.experiments.spec.phrases import join_words, pluralise
 from sengu.experiments.study.analysis.assumed_rates import STRUCK, sites_assumed
 from sengu.sim.clock import YEAR_S
 
@@ -68,7 +67,6 @@ def source_status(source: str) -> str:
 
 def caveats(review: Review) -> Iterator[tuple[str, str]]:
     """Yield what a reader must check before trusting the page, each with a label."""
-    study = review.plan.study
     if failed := review.stored.failed:
         yield "Failed runs", f"{pluralise(failed, 'run')} failed; no number includes them."
     for name in review.designs:
@@ -81,8 +79,6 @@ def caveats(review: Review) -> Iterator[tuple[str, str]]:
         yield "Failure rates", f"Profile {summary.profile}. {rates}"
         if cause := main_cause(summary, profile):
             yield "Main cause", cause
-    for sentence in describe_dominant_assumptions(study, review.stored):
-        yield "Unstated settings", f"{capital(sentence)}."
     if any(round(summary.years) < FEW_YEARS for summary in review.summaries(review.subject)):
         yield "Small sample", "A short simulation may miss the rare outages that dominate the mean."
 

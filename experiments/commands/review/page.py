@@ -18,7 +18,7 @@ from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import environment
 from sengu.experiments.figures.labels import join_units
 from sengu.experiments.figures.palette import css_variables
-from sengu.experiments.fmea.table import command as inject_command
+from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.spec.completion import format_assumptions
 from sengu.experiments.spec.phrases import capital, pluralise
@@ -39,7 +39,7 @@ _HELPERS: Final = {
     "fault_rows": fault_rows,
     "format_seconds": format_seconds,
     "format_assumptions": format_assumptions,
-    "inject_command": inject_command,
+    "finding_command": finding_command,
     "paid_hosts": list_paid_hosts,
     "pluralise": pluralise,
     "quote": shlex.quote,

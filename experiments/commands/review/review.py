@@ -16,8 +16,9 @@ from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.figures.drawings.scene import Scene, key_scenes, record_scenes
 from sengu.experiments.fmea.contrast import QUOTED
+from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding, rank_findings
-from sengu.experiments.fmea.remedies import with_remedies
+from sengu.experiments.fmea.remedies import survey_placements, with_remedies
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.study.analysis.paired_comparison import NEEDED
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend_by_years
@@ -125,7 +126,7 @@ def run_review(
     recommendations = _recommend(stored)
     taken = {recommendation.design for recommendation in recommendations.values()}
     subject = min(designs, key=lambda name: taken != {QUOTED.format(name)})
-    spec, outcomes, ranked, _ = designs[subject]
+    _, outcomes, ranked, _ = designs[subject]
     with worker_map(execution.workers, execution.dask) as map_over:
         findings = with_remedies(ranked[:SHOWN], plan.designs[subject], outcomes, map_over)
     changes = [finding.remedy.change for finding in findings if finding.remedy]
@@ -138,7 +139,7 @@ def run_review(
         recommendations=recommendations,
         subject=subject,
         findings=findings,
-        scenes=[_replay(finding, spec) for finding in findings],
+        scenes=[_replay(finding, plan.designs[subject]) for finding in findings],
         changed=_simulate_change(plan, subject, changes[0], years, execution) if changes else None,
         variations={
             setting: simulate_study(replace(study, replications=years), execution)
@@ -150,7 +151,10 @@ def run_review(
 def _review_design(plan: PagePlan, name: str, execution: Execution) -> DesignReview:
     spec, study = plan.designs[name].spec, plan.study
     outcomes = single_faults(spec, TRIALS, study.seed, execution)
-    findings = rank_findings(spec, study.points[0].profile, outcomes)
+    moved = survey_placements(
+        FixEvaluator(plan.designs[name], map, outcomes), study.points[0].profile
+    )
+    findings = rank_findings(spec, study.points[0].profile, outcomes, moved)
     if findings:
         print_status(f"{name}: {findings[0].title}")
     chains = preview(spec, plan.design_words[name], study.seed)
@@ -184,11 +188,11 @@ def _simulate_change(
     return ChangedDesign(change, design.spec, simulate_study(study, execution))
 
 
-def _replay(finding: Finding, design: DesignSpec) -> tuple[Scene, Scene, Scene]:
+def _replay(finding: Finding, subject: Design) -> tuple[Scene, Scene, Scene]:
     """Run the worst trial of a finding again, and pick its scenes."""
-    outcome = finding.outcome
+    outcome, design = finding.outcome, Design.of(subject, finding.settings).spec
     faults = parse_script(design, outcome.orders)
-    order = TrialConfig(design, faults, parse_duration(outcome.until), outcome.worst_seed)
+    order = TrialConfig(design, faults, parse_duration(outcome.until), finding.seed)
     _, scenes = record_scenes(order)
     end_s = to_seconds(order.until_ns - order.first_fault_ns)
     return key_scenes(scenes, end_s, "down" if finding.harm == "outage" else "split-brain")

@@ -11,7 +11,7 @@ from sengu.experiments.api.argument_types import DesignLike, ProfileLike, Varied
 from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.display import format_notes
-from sengu.experiments.api.dominant_assumptions import describe_missing_operators
+from sengu.experiments.api.missing_operators import describe_missing_operators
 from sengu.experiments.api.planning import build_varied_study, read_variations
 from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study

@@ -1,10 +1,15 @@
-"""Root causes: why a trial had an outage, a split brain or lost writes, from the models' state."""
+"""Root causes: why a trial had an outage, a split brain or lost writes, from the models' state.
+
+A cause may end with a *hint* in parentheses: a setting that the model suspects. Commands print a
+hint only after they have simulated a change to that setting (``fmea/attribution.py``).
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterator, Sequence
 from functools import partial
-from operator import attrgetter
+from itertools import groupby
 from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.simulation.trials.trial import Trial
@@ -15,244 +20,349 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
 from sengu.models.base.stores.failover import Manager
 from sengu.models.base.stores.stages import Stage
-from sengu.sim.clock import NS_PER_S, format_duration, to_seconds
+from sengu.sim.clock import NS_PER_S, to_seconds
 from sengu.sim.metering import StateMeter
 
 HarmKind = Literal["split brain", "lost writes", "outage"]
 
-_DETECTION: Final = "failure detection by {manager} takes most of that time"
+REPLICATION_LAG: Final = "the promoted replica had not received the last writes"
+"""The cause of the few writes that any asynchronous failover loses."""
+
+_DETECTION: Final = "clients wait for {manager} to detect the failure"
 
 _DELAYS: Final[dict[Stage, str]] = {
     "detect": _DETECTION,
     "agree": _DETECTION,
-    "elect": "the election that precedes the failover takes most of that time",
-    "promote": "promoting the replica takes most of that time",
-    "publish": "a master accepts writes, but the name or proxy of the clients does not lead to it",
+    "elect": "clients wait for the election that precedes the failover",
+    "promote": "clients wait for the promotion of the replica",
+    "publish": "a master accepts writes, but the clients' name or proxy does not route to it",
     "reconnect": "a master accepts writes, but clients wait on old connections or for a retry",
     "stuck": "clients keep their connections to the old master, which is read-only",
     "false-alarm": "{manager} replaces a master that is still running",
     "planned-swap": "writes are stopped for the switchover",
 }
 
+_LONG_NS: Final = 60 * NS_PER_S
+"""Chosen: a second cause is reported if it lasts this long."""
+
 
 class _OutageCause(NamedTuple):
-    """The cause of an outage; which of the two is true shows only at the end of the trial."""
+    """Two explanations of an outage. Which applies is known only at the end of the trial.
+
+    ``without_failover`` is empty if it depends on what the faults did to the master of ``store``.
+    """
 
     without_failover: str
     with_failover: str
+    store: str = ""
+
+
+class _SplitBrain(NamedTuple):
+    """Two masters of one store, by host, and those of the two that have been restarted."""
+
+    old: str
+    new: str
+    is_partitioned: bool
+    restarted: tuple[str, ...]
+    fencing_gap: str
+
+
+class _StoreState(NamedTuple):
+    """The hosts whose servers accept writes, those whose servers hang, and any split brain."""
+
+    accepting: tuple[str, ...] = ()
+    hung: tuple[str, ...] = ()
+    split: _SplitBrain | None = None
 
 
 class CauseRecorder:
-    """Follows a trial, and names the cause of each harm that it has, in a clause."""
+    """Records a trial, and describes the cause of each of its harms in a clause."""
 
     def __init__(self, trial: Trial) -> None:
         self._trial, self._world = trial, trial.world
         kernel = self._world.kernel
-        none: _OutageCause | None = None
-        self._outages = StateMeter(kernel, "faults/cause/outage", self._outage, none)
-        self._splits = StateMeter[str | None](kernel, "faults/cause/split", self._split, None)
+        self._outages = StateMeter[_OutageCause | None](
+            kernel, "faults/cause/outage", self._diagnose_outage, None
+        )
         self._alone = StateMeter(kernel, "faults/cause/alone", self._is_unreplicated, False)
+        self._stores = {
+            name: StateMeter(
+                kernel, f"faults/cause/{name}", partial(self._read_store, manager), _StoreState()
+            )
+            for name, manager in self._world.managers.items()
+        }
+        self._histories = {name: meter.keep() for name, meter in self._stores.items()}
 
     def causes(self, trial: Trial) -> dict[HarmKind, str]:
-        """Return each harm's cause in a finished trial: the one that remains, or the longest."""
+        """Return the cause of each harm in a finished trial."""
         self._outages.close()
-        self._splits.close()
         self._alone.close()
-        failed_over = self.failover_s(trial) is not None
-        causes: dict[HarmKind, str] = {}
-        outages: dict[str, int] = {}
-        choose = attrgetter("with_failover" if failed_over else "without_failover")
-        for cause, lasted_ns in self._outages.totals_ns.items():
-            if cause is not None:
-                outages[choose(cause)] = outages.get(choose(cause), 0) + lasted_ns
-        splits = {cause: ns for cause, ns in self._splits.totals_ns.items() if cause is not None}
-        if splits:
-            causes["split brain"] = max(splits, key=splits.__getitem__)
-        if (last := self._outages.value) is not None:
-            causes["outage"] = choose(last)  # it outlasts the fault
-        elif outages and not (splits and self._world.service.failing):
-            causes["outage"] = max(outages, key=outages.__getitem__)
-        elif splits:
-            causes["outage"] = causes["split brain"]
-        causes["lost writes"] = self._loss(causes.get("split brain"), failed_over=failed_over)
-        return causes
+        for meter in self._stores.values():
+            meter.close()
+        longest, *others = sorted(self._split_brains(), reverse=True) or [(0, "")]
+        split = "; ".join([longest[1], *(text for ns, text in others[:1] if ns >= _LONG_NS)])
+        causes: dict[HarmKind, str] = {
+            "split brain": split,
+            "outage": self._outage_cause(trial),
+            "lost writes": self._loss_cause(trial, split),
+        }
+        return {harm: cause for harm, cause in causes.items() if cause}
 
-    def failover_s(self, trial: Trial) -> float | None:
-        """Return the time from the first fault until a replica accepted writes, if one did."""
+    def failover_s(self, trial: Trial, store: str = "") -> float | None:
+        """Return the time from the first fault until a replica accepted writes, if one did.
+
+        With ``store``, only that store's servers count.
+        """
+        addresses = self._world.stores[store].servers if store else trial.servers
         starts = [
             start_ns
-            for meter in trial.servers.values()
-            for start_ns, _ in meter.accepting[:1]
+            for address in addresses
+            for start_ns, _ in trial.servers[address].accepting[:1]
             if start_ns > trial.fault_ns
         ]
         return to_seconds(min(starts) - trial.fault_ns) if starts else None
 
     # Outage ------------------------------------------------------------------------------------
 
-    def _outage(self) -> _OutageCause | None:
-        """The cause right now; None while service is not down."""
-        blocker = self._trial.recorder.outage.blocker()
+    def _outage_cause(self, trial: Trial) -> str:
+        """Return the cause that lasted longest, and then any other that outlasts the trial."""
+        durations_ns = Counter[str]()
+        for cause, lasted_ns in self._outages.totals_ns.items():
+            if cause is not None:
+                durations_ns[self._resolve(cause, trial)] += lasted_ns
+        if self._outages.value is None:
+            return max(durations_ns, key=durations_ns.__getitem__, default="")
+        final = self._resolve(self._outages.value, trial)
+        del durations_ns[final]
+        earlier = [text for text, ns in durations_ns.most_common(1) if ns >= _LONG_NS]
+        return "; then ".join([*earlier, final])
+
+    def _resolve(self, cause: _OutageCause, trial: Trial) -> str:
+        if self.failover_s(trial, cause.store) is not None:
+            return cause.with_failover
+        if cause.without_failover:
+            return cause.without_failover
+        manager = self._world.managers[cause.store]
+        host = _host(manager.store.first_master)
+        targets = {fault.target.rpartition("@")[2] for fault in trial.config.faults}
+        if targets & {host, trial.config.design.hosts[host].site, cause.store}:
+            return "no failover takes place, so service returns only with the master"
+        return f"{manager.title} stops writes on {host}, although that server has not failed"
+
+    def _diagnose_outage(self) -> _OutageCause | None:
+        """Return the current cause; None unless something besides a hung instance fails."""
+        service = self._world.service
+        if not service.failing_among(service.balanced_shares):
+            return None
+        blockers = self._trial.recorder.outage.ranked_blockers()
+        blocker = next((item for item in blockers if not service.is_hung(item.instance)), None)
         if blocker is None:
             return None
-        stage, pool = blocker.stage, blocker.needs
-        if not isinstance(pool, Pool) or stage == "backend":
-            cause = self._unreachable(blocker)
+        if not isinstance(blocker.needs, Pool) or blocker.stage == "backend":
+            cause = self._describe_unreachable(blocker)
             return _OutageCause(cause, cause)
-        manager = self._world.managers[pool.store]
-        first = manager.store.first_master
-        if stage == "path":
-            cause = self._unreachable(blocker)
-            if first not in manager.store.accepting:
-                return _OutageCause(cause, cause)
-            obstacle = _obstacle(manager, manager.awaits, "")
-            stays = f"{cause}, and {obstacle}" if obstacle else cause
-            return _OutageCause(stays, self._delay("detect", manager))
-        stalled = "" if manager.store.accepting else self._stalled_master(manager)
-        if stage in ("detect", "agree", "elect", "promote"):
-            is_over = stage == "detect" and not (first.is_master and first.process.running)
-            return _OutageCause(
-                stalled or "no failover takes place, so service returns only with the master",
-                (is_over and stalled) or self._delay(stage, manager),
-            )
-        if stage in _DELAYS:
-            cause = (stage == "false-alarm" and stalled) or self._delay(stage, manager)
-        else:
-            cause = _obstacle(manager, stage, stalled) or stalled
-        cause = cause or f"{manager.title} takes the master for healthy"
-        return _OutageCause(cause, cause)
+        manager = self._world.managers[blocker.needs.store]
+        return _OutageCause(*self._diagnose_store(blocker, manager), manager.store.name)
 
-    def _stalled_master(self, manager: Manager) -> str:
-        """Why a master that runs acknowledges no write; empty if none runs."""
+    def _diagnose_store(self, blocker: Blocker, manager: Manager) -> tuple[str, str]:
+        """Return why a store does not serve a pool: if no failover follows, and if one does."""
+        stage, first = blocker.stage, manager.store.first_master
+        if stage == "path":
+            cause = self._describe_unreachable(blocker)
+            if manager.store.accepting != (first,):
+                return cause, cause
+            obstacle = _describe_obstacle(manager, manager.awaits, "")
+            cause += f", and {obstacle}" * bool(obstacle)
+            return cause, _describe_delay("detect", manager)
+        stalled = "" if manager.store.accepting else self._describe_stalled_master(manager)
+        if stage in ("detect", "agree", "elect", "promote"):
+            is_gone = stage == "detect" and not (first.is_master and first.process.running)
+            return stalled, (is_gone and stalled) or _describe_delay(stage, manager)
+        if stage in _DELAYS:
+            cause = (stage == "false-alarm" and stalled) or _describe_delay(stage, manager)
+        else:
+            cause = _describe_obstacle(manager, stage, stalled) or stalled
+        cause = cause or f"{manager.title} considers the master healthy"
+        return cause, cause
+
+    def _describe_stalled_master(self, manager: Manager) -> str:
+        """Return why a running master acknowledges no write; empty if none is running."""
         servers = manager.store.servers.values()
 
-        def missing(master: Server) -> list[str]:
+        def unreachable_from(master: Server) -> list[str]:
             route = partial(self._world.network.route, _host(master))
-            lost = (one for one in servers if not (one.process.running and route(_host(one)).open))
-            return [*map(_host, lost)]
+            return [
+                _host(server)
+                for server in servers
+                if not (server.process.running and route(_host(server)).open)
+            ]
 
         masters = [
-            one for one in servers if one.is_master and one.process.running and one.listening
+            server
+            for server in servers
+            if server.is_master and server.process.running and server.listening
         ]
         if not masters:
             return ""
-        master = min(masters, key=lambda server: (manager.superseded(server), len(missing(server))))
+        master = min(
+            masters, key=lambda server: (manager.superseded(server), len(unreachable_from(server)))
+        )
         name = f"the master on {_host(master)}"
         if master.process.disk_full:
-            return f"{name} has a full disk, and is not replaced for that"
-        if hosts := missing(master):
-            option = f" ({manager.stall_option})" * bool(manager.stall_option)
-            return f"{name} acknowledges no writes while it waits for {join_words(hosts)}{option}"
+            return f"{name} has a full disk, which does not trigger a failover"
+        if hosts := unreachable_from(master):
+            hint = f" ({manager.stall_option})" * bool(manager.stall_option)
+            return f"{name} acknowledges no writes while it waits for {join_words(hosts)}{hint}"
         reason, option = master.refusal
-        state = f"{reason} ({option})" if option else "runs but serves no writes"
-        return f"{name} {state}, and is not replaced"
+        if option:
+            return f"{name} {reason}, and is not replaced ({option})"
+        return f"{name} runs but serves no writes, and is not replaced"
 
-    def _unreachable(self, blocker: Blocker) -> str:
-        """Why an application instance, or a process that it needs, does not answer."""
+    def _describe_unreachable(self, blocker: Blocker) -> str:
+        """Return why an application instance, or a process that it needs, does not answer."""
         stage, instance, needs = blocker
-        process = instance.process
-        name = f"{instance.name} on {process.host.name}"
+        name = f"{instance.name} on {instance.process.host.name}"
         if isinstance(needs, Pool):
             if stage == "path":
-                masters = [_host(server) for server in self._world.stores[needs.store].accepting]
-                return f"{name} cannot reach the master on {join_words(masters)}"
+                return self._describe_partition(name, needs)
             needs = needs.resolution.proxy
         if isinstance(needs, Process):
-            other = needs.path.replace("@", " on ")
             if stage == "backend":
-                programs = self._trial.config.design.programs()
-                kind = needs.path.partition("@")[0]
-                callees = (peer for peer in self._world.instances if peer.process is needs)
-                if callee := next(callees, None):
-                    is_alone = len(callee.spec.instances) == 1
-                else:
-                    is_alone = sum(program.process == kind for program in programs) == 1
-                rest = "there is no second one" if is_alone else "still gets requests"
-                text = f"{other} {'hangs' if needs.alive else 'is down'}, and {rest}"
-                is_untracked = any(
-                    needs.host.name in vrrp.hosts and not vrrp.track_script
-                    for vrrp in self._trial.config.design.keepalived.values()
-                )
-                return text + " (keepalived has no track_script)" * is_untracked
-            return f"{name} cannot reach {other}"
+                return self._describe_halted(needs)
+            return f"{name} cannot reach {_process_name(needs)}"
         if stage == "publish":
-            return f"the name or proxy that {instance.name} calls leads to no backend"
+            return f"the name or proxy that {instance.name} calls routes to no backend"
         if stage == "path":
             return f"users cannot reach any instance of {instance.name}"
-        if not process.alive:
-            return f"no instance of {instance.name} is running"
-        if process.running:
+        if instance.process.running:
             return f"the remaining instances of {instance.name} are overloaded"
-        return f"{name} hangs, and still gets its share of the requests"
+        if instance.process.alive:
+            return f"{name} hangs, and no other instance is running"
+        return f"no instance of {instance.name} is running"
 
-    def _delay(self, stage: Stage, manager: Manager) -> str:
-        """Word a stage, with the design's options that decide its length."""
-        text = _DELAYS[stage]
-        stages = [other for other in _DELAYS if _DELAYS[other] == text]
-        options = [option for one in stages for option in self._options(one, manager.store.name)]
-        if text == _DETECTION and manager.detection_gap:
-            options = [manager.detection_gap]
-        values = f" ({', '.join(dict.fromkeys(options))})" if options else ""
-        return text.format(manager=manager.title) + values
+    def _describe_partition(self, client: str, pool: Pool) -> str:
+        """Name the broken link between a pool and the master; a proxy's affects all its clients."""
+        masters = [_host(server) for server in self._world.stores[pool.store].accepting]
+        if (proxy := pool.resolution.proxy) is not None:
+            route = partial(self._world.network.route, proxy.host.name)
+            if not any(route(host).open for host in masters):
+                client = _process_name(proxy)
+        return f"{client} cannot reach the master on {join_words(masters)}"
 
-    def _options(self, stage: Stage, store: str) -> Iterator[str]:
+    def _describe_halted(self, process: Process) -> str:
+        """Describe a dead or hung proxy or backend that clients still depend on."""
         design = self._trial.config.design
-        systems = dict.fromkeys(program.system for program in design.programs())
-        wanted = [option for system in systems for option in system.decides.get(stage, ())]
-        for place, name, block in design.blocks():
-            of_store = getattr(block, "of", name)
-            if of_store in design.stores and of_store != store:
-                continue
-            for key, option in wanted:
-                value_ns = getattr(block, option.replace("-", "_"), None)
-                if place[0] == key.replace("-", "_") and isinstance(value_ns, int):
-                    yield f"{option}: {format_duration(value_ns)}"
+        groups = {
+            f"{program.process}@{program.host}": (program.system, program.group)
+            for program in design.programs()
+        }
+        is_alone = sum(group == groups.get(process.path) for group in groups.values()) == 1
+        text = f"{_process_name(process)} {'hangs' if process.alive else 'is down'}, and "
+        text += "there is no second one" if is_alone else "still gets requests"
+        is_untracked = any(
+            process.host.name in vrrp.hosts and not vrrp.track_script
+            for vrrp in design.keepalived.values()
+        )
+        return text + " (keepalived has no track_script)" * is_untracked
 
     # Split brain and lost writes ---------------------------------------------------------------
 
-    def _split(self) -> str | None:
-        for manager in self._world.managers.values():
-            if len(masters := manager.store.accepting) < 2:
-                continue
-            first = manager.store.first_master
+    def _read_store(self, manager: Manager) -> _StoreState:
+        store, first, split = manager.store, manager.store.first_master, None
+        if len(store.accepting) > 1:
             old, *_, new = sorted(
-                masters, key=lambda server: (not manager.superseded(server), server is not first)
+                store.accepting,
+                key=lambda server: (not manager.superseded(server), server is not first),
             )
-            if manager.needs_bootstrap:  # its members promote nobody without a majority
-                return f"{_host(old)} and {_host(new)} both accept writes: {manager.fencing_gap}"
-            is_apart = not self._world.network.route(_host(old), _host(new)).open
-            state = "is partitioned" if is_apart else "is still a master"
-            promotes = f"{manager.title} promotes {_host(new)}"
-            if old.process.incarnation > 1 and not is_apart:
-                return f"{promotes}, {_host(old)} restarts as a master, and {manager.fencing_gap}"
-            return f"{promotes} while {_host(old)} {state}, and {manager.fencing_gap}"
-        return None
+            split = _SplitBrain(
+                _host(old),
+                _host(new),
+                not self._world.network.route(_host(old), _host(new)).open,
+                tuple(_host(server) for server in (old, new) if server.process.incarnation > 1),
+                manager.fencing_gap,
+            )
+        hung = (
+            _host(server)
+            for server in store.servers.values()
+            if server.process.alive and not server.process.running
+        )
+        return _StoreState(tuple(map(_host, store.accepting)), tuple(hung), split)
+
+    def _split_brains(self) -> Iterator[tuple[int, str]]:
+        """Yield each store's longest split brain: its duration in ns, and its initial cause."""
+        for name, history in self._histories.items():
+            states, episodes = list[_StoreState](), list[tuple[int, str]]()
+            for is_split, group in groupby(history, key=lambda entry: entry[0].split is not None):
+                episode = [*group]
+                (onset, start_ns, _), (_, _, end_ns) = episode[0], episode[-1]
+                if is_split:
+                    # At the onset, the manager may not have declared the new master yet.
+                    settled, _, _ = max(episode, key=lambda entry: entry[2] - entry[1])
+                    cause = _describe_split(self._world.managers[name], [*states, onset], settled)
+                    episodes.append((end_ns - start_ns, cause))
+                states += (state for state, _, _ in episode)
+            if episodes:
+                yield max(episodes)
 
     def _is_unreplicated(self) -> bool:
-        """Whether an original master accepts writes while no replica receives them."""
+        """Return whether an initial master accepts writes while no replica receives them."""
         return any(
             store.first_master in store.accepting and not store.in_sync(store.first_master)
             for store in self._world.stores.values()
             if len(store.servers) > 1
         )
 
-    def _loss(self, split: str | None, *, failed_over: bool) -> str:
+    def _loss_cause(self, trial: Trial, split: str) -> str:
+        has_failed_over = self.failover_s(trial) is not None
         stores = self._world.stores.values()
-        if failed_over and all(store.accepting == (store.first_master,) for store in stores):
+        if has_failed_over and all(store.accepting == (store.first_master,) for store in stores):
             return "the old master takes its role back without the writes of its successor"
-        if split:
+        was_alone = self._alone.totals_ns.get(True, 0) > NS_PER_S
+        if split and (was_alone or trial.recorder.written.totals_ns.get(True)):
             return split
-        if failed_over and self._alone.totals_ns.get(True, 0) > NS_PER_S:
-            return "the master goes on acknowledging writes that reach no replica, and is replaced"
-        if failed_over:
-            return "the promoted replica had not received the last writes"
+        if has_failed_over and was_alone:
+            return "the master keeps acknowledging writes that reach no replica, and is replaced"
+        if has_failed_over:
+            return REPLICATION_LAG
         for manager in self._world.managers.values():
             if manager.needs_bootstrap:
                 return f"members diverge, and one side's writes are dropped: {manager.fencing_gap}"
         return "the master restarts with older data or none, and its replicas copy that"
 
 
-def _obstacle(manager: Manager, stage: Stage, stalled: str) -> str:
-    """Why no failover can come; empty if one can, or a ``stalled`` master explains more."""
+def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _StoreState) -> str:
+    """Describe how a split brain arose; ``states`` ends with its first moment.
+
+    ``settled`` is its longest state, which identifies the old and the new master.
+    """
+    onset = states[-1].split
+    assert onset is not None and settled.split is not None
+    old, new, gap = settled.split.old, settled.split.new, settled.split.fencing_gap
+    if manager.needs_bootstrap:  # Such a cluster promotes no one without a majority.
+        return f"{old} and {new} both accept writes: {gap}"
+    promotion = states[-1]
+    for state in reversed(states):
+        if new not in state.accepting:
+            break
+        promotion = state
+    promotes = f"{manager.title} promotes {new}"
+    if old in promotion.hung:
+        return f"{promotes} while {old} hangs, {old} resumes as a master, and {gap}"
+    if old in onset.restarted and old not in promotion.accepting:
+        return f"{promotes}, {old} restarts as a master, and {gap}"
+    condition = "is partitioned" if onset.is_partitioned else "is still a master"
+    return f"{promotes} while {old} {condition}, and {gap}"
+
+
+def _describe_delay(stage: Stage, manager: Manager) -> str:
+    text = _DELAYS[stage].format(manager=manager.title)
+    if _DELAYS[stage] == _DETECTION and manager.detection_gap:
+        return f"{text}: {manager.detection_gap}"
+    return text
+
+
+def _describe_obstacle(manager: Manager, stage: Stage, stalled: str) -> str:
+    """Return why no failover is possible; empty if one is, or ``stalled`` explains more."""
     store = manager.store
     if stage != "no-spare":
         return manager.obstacle if stage == "repair" else ""
@@ -260,9 +370,14 @@ def _obstacle(manager: Manager, stage: Stage, stalled: str) -> str:
         return f"the settings of {manager.title} bar each remaining replica from promotion"
     if len(store.servers) == 1:
         return f"{store.name} has no replica"
-    if manager.needs_bootstrap and all(one.process.host.running for one in store.servers.values()):
+    hosts = (server.process.host for server in store.servers.values())
+    if manager.needs_bootstrap and all(host.running for host in hosts):
         return f"{manager.title} does not form again by itself: an operator must bootstrap it"
     return "" if stalled else f"no replica of {store.name} is left that could be promoted"
+
+
+def _process_name(process: Process) -> str:
+    return process.path.replace("@", " on ")
 
 
 def _host(server: Server) -> str:

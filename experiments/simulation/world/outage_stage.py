@@ -91,7 +91,11 @@ class OutageStage(Entity):
         """Return the cause that is furthest from recovery, or None if the service is not down."""
         if self.service.second != "down":
             return None
-        return min(self._blockers(), key=lambda blocker: FURTHEST_FIRST.index(blocker.stage))
+        return self.ranked_blockers()[0]
+
+    def ranked_blockers(self) -> list[Blocker]:
+        """Return all causes, the furthest from recovery first; also during a split brain."""
+        return sorted(self._blockers(), key=lambda blocker: FURTHEST_FIRST.index(blocker.stage))
 
     def _blockers(self) -> Iterator[Blocker]:
         visited: set[Application] = set()
@@ -174,9 +178,8 @@ class OutageStage(Entity):
         is_false_alarm = any(alarm.store == store.name for alarm in self.false_alarms)
         if not store.accepting:
             return "false-alarm" if is_false_alarm else self.service.managers[store.name].awaits
-        # Exactly one: with two masters the class would be split-brain, not down.
-        (master,) = store.accepting
-        masters, host = store.co_writers(master), pool.process.host.name
+        masters = [server for master in store.accepting for server in store.co_writers(master)]
+        host = pool.process.host.name
         if not any(self._is_reachable(host, server) for server in masters):
             return "path"
         if pool.server is None and all(server.refuses_logins for server in masters):

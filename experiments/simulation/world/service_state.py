@@ -78,6 +78,26 @@ class ServiceState(Entity):
         shares = {name: _share_of(group) for name, group in self.applications.items()}
         return MappingProxyType(shares)
 
+    def is_hung(self, instance: Application) -> bool:
+        """Return whether an instance hangs while another could take over its requests."""
+        return (
+            instance.is_asked
+            and not instance.process.running
+            and any(
+                other.is_asked and other.process.running
+                for other in self.applications[instance.name]
+            )
+        )
+
+    @computed
+    def balanced_shares(self) -> Mapping[str, float]:
+        """The :attr:`shares` if the implicit load balancer removed hung instances."""
+        shares = {
+            name: _share_of(tuple(instance for instance in group if not self.is_hung(instance)))
+            for name, group in self.applications.items()
+        }
+        return MappingProxyType(shares)
+
     @computed
     def success_share(self) -> float:
         """The share of all requests that succeed, weighting applications by instance count."""
@@ -95,8 +115,12 @@ class ServiceState(Entity):
     @property
     def failing(self) -> tuple[str, ...]:
         """The applications whose share of successful requests is below ``down_below``."""
+        return self.failing_among(self.shares)
+
+    def failing_among(self, shares: Mapping[str, float]) -> tuple[str, ...]:
+        """Return the applications that are down if these shares of their requests succeed."""
         specs = self.design.applications
-        return tuple(name for name, share in self.shares.items() if share < specs[name].down_below)
+        return tuple(name for name, share in shares.items() if share < specs[name].down_below)
 
     @computed
     def holds_back(self) -> bool:

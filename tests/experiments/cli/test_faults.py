@@ -18,7 +18,7 @@ def test_a_long_outage_fails_the_check(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     """A pull request would pass that makes an outage of an hour possible."""
-    assert main(["faults", DESIGN, *QUICK, "--max-down", "60s"]) == 1
+    assert main(["faults", DESIGN, *QUICK, "--all", "--max-down", "60s"]) == 1
     captured = capsys.readouterr()
     assert "sengu inject sentinel-2-hosts --fault 'down a at 60s for 30min'" in captured.out
     assert captured.err.startswith("sengu: service is down for more than 60s after down a, ")

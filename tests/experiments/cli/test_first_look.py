@@ -63,8 +63,10 @@ def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[s
     assert read_as.startswith("Read as: Redis on 192.0.2.11, 192.0.2.12 (sentinel.conf)")
     assert "Read as" not in err
     assert findings.startswith("sentinel.conf:2: error: No failover once one host is lost")
-    dies, assumed = "When the master's host (192.0.2.11) dies", "No file names app1 and app2"
-    places = [rest.index(text) for text in (dies, "single fault", assumed, "An average year under")]
+    verdict, assumed = "The design survives the loss of", "No file names app1 and app2"
+    places = [
+        rest.index(text) for text in (verdict, "single fault", assumed, "An average year under")
+    ]
     assert places == sorted(places)
     assert "app1" not in rest[: rest.index("\n2. ")]
     assert "\n  or: sengu tune sentinel.conf\n" in rest
@@ -89,7 +91,7 @@ def test_a_design_is_simulated_as_it_is(capsys: pytest.CaptureFixture[str]) -> N
     assert out.startswith("design sentinel-2-hosts, ")
     assert "error: No failover once one host is lost" in out
     assert "\n1. When " in out
-    assert out.count("Fix: ") == 3
+    assert out.index("The design ") < out.index("Cause: ") < out.index("Fix: ")
     assert out.count("Cause: ") == 3
     assert "Next: sengu review sentinel-2-hosts" in out
     assert len(out.splitlines()) <= 40

@@ -27,7 +27,6 @@ def test_only_identical_hosts_are_interchangeable() -> None:
 
 def test_equal_faults_have_the_same_consequences() -> None:
     """A design with twenty application servers would take ten times as long."""
-    first_sentences: list[str] = []
     result = analyse_design(
         Design.of(sengu.design(SHOP)),
         pairs=False,
@@ -35,7 +34,6 @@ def test_equal_faults_have_the_same_consequences() -> None:
         trials=1,
         seed=0,
         workers=1,
-        at_first=first_sentences.append,
     )
     by_fault = {outcome.fault: outcome for outcome in result.found}
     one, other = by_fault["hang app1"], by_fault["hang app2"]
@@ -44,8 +42,6 @@ def test_equal_faults_have_the_same_consequences() -> None:
         ("hang app1 at 60s for 30min",),
         ("hang app2 at 60s for 30min",),
     )
-    # The failover time is printed early, in the same words as in the result.
-    assert first_sentences == [next(iter(result.parts()))]
 
 
 def test_the_nodes_of_a_large_cluster_are_tried_once_for_each_zone() -> None:

@@ -82,7 +82,7 @@ def test_assumed_hosts_count_if_there_are_no_others(tmp_path: Path) -> None:
     written = tmp_path / "pair.yaml"
     written.write_text(f"{PAIR}provenance: {{assumed-hosts: [db1, db2, app]}}\n")
     result = analyse_design(Design.of(written), trials=1, workers=1)
-    text = [part.strip() for part in result.parts() if isinstance(part, str)]
+    text = [part.strip() for part in result.table_parts() if isinstance(part, str)]
     assert len(result.harmful) > 1
     assert f"{headline(result.harmful, 'pair')}." in text
 

@@ -1,13 +1,19 @@
-"""Findings: each has its cause from the models, a rank by harm a year, and a simulated remedy."""
+"""Findings: each has a true cause, the rate of its own fault, a rank, and a simulated fix."""
+
+from __future__ import annotations
 
 import pytest
 
 import sengu
 from sengu.experiments.api.designs import Design, Profile, parse_design
+from sengu.experiments.fmea.candidates import candidate_fixes, guessed_fixes
+from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.fmea.findings import describe_failover, finding_of, rank_findings
-from sengu.experiments.fmea.remedies import with_remedies
+from sengu.experiments.fmea.findings import SHOWN, finding_of, rank_findings
+from sengu.experiments.fmea.remedies import survey_placements, verify_cause, with_remedies
 from sengu.experiments.fmea.survey import survey_faults
+from sengu.experiments.fmea.verdict import design_verdict
+from sengu.models.base.system import ProposedChange
 from tests.support.site_designs import TWO_ROOMS
 
 REDIS = parse_design("""
@@ -26,12 +32,24 @@ patroni: {db: {tags: {pg2: {nofailover: yes}}}}
 etcd: [pg1, pg2, w]
 applications: {web: {instances: [w], stores: [db]}}
 """)
+PROXY_IN_MINORITY = parse_design("""
+hosts: {db1: east, db2: east, db3: west, lb: west, app1: east, app2: west}
+galera: {orders: [db1, db2, db3]}
+haproxy: {front: [lb]}
+applications: {shop: {instances: [app1, app2], stores: [orders]}}
+""")
+ORCHESTRATED = parse_design("""
+hosts: {a: dc, b: dc, o: dc}
+mysql: {db: {master: a, slaves: [b], version: "8.0", gtid-mode: yes}}
+orchestrator: {db: {hosts: [o]}}
+applications: {web: {instances: [o], stores: [db]}}
+""")
 
 
 def survey(design, *faults):
-    tried = [mode for mode in possible_faults(design.spec, REPAIRED_NS) if mode.name in faults]
-    assert len(tried) == len(faults)
-    return survey_faults(design.spec, tried, trials=1, seed=0, workers=1)
+    modes = [mode for mode in possible_faults(design.spec, REPAIRED_NS) if mode.name in faults]
+    assert len(modes) == len(faults)
+    return survey_faults(design.spec, modes, trials=1, seed=0, workers=1)
 
 
 def ranked(design, outcomes, profile="two-regions"):
@@ -42,72 +60,120 @@ def ranked(design, outcomes, profile="two-regions"):
     ("design", "fault", "cause"),
     [
         (REDIS, "cut east-west", "Sentinel promotes b while a is partitioned, and nothing stops"),
+        (REDIS, "hang redis@a", "Sentinel promotes b while a hangs, a resumes as a master"),
         (REDIS, "kill redis@a", "the master restarts with older data"),
-        (REDIS, "hang b", "web on b hangs"),
+        (REDIS, "hang b", "the model's load balancer has no health check"),
         (MASTER_WITH_MAJORITY, "down west", "1 of 3 Sentinels is left; a failover needs 2"),
         ("patroni-2-sites", "down east", "1 of 3 etcd members is left; a majority is 2"),
-        (
-            "patroni-2-sites",
-            "down db1",
-            "failure detection by Patroni takes most of that time",
-        ),
+        ("patroni-2-sites", "down db1", "clients wait for Patroni to detect the failure"),
         (NO_FAILOVER_TAG, "down pg1", "bar each remaining replica from promotion"),
         (NEEDS_A_REPLICA, "isolate a", "waits for a (min-replicas-to-write)"),
         (TWO_ROOMS, "hang patroni@pg1", "(there is no watchdog)"),
         ("galera-haproxy", "stop-all db", "an operator must bootstrap it"),
+        (PROXY_IN_MINORITY, "cut east-west", "haproxy on lb cannot reach the master on db1"),
+        (ORCHESTRATED, "hang a", "to detect the failure (slave-net-timeout"),
     ],
 )
-def test_the_cause_comes_from_the_model(design, fault, cause):
-    """A reader would learn what breaks, and not why."""
+def test_the_cause_comes_from_the_trial(design, fault, cause):
+    """A reader would learn what breaks, but not why, or be sent to the wrong setting."""
     design = Design.of(design)
     (outcome,) = survey(design, fault)
-    assert cause in finding_of(outcome, design.spec).cause
+    harm = "split brain" if "resumes" in cause else "outage" if "detect" in cause else None
+    finding = finding_of(outcome, design.spec, harm)
+    assert "(" not in finding.cause
+    assert cause in verify_cause(finding, FixEvaluator(design, map, [outcome])).cause
 
 
-def test_findings_are_ranked_by_harm_a_year():
+def test_findings_are_ranked_by_annual_harm():
     """The first finding would be the same whether the link fails often or never."""
-    outcomes = survey(REDIS, "cut east-west", "isolate a", "kill redis@a", "hang web2@b")
-    first, *others = ranked(REDIS, outcomes)
+    outcomes = survey(REDIS, "cut east-west", "isolate a", "kill redis@a")
+    first, _ = ranked(REDIS, outcomes)
     assert first.when == "When east and west are partitioned"
     assert [outcome.fault for outcome in first.others] == ["isolate a"]
-    *_, without_rate, blip = others
-    assert (without_rate.outcome.fault, without_rate.frequency) == ("hang web2@b", "")
-    assert blip.effect == "users wait 1 s"
     crash = {"fault": "kill", "on": "stores", "every": "30d", "source": "assumed"}
-    crashes = {"title": "Only crashes", "faults": {"crash": crash}}
-    assert ranked(REDIS, outcomes, sengu.profile(crashes))[0].harm == "lost writes"
+    crashes = sengu.profile({"title": "Only crashes", "faults": {"crash": crash}})
+    lost_writes, split_brain = ranked(REDIS, outcomes, crashes)
+    assert (lost_writes.harm, split_brain.frequency) == ("lost writes", "")
 
 
-def test_the_rate_counts_only_faults_that_last_long_enough():
-    """A hang of 50 ms, twelve times a year, would be reported as a failover of 35 s."""
-    design = Design.of("patroni-2-sites")
-    finding = ranked(design, survey(design, "hang db1"))[0]
-    assert 0.05 < finding.per_year < 0.5
+def test_normal_failovers_and_hung_instances_are_not_findings():
+    """They would push a lasting split brain without a rate out of the first findings."""
+    design = Design.of("patroni-3-sites")
+    faults = ("down db1", "hang db1", "kill postgresql@db1", "hang shop1@web1", "hang patroni@db1")
+    modes = {mode.name for mode in possible_faults(design.spec, REPAIRED_NS)}
+    outcomes = survey(design, *(modes & {*faults}), "hang web1")
+    findings = ranked(design, outcomes)
+    assert [finding.outcome.fault for finding in findings[:SHOWN]] == ["hang patroni@db1"]
+    survives, worst = design_verdict(design.spec, outcomes, findings)
+    assert survives.startswith("The design survives the loss of any host or site within 3")
+    assert worst == "The worst case is a lasting split brain when patroni on db1 hangs."
 
 
-def test_the_failover_time_is_that_of_the_masters_host():
-    """The first sentence of every answer would be about another fault."""
-    outcomes = survey(TWO_ROOMS, "down pg1", "down room-b")
-    assert describe_failover(outcomes, TWO_ROOMS.spec).startswith(
-        "When the primary's host (pg1) dies, users wait 3"
-    )
+def test_the_only_application_instance_is_a_weakness():
+    """A real single point of failure would be dismissed as a simplification of the model."""
+    (finding,) = ranked(NO_FAILOVER_TAG, survey(NO_FAILOVER_TAG, "hang w"))
+    assert finding.cause == "web on w hangs, and no other instance is running."
 
 
-def test_a_remedy_is_simulated_and_says_what_remains():
-    """Somebody would move a host, and believe that split brain is gone."""
+def test_a_rate_is_that_of_the_named_fault():
+    """A Redis setting would change how often the link fails, or a blip would count."""
+    rates = {
+        ranked(design, survey(design, "cut east-west"))[0].per_year
+        for design in (REDIS, NEEDS_A_REPLICA, MASTER_WITH_MAJORITY)
+    }
+    (per_year,) = rates
+    assert 0.1 < per_year < 0.5
+
+
+def test_a_split_brain_without_writers_is_not_called_a_loss():
+    """An idle old master would be described as diverging data."""
+    design = Design.of(REDIS, ["applications.web.instances=[b]"])
+    (outcome,) = survey(design, "isolate a")
+    effect = finding_of(outcome, design.spec, "split brain").effect
+    assert effect == "two masters are writable until it is repaired, but only one is used"
+
+
+@pytest.mark.usefixtures("few_trials")
+def test_findings_cover_the_master_after_a_failover():
+    """The loss of the site with two Sentinels would seem harmless."""
+    profile, outcomes = Profile.of("two-regions").spec, survey(REDIS, "down a", "down west")
+    moved = survey_placements(FixEvaluator(REDIS, map, outcomes), profile)
+    findings = rank_findings(REDIS.spec, profile, outcomes, moved)
+    finding = next(finding for finding in findings if finding.outcome.fault == "down west")
+    assert finding.when == "After a failover to b, when the site west is lost"
+    assert Design.of(REDIS, finding.settings).spec.redis == MASTER_WITH_MAJORITY.spec.redis
+    assert "site west (after a failover)" in design_verdict(REDIS.spec, outcomes, findings).survives
+
+
+def test_a_fix_is_simulated():
+    """Users would be told to move a host without knowing the result."""
     outcomes = survey(TWO_ROOMS, "down room-b", "down room-a")
     (lost_site,) = with_remedies(ranked(TWO_ROOMS, outcomes)[:1], TWO_ROOMS, outcomes, map)
     assert lost_site.title == "When the site room-b is lost, nobody can write until it is repaired."
     assert lost_site.advice.startswith("Put witness at a third site. Then half of the users wait")
 
-    outcomes = survey(REDIS, "cut east-west", "isolate a", "down b", "hang web2@b")
-    tried = with_remedies(ranked(REDIS, outcomes), REDIS, outcomes, map)
-    split, hang = tried[0], next(one for one in tried if one.outcome.fault == "hang web2@b")
-    assert split.remedy.side_effect
-    assert hang.remedy is None
+
+@pytest.mark.usefixtures("few_trials")
+def test_a_change_that_gives_up_redundancy_is_not_offered_alone():
+    """min-replicas-to-write with one replica stops all writes when either host dies."""
+    evaluator = FixEvaluator(REDIS, map)
+    change = ProposedChange("Require a replica", ("redis.shop.min-replicas-to-write=1",))
+    serious = {cost.fault for cost in evaluator.regressions(change) if cost.is_serious}
+    assert {"down a", "down b"} <= serious
+    assert ", and add a replica of shop " in evaluator.preserve_redundancy(change).text
+    assert evaluator.preserve_redundancy(change, helps=lambda change: False) is None
 
 
-def test_a_single_proxy_ranks_above_the_only_site():
+@pytest.mark.filterwarnings("ignore:.*older than all versions")
+@pytest.mark.parametrize(("version", "has_option"), [("2.1.4", False), ("3.0", True)])
+def test_no_option_is_offered_to_a_version_without_it(version, has_option):
+    """Patroni 2 would be told to turn on failsafe_mode, which came with 3.0.0."""
+    design = Design.of("patroni-3-hosts", [f"patroni.pg.version='{version}'"]).spec
+    changes = (*candidate_fixes(design, ()), *guessed_fixes(design))
+    assert any("failsafe-mode" in change.settings[0] for change in changes) == has_option
+
+
+def test_a_single_proxy_is_a_finding_and_the_only_site_is_not():
     """That nothing works without the only site would hide the real weakness."""
     design = parse_design("""
 hosts: {pg1: dc, pg2: dc, pg3: dc, lb1: dc, app1: dc}
@@ -117,9 +183,11 @@ haproxy: {lb: [lb1]}
 applications: {web: {instances: [app1], stores: [db]}}
 """)
     outcomes = survey(design, "down dc", "down lb1")
-    (proxy,) = with_remedies(ranked(design, outcomes)[:1], design, outcomes, map)
+    (proxy,) = with_remedies(ranked(design, outcomes), design, outcomes, map)
     assert proxy.cause == "haproxy on lb1 is down, and there is no second one."
     assert proxy.advice.startswith("Run HAProxy on each host of the application.")
+    verdict = design_verdict(design.spec, outcomes, [proxy])
+    assert verdict.survives.endswith("any host except lb1. All hosts are at one site.")
 
 
 def test_a_cause_does_not_deny_a_second_backend():
@@ -127,5 +195,5 @@ def test_a_cause_does_not_deny_a_second_backend():
     design = parse_design(
         "hosts: [a, b, c]\napplications: {web: {instances: [c], calls: [api]}, api: [a, b]}"
     )
-    (finding,) = ranked(design, survey(design, "down a"))
-    assert "api1 on a is down, and still gets requests" in finding.cause
+    (outcome,) = survey(design, "down a")
+    assert "api1 on a is down, and still gets requests" in finding_of(outcome, design.spec).cause

@@ -383,18 +383,6 @@ def test_assumed_values_are_marked_in_the_yaml() -> None:
     assert "    down-after-milliseconds: 30s" in shown
 
 
-def test_results_name_the_dominant_assumptions() -> None:
-    """A result would depend on a value that the user has never seen."""
-    short = sengu.run(parse_design(TEN_LINES, "short"), "cloud-2026", years=2)
-    (note,) = short.notes
-    assert note.startswith("much of the downtime of short depends on assumed values: ")
-    assert "down-after-milliseconds 30s (the program's default)" in note
-    patient = TEN_LINES.replace("[a, b, c]}", "[a, b, c], down-after-milliseconds: 30s}")
-    assert sengu.run(parse_design(patient, "patient"), "cloud-2026", years=2).notes == (
-        "the values assumed for patient have little effect on its downtime",
-    )
-
-
 @cache
 def editor() -> jsonschema.Draft202012Validator:
     return jsonschema.Draft202012Validator(editor_schema(DesignSpec))

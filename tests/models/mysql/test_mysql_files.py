@@ -12,7 +12,7 @@ import sengu
 from sengu.experiments.api.configs import check_configs
 from sengu.experiments.cli import main
 from sengu.experiments.commands.tune.patch import edited, edits_of
-from sengu.experiments.fmea.remedies import proposed_changes
+from sengu.experiments.fmea.candidates import proposed_changes
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.configs.drafts.every import drafted, left_out
 from sengu.models.assembly.configs.config import Config

@@ -15,7 +15,7 @@ from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.commands.improve.answer import changed
 from sengu.experiments.commands.improve.variant import NOTABLE
 from sengu.experiments.fmea.annual.estimator import estimate_year
-from sengu.experiments.fmea.remedies import proposed_changes
+from sengu.experiments.fmea.candidates import proposed_changes
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.worker_map import worker_map
 from sengu.models.assembly.design.design import DesignSpec

@@ -1,8 +1,7 @@
-"""The result of a fault search: the shortest harmful chains, or what was searched in vain."""
+"""The result of a fault search: the shortest harmful chains, or the scope of an empty search."""
 
 from __future__ import annotations
 
-import re
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
@@ -18,6 +17,9 @@ from sengu.experiments.commands.faults.search.remedy import Remedy
 from sengu.experiments.commands.faults.search.shrinking import mechanism_of
 from sengu.experiments.commands.faults.search.story import story_of
 from sengu.experiments.commands.faults.search.window import Window
+from sengu.experiments.fmea.evaluator import list_costs, summarise_costs
+from sengu.experiments.fmea.findings import generalise_cause
+from sengu.experiments.spec.completion import leaves
 from sengu.experiments.spec.phrases import join_words, pluralise
 
 if TYPE_CHECKING:
@@ -25,16 +27,18 @@ if TYPE_CHECKING:
 
     from sengu.experiments.api.designs import Design
     from sengu.experiments.figures.picture import Picture
-    from sengu.models.base.system import ProposedChange
 
-MOST_CRASHES: Final = 5
-"""Chosen: so many crashes of the simulator are listed, each with another error."""
+MAX_CRASHES: Final = 5
+"""Chosen: the number of distinct simulator errors that are listed."""
+
+SHOWN_CHAINS: Final = 3
+"""Chosen: the chains that are printed without ``--all``. Only the first has its timeline."""
 
 
 class Finding(NamedTuple):
-    """A harmful chain with all that is known about it.
+    """A harmful chain and its analysis.
 
-    ``harmful_seeds``: in how many worlds of the search it does the harm.
+    ``harmful_seeds``: the number of the search's seeds with which it does the harm.
     """
 
     run: Run
@@ -49,12 +53,12 @@ class FaultChains(Rows):
     """The shortest chains of faults that cause a harm, one for each mechanism.
 
     Attributes:
-        design: what was searched.
+        design: the design that was searched.
         searched: the number of chains that were tried.
         chains, rows: a dict for each chain, the shortest first: ``faults`` as `sengu.inject` takes
             them, with ``until`` and ``seed``; the ``command`` that replays it; its ``harm`` in
             seconds or writes; ``story``, ``cause``, ``window_s``, ``per_year`` and ``remedy``.
-        crashes: chains on which the simulator failed; it is unknown whether they do harm.
+        crashes: chains on which the simulator failed; their harm is unknown.
     """
 
     def __init__(
@@ -72,7 +76,7 @@ class FaultChains(Rows):
         errors = {run.error: run for run in reversed(search.crashes)}
         self.crashes = [
             {"faults": [*run.chain.texts], "error": run.error, "command": self._command(run.chain)}
-            for run in [*errors.values()][:MOST_CRASHES]
+            for run in [*errors.values()][:MAX_CRASHES]
         ]
         if findings:
             self.ending = ExitStatus(1)
@@ -90,7 +94,7 @@ class FaultChains(Rows):
     def figure(
         self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
     ) -> Picture:
-        """The timeline of the first chain; raises NotDrawable if none was found.
+        """Draw the timeline of the first chain; raises NotDrawable if none was found.
 
         ``ax`` and ``size`` are those of :meth:`sengu.Results.figure`.
         """
@@ -127,29 +131,40 @@ class FaultChains(Rows):
         } | ({"read_as": self.design.read_as} if self.design.read_as else {})
 
     def parts(self) -> Iterable[str]:
-        """The answer in a sentence, then each chain."""
+        """Yield the answer in a sentence, then the first chains."""
+        return self._parts(everything=False)
+
+    def everything(self) -> Iterable[str]:
+        """Yield the output of ``--all``: every chain, each with its timeline."""
+        return self._parts(everything=True)
+
+    def _parts(self, *, everything: bool) -> Iterator[str]:
         name, harm, search = self.design.name, self._goal.text, self._search
         scope = scope_text(search)
         if self._findings:
-            shortest = pluralise(len(self._findings[0].run.chain.steps), "fault")
-            yield f"{name}: {shortest} can cause {harm}."
-            for number, (finding, *alike) in enumerate(self._grouped(), 1):
-                lines = [f"\n{number}. {self._title(finding)}", *self._details(finding)]
-                lines += [f"Alike:  {_summary(other.run, self._goal)}" for other in alike]
-                yield Verbatim("\n   ".join(lines))
-            yield f"\nSearched {scope}; the shortest chain found is shown for each mechanism."
+            length = len(self._findings[0].run.chain.steps)
+            if length == 1:
+                yield f"{name}: a single fault can cause {harm}."
+            else:
+                yield f"{name}: the shortest chain found that causes {harm} has {length} faults."
+            shown = self._findings if everything else self._distinct()[:SHOWN_CHAINS]
+            for index, finding in enumerate(shown):
+                details = self._details(finding, shown[:index], in_full=everything or not index)
+                yield Verbatim("\n   ".join([f"\n{index + 1}. {self._title(finding)}", *details]))
+            hidden = len(self._findings) - len(shown)
+            yield f"\nSearched {scope}." + f" --all shows {hidden} more." * bool(hidden)
         else:
             yield f"{name}: searched for {harm}, and found none in {scope}."
             yield (
-                f"The search reached {search.frontier.states:,} distinct states. It is no proof: "
-                "a larger --budget or --depth may find a chain."
+                f"The search reached {search.frontier.states:,} distinct states. This is not a "
+                "proof: a larger --budget or --depth may find a chain."
             )
             if (near := search.near_miss) is not None and near.harm >= 1:
                 amount = self._goal.amount_text(near.harm)
                 yield f"The worst below the --threshold is {near.chain.name}: {amount}."
                 yield Verbatim(f"   {self._command(near.chain)}")
-        if assumed := [*self._assumed_settings()]:
-            yield f"The result rests on settings that sengu assumed: {', '.join(assumed)}."
+            if assumed := [*self._assumed_settings()]:
+                yield f"Settings that sengu assumed: {', '.join(assumed)}."
         if search.untried_singles:
             untried = pluralise(search.untried_singles, "single fault")
             yield f"The --budget left {untried} untried; longer chains come after them."
@@ -163,41 +178,44 @@ class FaultChains(Rows):
     def remarks(self) -> Iterable[str]:
         return self.design.remarks()
 
-    def _grouped(self) -> Iterable[list[Finding]]:
-        """Group the findings whose cause, but for the names of hosts, and remedy are the same."""
-        hosts = "|".join(map(re.escape, self.design.spec.hosts))
-        groups: dict[object, list[Finding]] = {}
+    def _distinct(self) -> list[Finding]:
+        """Return the first finding of each cause."""
+        by_cause: dict[object, Finding] = {}
         for finding in self._findings:
-            cause = re.sub(rf"\b({hosts})\b", "", finding.cause)
-            key = (cause, finding.remedy.change) if finding.remedy else finding.run.chain
-            groups.setdefault(key, []).append(finding)
-        return groups.values()
+            cause = generalise_cause(finding.cause, self.design.spec)
+            by_cause.setdefault(cause or finding.run.chain, finding)
+        return [*by_cause.values()]
 
     def _assumed_settings(self) -> Iterator[str]:
         """Yield the assumed safety mechanisms; times and rates are in the design's own note."""
         for path, value, reason in self.design.assumptions:
-            is_block = isinstance(value, dict)
-            if len(path) > 2 and path[-1] != "restart" and (value if is_block else reason):
-                yield ".".join(map(str, path)) + ("" if is_block else f"={value}")
+            if len(path) > 2 and path[-1] != "restart" and (isinstance(value, dict) or reason):
+                for leaf, written in leaves(path, value):
+                    yield f"{'.'.join(map(str, leaf))}={written}"
 
     def _title(self, finding: Finding) -> str:
         return f"{finding.run.chain.name}: {self._goal.amount_text(finding.run.harm)}"
 
-    def _details(self, finding: Finding) -> Iterator[str]:
-        yield from (f"{event.at_s:>4} s  {event.text}" for event in story_of(finding.run))
+    def _details(
+        self, finding: Finding, earlier: Sequence[Finding], *, in_full: bool
+    ) -> Iterator[str]:
+        if in_full:
+            yield from (f"{event.at_s:>4} s  {event.text}" for event in story_of(finding.run))
         if finding.cause:
             yield f"Cause:  {finding.cause}"
         seeds = f"harmful with {finding.harmful_seeds} of {WORLDS} seeds"
-        if finding.window is None:
-            yield f"Timing: {seeds}"
-        else:
+        if finding.window is not None:
             yield f"Timing: the last fault {finding.window.text} after the one before; {seeds}"
-        yield f"Rate:   {_rate_text(finding.rate, self._profile)}"
-        first = next(other for other in self._findings if other.remedy == finding.remedy)
-        if finding.remedy and first is not finding:
-            yield f"Fix:    the same as for {first.run.chain.name}"
+        elif finding.harmful_seeds < WORLDS:
+            yield f"Timing: {seeds}"
+        if in_full or finding.rate.per_year:
+            yield f"Rate:   {_rate_text(finding.rate, self._profile)}"
+        if (remedy := finding.remedy) is None:
+            yield "Fix:    none of the simulated changes removes or limits it"
+        elif remedy in (remedies := [other.remedy for other in earlier]):
+            yield f"Fix:    as for {remedies.index(remedy) + 1}"
         else:
-            yield from _remedy_lines(finding.remedy, self._goal)
+            yield from _remedy_lines(remedy, self._goal)
         yield f"Replay: {self._command(finding.run.chain)}"
 
     def _row(self, finding: Finding) -> dict[str, Any]:
@@ -223,6 +241,7 @@ class FaultChains(Rows):
                 "harm": round(remedy.harm, 3),
                 "remaining": remedy.remaining and [*remedy.remaining.chain.texts],
                 "crashed": remedy.crashed,
+                "costs": [*list_costs(remedy.change, remedy.regressions)],
                 "alternatives": [[*other.settings] for other in remedy.alternatives],
             },
         }
@@ -251,44 +270,50 @@ def replay_command(chain: Chain, until_ns: int, called: Sequence[str]) -> str:
 
 def _rate_text(rate: YearlyRate, profile: str) -> str:
     if rate.per_year < 1e-6:
-        often = "less than once in a million years"
+        frequency = "less than once in a million years"
     elif rate.per_year >= 0.95:
-        often = f"roughly {float(f'{rate.per_year:.1g}'):,.0f} a year"
+        frequency = f"roughly {float(f'{rate.per_year:.1g}'):,.0f} a year"
     else:
-        often = f"roughly once in {float(f'{max(1 / rate.per_year, 2):.1g}'):,.0f} years"
+        frequency = f"roughly once in {float(f'{max(1 / rate.per_year, 2):.1g}'):,.0f} years"
     if rate.assumed:
-        lacks = f"{profile} has no rate for {join_words(rate.assumed)}"
+        missing = f"{profile} has no rate for {join_words(rate.assumed)}"
         each = "each" if rate.assumed[1:] else "that"
-        return f"{lacks}; if {each} strikes once a year, {often}" if rate.per_year else lacks
+        return f"{missing}; if {each} occurs once a year, {frequency}" if rate.per_year else missing
     if not rate.per_year:
         return f"too rare to estimate: no harm in {rate.samples} samples from {profile}"
-    return f"{often} under {profile} (order of magnitude, for independent faults)"
+    return f"{frequency} under {profile} (order of magnitude, for independent faults)"
 
 
-def _remedy_lines(remedy: Remedy | None, goal: Goal) -> Iterator[str]:
-    if remedy is None:
-        yield "Fix:    none of the changes that sengu tried removes or limits it"
-        return
+def _remedy_lines(remedy: Remedy, goal: Goal) -> Iterator[str]:
     change, remaining = remedy.change, remedy.remaining
-    yield f"Fix:    {_change_text(change)}"
+    yield f"Fix:    {change.text}"
+    yield "        " + shlex.join(
+        word for setting in change.settings for word in ("--set", setting)
+    )
     if remedy.harm:
         yield f"        That only limits the harm: {goal.amount_text(remedy.harm)} at worst."
     elif remaining is None:
-        yield f"        With it, none of {remedy.searched:,} chains does this harm."
+        yield f"        With it, a new search finds no such harm in {remedy.searched:,} chains."
     else:
         yield f"        With it, another chain remains: {_summary(remaining, goal)}"
     if remedy.crashed:
         yield f"        With it, the simulator failed on {pluralise(remedy.crashed, 'chain')}."
-    if change.price:
-        yield f"        Note: {change.price}."
-    if remedy.unprotects:
-        yield "        Note: the design then no longer survives the loss of one server's host."
-    yield from (f"Or:     {_change_text(other)}" for other in remedy.alternatives)
+    if cost := summarise_costs(change, remedy.regressions):
+        yield f"Cost:   {cost}"
+    if change.note:
+        yield f"Note:   {change.note}"
 
 
-def _change_text(change: ProposedChange) -> str:
-    settings = shlex.join(word for setting in change.settings for word in ("--set", setting))
-    return f"{change.text} ({settings})"
+def describe_interrupted(search: Search, called: Sequence[str]) -> Iterator[str]:
+    """Yield the harmful chains of an unfinished search, each with its replay command."""
+    if not search.searched:
+        return
+    experiment, count = search.experiment, pluralise(len(search.found), "harmful chain")
+    yield f"Interrupted after {scope_text(search)}, with {count}."
+    for number, run in enumerate(search.found, 1):
+        command = replay_command(run.chain, experiment.until_ns(run.chain), called)
+        harm = experiment.goal.amount_text(run.harm)
+        yield Verbatim(f"{number}. {run.chain.name}: {harm}\n   Replay: {command}")
 
 
 def _summary(run: Run, goal: Goal) -> str:

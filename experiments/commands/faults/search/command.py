@@ -1,8 +1,9 @@
-"""``sengu faults --find``: reads the arguments, searches, and analyses each chain found."""
+"""``sengu faults --find``: read the arguments, search, and analyse each chain found."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from functools import partial
 from typing import Final
 
@@ -16,8 +17,12 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.design_input import choose_profile
 from sengu.experiments.api.designs import Design
-from sengu.experiments.api.progress import show_progress
-from sengu.experiments.commands.faults.search.answer import FaultChains, Finding
+from sengu.experiments.api.progress import emit, print_status, show_progress
+from sengu.experiments.commands.faults.search.answer import (
+    FaultChains,
+    Finding,
+    describe_interrupted,
+)
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run, release_worlds
 from sengu.experiments.commands.faults.search.explore import Search
 from sengu.experiments.commands.faults.search.goals import GOALS, Goal
@@ -27,25 +32,28 @@ from sengu.experiments.commands.faults.search.shrinking import drop_faults, shor
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.commands.faults.search.story import cause_of
 from sengu.experiments.commands.faults.search.window import window_of
+from sengu.experiments.fmea.attribution import verify_hints
+from sengu.experiments.fmea.evaluator import FixEvaluator, Scenario
 from sengu.experiments.fmea.table import design_words
 from sengu.experiments.spec.catalogue import split_overrides
+from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.clock import to_seconds
 
 DEPTH: Final = 3
-MOST_DEPTH: Final = 8
+MAX_DEPTH: Final = 8
 
 BUDGET: Final = 2000
 """Chosen: about half a minute of CPU for seven hosts."""
 
 BEYOND_SINGLES: Final = 1000
-"""Chosen: the default budget grows until it leaves so many chains after all single faults."""
+"""Chosen: the default budget leaves at least this many chains after all single faults."""
 
-MOST_BUDGET: Final = 10_000_000
+MAX_BUDGET: Final = 10_000_000
 
 REMEDY_SHARE: Final = 10
-"""Chosen: the search that verifies a remedy gets one part in so many of the budget."""
+"""Chosen: the budget is divided by this for the search that verifies a remedy."""
 
 
 def find_chains(
@@ -63,26 +71,54 @@ def find_chains(
 ) -> FaultChains:
     """Search a design for chains that cause a harm; the arguments are those of `sengu.faults`."""
     goal = _read_goal(find, threshold)
-    depth = read_integer("depth", DEPTH if depth is None else depth, 1, MOST_DEPTH)
-    budget = None if budget is None else read_integer("budget", budget, 1, MOST_BUDGET)
+    depth = read_integer("depth", DEPTH if depth is None else depth, 1, MAX_DEPTH)
+    budget = None if budget is None else read_integer("budget", budget, 1, MAX_BUDGET)
     for_design, for_profile = split_overrides(settings)
     design = Design.of(of, for_design).require_service()
     rates = choose_profile(design, profile, for_profile)
     experiment = Experiment(design.spec, goal, read_integer("seed", seed))
     search = Search(experiment, FaultSpace(design.spec), depth, singles_first=True)
     budget = budget or max(BUDGET, search.untried_singles + BEYOND_SINGLES)
+    called = design_words(design.word, for_design)
     with (
+        _partial_result(search, called),
         show_progress(0) as progress,
         worker_map(read_workers(workers), dask, short=True) as map_over,
     ):
         search.run(budget, map_over, progress.make_counter(budget))
+        if search.found:
+            print_status(f"analysing {pluralise(len(search.found), 'harmful chain')}")
         findings = search.experiment.map(map_over, partial(_analyse, rates.spec), search.found)
-        findings.sort(key=lambda found: (len(found.run.chain.steps), -found.run.harm))
+        findings.sort(key=lambda finding: (len(finding.run.chain.steps), -finding.run.harm))
+        evaluator = FixEvaluator(design, map_over, seed=seed)
+        findings = [_verify_cause(finding, experiment, evaluator) for finding in findings]
         runs = [finding.run for finding in findings]
-        remedies = find_remedies(design, search, runs, max(budget // REMEDY_SHARE, 50), map_over)
+        remedies = find_remedies(evaluator, search, runs, max(budget // REMEDY_SHARE, 50), map_over)
     release_worlds()
-    findings = [found._replace(remedy=remedies.get(found.run.chain)) for found in findings]
-    return FaultChains(design, search, findings, rates.name, design_words(design.word, for_design))
+    findings = [finding._replace(remedy=remedies.get(finding.run.chain)) for finding in findings]
+    return FaultChains(design, search, findings, rates.name, called)
+
+
+@contextmanager
+def _partial_result(search: Search, called: Sequence[str]) -> Iterator[None]:
+    """Print the chains found so far if the block is interrupted."""
+    try:
+        yield
+    except KeyboardInterrupt:
+        emit(*describe_interrupted(search, called))
+        raise
+
+
+def _verify_cause(finding: Finding, experiment: Experiment, evaluator: FixEvaluator) -> Finding:
+    """Remove the settings from a chain's cause that make no difference to its harm."""
+
+    def harm_with(settings: tuple[str, ...]) -> float | None:
+        design = evaluator.build(Scenario(settings))
+        run = design and experiment._replace(design=design).run(finding.run.chain)
+        return run.harm if run and not run.error else None
+
+    cause = verify_hints(finding.cause, experiment.design, finding.run.harm, harm_with)
+    return finding._replace(cause=cause)
 
 
 def _read_goal(find: str, threshold: str | int | None) -> Goal:
@@ -98,7 +134,7 @@ def _read_goal(find: str, threshold: str | int | None) -> Goal:
         if not (threshold.isdecimal() and len(threshold) < 16):
             raise ArgumentError("threshold", "expected a number of writes, such as 50")
         threshold = int(threshold)
-    # Writes are a fluid: less than one is the chance that one was in flight.
+    # Writes are modelled as a fluid: a fraction is the probability that one was in flight.
     return goal.with_threshold(max(read_integer("threshold", threshold), 0.01))
 
 

@@ -32,7 +32,7 @@ class Preview(NamedTuple):
     """The result of a short search.
 
     Attributes:
-        text: the worst chain and its harm, or what was searched in vain.
+        text: the worst chain and its harm, or the scope of an empty search.
         chain: that chain as a finding; chains of several faults are preferred.
         scope: what was searched, such as "120 chains of up to 3 faults".
         story: the steps of that chain.
@@ -49,7 +49,7 @@ class Preview(NamedTuple):
 
 
 def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview:
-    """Search a design briefly; ``called``: the words by which commands name it."""
+    """Search a design briefly; ``called``: its command-line arguments."""
     experiment = Experiment(design, ANY_HARM, seed)
     budget = max(1, BUDGET * HOSTS // max(HOSTS, len(design.hosts)))
     search = Search(experiment, FaultSpace(design), DEPTH).run(budget)
@@ -57,7 +57,7 @@ def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview
     failed = f" The simulator failed on {len(search.crashes)} of them." if search.crashes else ""
     worst = max(search.found, key=lambda run: (len(run.chain.steps) > 1, run.harm), default=None)
     if worst is None:
-        text = f"No split brain, lost writes or lasting outage in {scope}; that is no proof."
+        text = f"No split brain, lost writes or lasting outage in {scope}; this is not a proof."
         story, find = [], "lost-writes"
     else:
         runs = {goal: experiment._replace(goal=goal).run(worst.chain) for goal in GOALS.values()}

@@ -1,4 +1,4 @@
-"""The story of a chain: its faults, and what they do to the servers, in a few steps."""
+"""A short timeline of a chain: its faults, and the reactions of the servers."""
 
 from __future__ import annotations
 
@@ -15,8 +15,13 @@ from sengu.experiments.simulation.trials.trial import run_trial
 from sengu.experiments.spec.phrases import join_words
 from sengu.sim.clock import NS_PER_S
 
-MOST_EVENTS: Final = 8
-"""Chosen: the reactions that a story reports, beside the faults."""
+MAX_EVENTS: Final = 8
+"""Chosen: the maximum number of reactions in a story."""
+
+_TWO_MASTERS: Final = "too: two masters"
+_STALE: Final = "but lacks acknowledged ones"
+_HARMS: Final = (_TWO_MASTERS, _STALE)
+"""The endings of the events that show the harm. A story never omits them."""
 
 
 class Event(NamedTuple):
@@ -27,16 +32,21 @@ class Event(NamedTuple):
 
 
 def story_of(run: Run) -> list[Event]:
-    """Return the steps of a run in order of time; what happens in one second is one step."""
+    """Return the events of a run in chronological order, merged by the second."""
     events = [event for step in run.chain.steps for event in _fault_events(run, step)]
     reactions = [
         (after.start_ns, text)
         for before, after in pairwise(_settled(run.phases))
         for text in _changes(before, after)
     ]
-    if len(reactions) > MOST_EVENTS:
-        left_out = f"({len(reactions) - MOST_EVENTS + 1} more changes)"
-        reactions[MOST_EVENTS - 2 : -1] = [(reactions[MOST_EVENTS - 2][0], left_out)]
+    # A replica can fall behind again and again; only the first time is reported.
+    first_ns = {text: at_ns for at_ns, text in reversed(reactions) if text.endswith("behind")}
+    reactions = [(at_ns, text) for at_ns, text in reactions if first_ns.get(text, at_ns) == at_ns]
+    if len(reactions) > MAX_EVENTS:
+        middle = reactions[MAX_EVENTS - 2 : -1]
+        harmful = [(at_ns, text) for at_ns, text in middle if text.endswith(_HARMS)][:2]
+        omitted = (middle[0][0], f"({len(middle) - len(harmful)} more changes)")
+        reactions[MAX_EVENTS - 2 : -1] = [omitted, *harmful]
     ordered = sorted(
         [*events, *reactions, *_lasting_outage(run.phases)], key=lambda event: event[0]
     )
@@ -47,7 +57,7 @@ def story_of(run: Run) -> list[Event]:
 
 
 def cause_of(experiment: Experiment, chain: Chain) -> str:
-    """Simulate a chain once more, and return the root cause of its harm as a clause."""
+    """Simulate a chain once more, and return the cause of its harm, with unverified hints."""
     recorders: list[CauseRecorder] = []
     trial = run_trial(experiment.order(chain), lambda trial: recorders.append(CauseRecorder(trial)))
     return recorders[0].causes(trial).get(experiment.goal.kind, "")
@@ -66,13 +76,13 @@ def _fault_events(run: Run, step: Step) -> Iterator[tuple[int, str]]:
 
 
 def _lasting_outage(phases: tuple[Phase, ...]) -> list[tuple[int, str]]:
-    """The beginning of an outage that goes on when the trial ends, if there is one."""
+    """Return the start of an outage that outlasts the trial, if there is one."""
     down = [*takewhile(lambda phase: phase.state.service == "down", reversed(phases))]
     return [(phase.start_ns, "users are down from here on") for phase in down[-1:]]
 
 
 def _settled(phases: tuple[Phase, ...]) -> list[Phase]:
-    """The last phase of each instant: a reaction takes several steps of the kernel."""
+    """Return the last phase of each instant: a reaction takes several steps of the kernel."""
     return [[*same][-1] for _, same in groupby(phases, key=lambda phase: phase.start_ns)]
 
 
@@ -98,5 +108,5 @@ def _changes(before: Phase, after: Phase) -> Iterator[str]:
 def _begins_to_accept(server: ServerState, phase: Phase) -> str:
     text = f"{server.address} accepts writes"
     if phase.state.service == "split-brain":
-        return f"{text} too: two masters"
-    return f"{text}, but lacks acknowledged ones" if server.address in phase.stale else text
+        return f"{text} {_TWO_MASTERS}"
+    return f"{text}, {_STALE}" if server.address in phase.stale else text

@@ -167,19 +167,19 @@ def test_a_check_counts_what_is_worse_in_any_column(now: Consequences, reason: s
 def test_stale_connections_are_reported() -> None:
     """A successful failover would be blamed for the stale connections of a pool."""
 
-    def output(**more: str) -> str:
-        pool = {"client": "sqlalchemy", "write-rate": "1/s", "workers": 1, **more}
+    def causes(**options: str) -> str:
+        pool = {"client": "sqlalchemy", "write-rate": "1/s", "workers": 1, **options}
         design = {
             "hosts": ["a", "b", "web"],
             "postgresql": {"pg": ["a", "b"]},
             "endpoint": {"pg": {"failover": "20s"}},
             "applications": {"app": {"instances": ["web"], "stores": {"pg": pool}}},
         }
-        result = sengu.faults(sengu.design(design), trials=1)
-        return " ".join(part for part in result.parts() if isinstance(part, str))
+        findings = sengu.faults(sengu.design(design), trials=1).findings
+        return " ".join(finding.cause for finding in findings)
 
-    assert "do not lead there for 15 min" in output()
-    assert "connections" not in output(
+    assert "clients wait on old connections" in causes()
+    assert "connections" not in causes(
         **{"read-timeout": "1s", "connect-timeout": "1s", "max-lifetime": "10s"}
     )
 

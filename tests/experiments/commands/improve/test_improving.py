@@ -14,7 +14,7 @@ from sengu.experiments.commands.improve.wording import describe_result
 from sengu.experiments.fmea.annual.estimate import YearlyFault, multipliers
 from sengu.experiments.fmea.annual.harm import coefficients_of
 from sengu.experiments.fmea.annual.sources import IncidentSource
-from sengu.experiments.fmea.remedies import proposed_changes
+from sengu.experiments.fmea.candidates import proposed_changes
 from tests.support.shipped_specs import design_of
 from tests.support.site_designs import TWO_ROOMS
 

@@ -22,6 +22,7 @@ from sengu.experiments.commands.faults.search.shrinking import drop_faults, mech
 from sengu.experiments.commands.faults.search.space import VARIANTS, FaultSpace
 from sengu.experiments.commands.faults.search.story import story_of
 from sengu.experiments.commands.faults.search.window import window_of
+from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.models.assembly.faults.kinds import FAULT_KINDS
 from sengu.sim.clock import NS_PER_S
@@ -55,7 +56,7 @@ applications: {web: {instances: [c], stores: {pg: {resolver: hosts, leaves-on-re
 """
 CLUSTER = """
 hosts: {a: lan, b: lan, c: lan}
-redis-cluster: {k: {shards: [[a, b], [b, c], [c, a]], appendonly: yes}}
+redis-cluster: {k: {shards: [[a, b, c], [b, c, a], [c, a, b]], appendonly: yes}}
 applications: {web: {instances: [a], stores: {k: {write-rate: 30/s}}}}
 """
 FOUR_SITES = """
@@ -84,6 +85,7 @@ def test_every_kind_of_fault_is_searched() -> None:
     assert {variant.kind for variant in VARIANTS} == kinds == FAMILY_OF.keys()
 
 
+@pytest.mark.usefixtures("few_trials")
 def test_a_chain_is_replayed_by_its_command(capsys: pytest.CaptureFixture[str]) -> None:
     """CI would pass a design with split brain, or the reader could not reproduce the chain."""
     assert main(["faults", "sentinel-3-hosts", "--find", "split-brain", *QUICK, "--json"]) == 1
@@ -93,6 +95,7 @@ def test_a_chain_is_replayed_by_its_command(capsys: pytest.CaptureFixture[str]) 
     assert len(chain["faults"]) == 1
     assert any("two masters" in line for line in chain["story"])
     assert "min-replicas-to-write is 0" in chain["cause"]
+    assert isinstance(chain["remedy"]["costs"], list)
     assert main([*shlex.split(chain["command"])[1:], "--json"]) == 0
     (store,) = json.loads(capsys.readouterr().out)["stores"].values()
     assert store["two_masters_s"] == pytest.approx(chain["harm"], abs=0.001)
@@ -118,15 +121,49 @@ def test_an_empty_result_says_what_was_searched(capsys: pytest.CaptureFixture[st
     ],
     ids=["proposed", "reset", "no-weakening", "cluster", "safeguard"],
 )
+@pytest.mark.usefixtures("few_trials")
 def test_a_remedy_removes_the_chain(design: str, harm: str, fault: Step, setting: str) -> None:
     """Users would miss the obvious fix, or be told to change a setting that does not help."""
     loaded, chain = sengu.design(design), Chain((fault,), 0)
     experiment = Experiment(loaded.spec, GOALS[harm]._replace(after_ns=120 * NS_PER_S))
     search, run = Search(experiment, FaultSpace(loaded.spec), 1), experiment.run(chain)
     assert experiment.is_harmful(run)
-    settings = find_remedies(loaded, search, [run], 2, map)[chain].change.settings
+    settings = find_remedies(FixEvaluator(loaded, map), search, [run], 2, map)[
+        chain
+    ].change.settings
     assert any(value.endswith(setting) for value in settings), settings
     assert not experiment._replace(design=sengu.Design.of(loaded, settings).spec).harms(chain)
+
+
+@pytest.mark.usefixtures("few_trials")
+def test_a_remedy_keeps_redundancy_and_states_its_cost() -> None:
+    """With one replica, min-replicas-to-write alone would stop all writes when a host dies."""
+    design = sengu.design(SHOP.replace("replicas: [b, c]", "replicas: [b]"))
+    experiment = Experiment(design.spec, GOALS["split-brain"])
+    search, run = Search(experiment, FaultSpace(design.spec), 1), experiment.run(Chain((BLIP,), 0))
+    evaluator = FixEvaluator(design, map)
+    remedy = find_remedies(evaluator, search, [run], 1, map)[run.chain]
+    changed = sengu.Design.of(design, remedy.change.settings).spec.redis["shop"]
+    assert (changed.min_replicas_to_write, len(changed.replicas)) == (1, 2)
+    assert not any(regression.is_serious for regression in remedy.regressions)
+
+
+def test_an_interrupted_search_prints_its_chains(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Ctrl-C would discard the chains that a long search has already found."""
+    next_round = Search.next_round
+
+    def interrupt(search: Search, budget: int) -> list[Chain]:
+        if search.found:
+            raise KeyboardInterrupt
+        return next_round(search, budget)
+
+    monkeypatch.setattr(Search, "next_round", interrupt)
+    assert main(["faults", "sentinel-3-hosts", "--find", "split-brain", "--workers", "1"]) == 130
+    out = capsys.readouterr().out
+    assert out.startswith("Interrupted after 12 chains")
+    assert "Replay: sengu inject sentinel-3-hosts --fault 'isolate a" in out
 
 
 def test_an_empty_result_names_the_assumed_safety_settings() -> None:
@@ -135,6 +172,7 @@ def test_an_empty_result_names_the_assumed_safety_settings() -> None:
     assert "sengu assumed: sentinel.shop.quorum=2" in " ".join(result.parts())
 
 
+@pytest.mark.usefixtures("few_trials")
 def test_a_remedy_does_not_turn_failover_off() -> None:
     """Users would be told to pause Patroni, after which indeed no replica lacks a write."""
     design = sengu.design("patroni-3-hosts").set("patroni.pg.synchronous-mode", True)
@@ -144,7 +182,7 @@ def test_a_remedy_does_not_turn_failover_off() -> None:
     experiment = Experiment(design.spec, GOALS["lost-writes"]._replace(after_ns=60 * NS_PER_S))
     search, run = Search(experiment, FaultSpace(design.spec), 1), experiment.run(chain)
     assert experiment.is_harmful(run)
-    remedies = find_remedies(design, search, [run], 1, map)
+    remedies = find_remedies(FixEvaluator(design, map), search, [run], 1, map)
     assert not any("pause" in remedy.change.text for remedy in remedies.values())
 
 

@@ -1,0 +1,303 @@
+"""The evaluator of fixes: simulates a change against the table of single faults.
+
+Every command that recommends a change gets its costs from here. The design is simulated with and
+without the change on the same seeds, so a fault that the change does not affect has the same
+consequences. Each fault is screened with one seed, and replayed with all seeds if that trial is
+worse or ends differently.
+"""
+
+from __future__ import annotations
+
+import warnings
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
+from itertools import islice
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.api.designs import Design
+from sengu.experiments.fmea.candidates import affects, combine, proposed_changes
+from sengu.experiments.fmea.clauses import describe_fault, effect_of
+from sengu.experiments.fmea.counterparts import match_faults
+from sengu.experiments.fmea.failure_modes import REPAIRED_NS, FailureMode, possible_faults
+from sengu.experiments.fmea.placements import INITIAL, Placement
+from sengu.experiments.fmea.survey import FaultOutcome, survey_with
+from sengu.experiments.fmea.wording import LONG, fault_row
+from sengu.experiments.results.formatting import short_number
+from sengu.models.base.files.errors import SpecError
+from sengu.sim.clock import NS_PER_S
+
+if TYPE_CHECKING:
+    from sengu.experiments.simulation.trials.causes import HarmKind
+    from sengu.experiments.study.workers import MapInOrder
+    from sengu.models.assembly.design.design import DesignSpec
+    from sengu.models.base.system import ProposedChange
+
+TRIALS = 8
+"""Chosen: the seeds of each fault, unless the caller's own table has another number."""
+
+MAX_RESTORERS: Final = 3
+"""Chosen: the changes that are tried to restore the redundancy that another change gives up."""
+
+MARGIN_S: Final = 10.0
+MARGIN_WRITES: Final = 50
+MARGIN_FACTOR: Final = 1.5
+"""Chosen: a harm that ends by itself is worse if it exceeds this multiple plus the margin."""
+
+
+class Regression(NamedTuple):
+    """A fault that a change makes worse.
+
+    Attributes:
+        fault: its name in the changed design.
+        when, effect: the fault and its effect after the change, as clauses.
+        is_serious: its harm has become lasting, or its lasting outage total.
+    """
+
+    fault: str
+    when: str
+    effect: str
+    is_serious: bool
+
+    @property
+    def text(self) -> str:
+        """The fault and its effect, as one clause."""
+        return f"when {self.when}, {self.effect}"
+
+
+class Scenario(NamedTuple):
+    """The overrides of a change, and the placement of the master; by default the baseline."""
+
+    settings: tuple[str, ...] = ()
+    placement: Placement = INITIAL
+
+
+BASELINE: Final = Scenario()
+
+
+def list_costs(change: ProposedChange, regressions: Iterable[Regression]) -> tuple[str, ...]:
+    """Return all costs of a change as clauses: its regressions, its latency and its price."""
+    latency = f"each write takes {short_number(change.slower_ns / NS_PER_S * 1000)} ms longer"
+    costs = (*(regression.text for regression in regressions), latency * bool(change.slower_ns))
+    return tuple(filter(None, (*costs, change.price)))
+
+
+def summarise_regressions(regressions: Sequence[Regression]) -> str:
+    """Describe the first regression, and count the others."""
+    first, *others = regressions
+    count = f"{len(others)} more {'fault gets' if len(others) == 1 else 'faults get'} worse"
+    return first.text + f" ({count})" * bool(others)
+
+
+def summarise_costs(change: ProposedChange, regressions: Sequence[Regression]) -> str:
+    """Return the costs of a change in one clause; empty if there are none."""
+    worst = [summarise_regressions(regressions)] if regressions else []
+    return "; ".join((*worst, *list_costs(change, ())))
+
+
+class FixEvaluator:
+    """Simulates changes to one design, and caches every trial.
+
+    ``outcomes`` is the design's table of single faults, if the caller has it; its seeds then
+    replace those from ``seed`` on. ``lasts_ns`` is the time to repair each fault.
+    """
+
+    def __init__(
+        self,
+        design: Design,
+        map_over: MapInOrder,
+        outcomes: Sequence[FaultOutcome] = (),
+        *,
+        seed: int = 0,
+        lasts_ns: int = REPAIRED_NS,
+    ) -> None:
+        self.design, self._map_over, self._lasts_ns = design, map_over, lasts_ns
+        self.seeds = outcomes[0].seeds if outcomes else range(seed, seed + TRIALS)
+        self._designs: dict[Scenario, DesignSpec | None] = {BASELINE: design.spec}
+        self._modes: dict[Scenario, dict[str, FailureMode]] = {}
+        self._outcomes = {(BASELINE, outcome.fault, self.seeds): outcome for outcome in outcomes}
+
+    def build(self, scenario: Scenario) -> DesignSpec | None:
+        """Return the design of a scenario; None if it is invalid or cannot have the placement."""
+        if scenario not in self._designs:
+            self._designs[scenario] = self._load(scenario)
+        return self._designs[scenario]
+
+    def _load(self, scenario: Scenario) -> DesignSpec | None:
+        settings = scenario.settings
+        if scenario.placement != INITIAL:
+            unmoved = self.build(Scenario(settings))
+            if unmoved is None or not (move := scenario.placement.settings(unmoved)):
+                return None
+            settings += move
+        try:
+            # The design's warnings have been reported once already.
+            with warnings.catch_warnings(action="ignore"):
+                return Design.of(self.design, settings).spec
+        except SpecError:
+            return None
+
+    def faults(self, scenario: Scenario) -> dict[str, FailureMode]:
+        """Return the single faults of a scenario by name; none if it is invalid."""
+        if scenario not in self._modes:
+            design = self.build(scenario)
+            modes = possible_faults(design, self._lasts_ns) if design else ()
+            self._modes[scenario] = {mode.name: mode for mode in modes}
+        return self._modes[scenario]
+
+    def _site_faults(self, scenario: Scenario) -> dict[str, FailureMode]:
+        """Return the baseline's faults of sites; a table omits them once a site has one host."""
+        design = self.build(scenario)
+        return {
+            name: mode
+            for name, mode in self.faults(BASELINE).items()
+            if design and name.partition(" ")[2] in {*design.sites} - design.hosts.keys()
+        }
+
+    def replay(
+        self, scenario: Scenario, faults: Iterable[str], seeds: range | None = None
+    ) -> dict[str, FaultOutcome]:
+        """Simulate the faults that a scenario has, by default with all seeds.
+
+        The outcomes are `FaultOutcome.balanced`: a hung application instance does not count.
+        """
+        seeds, cache = seeds or self.seeds, self._outcomes
+        modes = self._site_faults(scenario) | self.faults(scenario)
+        names = [name for name in faults if name in modes]
+        for name in names:
+            if complete := cache.get((scenario, name, self.seeds)):
+                trials = complete.trials[seeds.start - self.seeds.start :][: len(seeds)]
+                cache[scenario, name, seeds] = replace(
+                    complete, first_seed=seeds.start, trials=trials
+                )
+        missing = [modes[name] for name in names if (scenario, name, seeds) not in cache]
+        if missing and (design := self.build(scenario)):
+            for outcome in survey_with(self._map_over, design, missing, seeds):
+                cache[scenario, outcome.fault, seeds] = outcome
+        return {name: cache[scenario, name, seeds].balanced for name in names}
+
+    def regressions(
+        self, change: ProposedChange, placement: Placement = INITIAL
+    ) -> list[Regression]:
+        """Return the single faults that a change makes worse, the most serious first."""
+        scenarios = Scenario(change.settings, placement), Scenario((), placement)
+        changed, unchanged = map(self.build, scenarios)
+        if changed is None or unchanged is None:
+            return []
+        screens = [
+            self.replay(scenario, self.faults(scenario), self.seeds[:1]).values()
+            for scenario in scenarios
+        ]
+        suspects = [
+            (after.fault, before.fault if before else "")
+            for _, (after, before) in match_faults([(changed, screens[0]), (unchanged, screens[1])])
+            if after is not None and _may_be_worse(before, after)
+        ]
+        now, earlier = (
+            self.replay(scenario, [names[side] for names in suspects])
+            for side, scenario in enumerate(scenarios)
+        )
+        suspects.sort(key=lambda names: now[names[0]].badness, reverse=True)
+        regressions = (
+            _find_regression(earlier.get(before), now[after], changed)
+            for after, before in dict(suspects).items()
+        )
+        return sorted(filter(None, regressions), key=lambda regression: not regression.is_serious)
+
+    def preserve_redundancy(
+        self, change: ProposedChange, helps: Callable[[ProposedChange], bool] = lambda change: True
+    ) -> ProposedChange | None:
+        """Return a form of the change that survives the loss of any host that the design survives.
+
+        That is the change itself, or the change together with one that restores redundancy and
+        still ``helps``. Returns None if there is neither.
+        """
+        changed = self.build(Scenario(change.settings))
+        if changed is None:
+            return None
+        spec = self.design.spec
+        hosts = {program.host for program in spec.programs() if program.place[0] != "applications"}
+        if not (fatal := self._newly_fatal(change, sorted(hosts))):
+            return change
+        restored: dict[ProposedChange, int] = {}
+        for restorer in islice(_restorers(changed, fatal), MAX_RESTORERS):
+            both = combine(change, restorer)
+            if (
+                helps(both)
+                and self.build(Scenario(both.settings))
+                and not self._newly_fatal(both, fatal)
+            ):
+                restored[both] = len(self._newly_fatal(both, spec.sites))
+                if not restored[both]:
+                    break
+        return min(restored, key=restored.__getitem__, default=None)
+
+    def _newly_fatal(self, change: ProposedChange, targets: Iterable[str]) -> list[str]:
+        """Return the hosts or sites whose loss is a lasting outage only with a change."""
+        faults = [f"down {target}" for target in targets]
+        screened = self.replay(Scenario(change.settings), faults, self.seeds[:1])
+        fatal = [fault for fault, after in screened.items() if not fault_row(after).worst.is_brief]
+        return [
+            fault.removeprefix("down ")
+            for fault, before in self.replay(BASELINE, fatal).items()
+            if fault_row(before).down.is_brief
+        ]
+
+
+def _restorers(design: DesignSpec, hosts: Sequence[str]) -> Iterator[ProposedChange]:
+    """Yield the proposals against the loss of these hosts, and then those against any outage."""
+    changes = [change for change in proposed_changes(design) if change.against == "down_s"]
+    yield from (change for change in changes if all(affects(host, change.struck) for host in hosts))
+    yield from (change for change in changes if not change.struck)
+
+
+def _may_be_worse(before: FaultOutcome | None, after: FaultOutcome) -> bool:
+    """Return whether one trial of a fault is worse, or recovers differently, after a change."""
+    old, new = fault_row(before), fault_row(after)
+    ends_differently = (old.returns, old.unprotected) != (new.returns, new.unprotected)
+    return (ends_differently and not after.harmless) or worsened_harm(before, after) is not None
+
+
+def is_serious(before: FaultOutcome | None, after: FaultOutcome) -> bool:
+    """Return whether a change makes a fault's harm lasting, or its lasting outage total."""
+    old, new = fault_row(before), fault_row(after)
+    was_total, is_total = (not (row.worst.is_brief or row.share) for row in (old, new))
+    return (new.is_lasting and not old.is_lasting) or (is_total and not was_total)
+
+
+def _find_regression(
+    before: FaultOutcome | None, after: FaultOutcome, design: DesignSpec
+) -> Regression | None:
+    """Return the most serious way in which a fault has become worse, if there is one."""
+    old, new = fault_row(before), fault_row(after)
+    if harm := worsened_harm(before, after):
+        effect = effect_of(after, harm)
+    elif new.for_people and not old.for_people:
+        effect = "redundancy stays lost until an operator acts"
+    else:
+        return None
+    return Regression(after.fault, describe_fault(after, design), effect, is_serious(before, after))
+
+
+def worsened_harm(before: FaultOutcome | None, after: FaultOutcome) -> HarmKind | None:
+    """Return the most serious harm of a fault that has grown by more than the margins."""
+    old, new = fault_row(before), fault_row(after)
+    if new.two_masters > old.two_masters and new.two_masters >= LONG:
+        is_lasting = new.two_masters.ends > old.two_masters.ends
+        if is_lasting or _has_grown(old.two_masters.seconds, new.two_masters.seconds):
+            return "split brain"
+    if new.worst.is_brief:
+        # The median, since one split vote more or less among a few trials is chance.
+        is_worse = old.worst.is_brief and _has_grown(old.down.seconds, new.down.seconds)
+    else:
+        is_wider = before is not None and after.unserved.share > before.unserved.share + 0.1
+        is_worse = new.worst.ends > old.worst.ends or (
+            new.worst.ends == old.worst.ends and is_wider
+        )
+    if is_worse:
+        return "outage"
+    is_lossier = new.writes_lost > MARGIN_FACTOR * old.writes_lost + MARGIN_WRITES
+    return "lost writes" if is_lossier else None
+
+
+def _has_grown(before_s: float, after_s: float) -> bool:
+    return after_s > MARGIN_FACTOR * before_s + MARGIN_S

@@ -1,0 +1,116 @@
+"""The verdict on a design: what it survives, and the worst thing that it does not."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from sengu.experiments.fmea.changes import MANY_WRITES
+from sengu.experiments.fmea.findings import FEW_WRITES
+from sengu.experiments.fmea.placements import INITIAL
+from sengu.experiments.fmea.wording import NO_HARM, FaultRow, fault_row
+from sengu.experiments.results.formatting import short_number
+from sengu.experiments.spec.phrases import join_words
+
+if TYPE_CHECKING:
+    from sengu.experiments.fmea.findings import Finding
+    from sengu.experiments.fmea.survey import FaultOutcome
+    from sengu.models.assembly.design.design import DesignSpec
+
+MAX_NAMED: Final = 4
+"""Chosen: more hosts than this are counted, not named."""
+
+
+class DesignVerdict(NamedTuple):
+    """The losses that a design survives, and its worst single fault."""
+
+    survives: str
+    worst: str
+
+    @property
+    def text(self) -> str:
+        """The whole verdict."""
+        return f"{self.survives} {self.worst}"
+
+
+def design_verdict(
+    design: DesignSpec, outcomes: Iterable[FaultOutcome], findings: Sequence[Finding]
+) -> DesignVerdict:
+    """Judge a design by its table of single faults and all its ranked findings.
+
+    A design *survives* a fault if service returns by itself, with one master, before the repair.
+    """
+    losses = {
+        outcome.fault.removeprefix("down "): outcome.balanced
+        for outcome in outcomes
+        if outcome.fault.startswith("down ")
+    }
+    return DesignVerdict(_describe_survival(design, losses, findings), _describe_worst(findings))
+
+
+def _describe_survival(
+    design: DesignSpec, losses: dict[str, FaultOutcome], findings: Sequence[Finding]
+) -> str:
+    rows = {target: fault_row(outcome) for target, outcome in losses.items()}
+    fatal = {target: target for target, row in rows.items() if row.is_lasting}
+    for finding in findings:
+        for outcome in (finding.outcome, *finding.others):
+            kind, _, target = outcome.fault.partition(" ")
+            if finding.placement != INITIAL and finding.is_lasting and kind == "down":
+                fatal.setdefault(target, f"{target} (after a failover)")
+    hosts = [label for target, label in fatal.items() if target in design.hosts]
+    sites = [label for target, label in fatal.items() if target not in design.hosts]
+    if len(hosts) == len(design.hosts):
+        return "The design does not survive the loss of any host."
+    has_sites = len(design.sites) > 1
+    if len(hosts) > MAX_NAMED:
+        text = f"The design survives the loss of only {len(design.hosts) - len(hosts)} of its hosts"
+    elif hosts:
+        text = f"The design survives the loss of any host except {join_words(hosts)}"
+    else:
+        is_complete = has_sites and not sites
+        survived = [row for target, row in rows.items() if is_complete or target in design.hosts]
+        scope = "any host or site" if is_complete else "any host"
+        text = f"The design survives the loss of {scope} {_describe_recovery(survived)}"
+    if not has_sites:
+        return f"{text}. All hosts are at one site."
+    if sites and hosts:
+        return f"{text}. It does not survive the loss of the site {join_words(sites, 'or')}."
+    return f"{text}, but not that of the site {join_words(sites, 'or')}." if sites else f"{text}."
+
+
+def _describe_recovery(rows: Sequence[FaultRow]) -> str:
+    """Describe the longest outage and the largest loss of writes among survived faults."""
+    longest = max((row.worst for row in rows), default=NO_HARM.worst)
+    lost = max((row.writes_lost for row in rows), default=0)
+    text = f"within {longest.text}" if longest.ends else "without downtime"
+    return text + f", losing up to {short_number(lost)} writes" * (lost > FEW_WRITES)
+
+
+def _describe_worst(findings: Sequence[Finding]) -> str:
+    if not findings:
+        return "No single fault is worse than a normal failover."
+    worst = max(findings, key=_severity)
+    row = fault_row(worst.outcome)
+    if worst.harm == "lost writes":
+        harm = f"the loss of {short_number(row.writes_lost)} acknowledged writes"
+    else:
+        duration = row.worst if worst.harm == "outage" else row.two_masters
+        noun = "partial outage" if worst.harm == "outage" and row.share else worst.harm
+        article = "an" if noun == "outage" else "a"
+        harm = f"a lasting {noun}" if worst.is_lasting else f"{article} {noun} of {duration.text}"
+    return f"The worst case is {harm} {worst.when[:1].lower()}{worst.when[1:]}."
+
+
+def _severity(finding: Finding) -> tuple[bool, ...]:
+    """Rank a finding whatever its rate: diverging data, a total outage, then many lost writes."""
+    row = fault_row(finding.outcome)
+    is_lossy = finding.harm != "outage" and row.writes_lost >= MANY_WRITES
+    is_total = finding.harm == "outage" and not row.share
+    return (
+        not finding.assumed,
+        finding.is_lasting and is_lossy,
+        finding.is_lasting and is_total,
+        is_lossy,
+        finding.is_lasting,
+    )
