@@ -119,7 +119,9 @@ RUNS = (
     _count("incidents", "incidents, from a first fault until all is well again"),
     _count("kernel_events", "events that were simulated"),
     _seconds("unserved_s", "the headline downtime: downtime_s plus split_brain_unserved_s"),
-    Column("service_year", "integer", "", "year of the service life, from 1; 1 is a fresh start"),
+    Column(
+        "service_year", "integer", "year", "year of the service life, from 1; 1 is a fresh start"
+    ),
 )
 
 CAUSES = (

@@ -16,6 +16,7 @@ def run_row(design: str, profile: str, replication: int, down_s: float) -> dict[
         "status": "ok",
         "error": "",
         "horizon_s": YEAR_S,
+        "service_year": 1,
         "availability": 1 - down_s / YEAR_S,
         "good_s": YEAR_S - down_s,
         "downtime_s": down_s,

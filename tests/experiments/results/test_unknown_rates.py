@@ -79,8 +79,8 @@ def summary_of(numbers: dict[str, Interval], parts: dict[str, Interval]) -> Desi
 @pytest.mark.parametrize(
     ("apart", "narrowed"),
     [
-        (0.05, "would not narrow that; counting your own cases of cut would."),
-        (0.95, "would narrow that."),
+        (0.05, "comes from the rate of cut."),
+        (0.95, "is sampling error."),
     ],
 )
 def test_readers_are_told_what_would_narrow_it(apart: float, narrowed: str) -> None:
@@ -90,7 +90,7 @@ def test_readers_are_told_what_would_narrow_it(apart: float, narrowed: str) -> N
     summary = summary_of(numbers, parts)
     known = Counted.in_years(8, 8) if apart > 0.5 else FEW
     told = with_ranges(summary, Unknown({"cut": known, "crash": FEW})).range_told
-    assert told.startswith("a is down 4.1 min a year (")
+    assert told.startswith("With uncertain rates, the downtime of a is 4.1 min a year (")
     assert told.endswith(narrowed)
 
 
@@ -104,7 +104,7 @@ def test_what_is_lost_is_as_unsure_as_the_downtime(harm: str) -> None:
     )
     # What the years have hardly met costs downtime: nobody knows that it loses writes.
     told = with_ranges(summary, Unknown({"cut": FEW}, (Unmet("zone", 500.0, 1),)))
-    downtime, found = (told.told(name) for name in numbers)
+    downtime, found = (told.rate_range(name) for name in numbers)
     assert found is not None and found.low is not None and found.high is not None
     assert found.low < 10 and 40 < found.high < 80
     assert downtime is not None and downtime.high is not None and downtime.high > 100

@@ -227,7 +227,7 @@ def test_two_mysql_masters_are_paged_and_the_one_with_the_clients_stays() -> Non
     world.run_until(800.0)
     assert masters(world, "foo-db") == ["mysql@db01"]
     group = world.world.stores["foo-db"]
-    assert group.line is group.servers["mysql@db01"]
+    assert group.authoritative is group.servers["mysql@db01"]
     assert group.group.acked_writes.lost < 50.0
     consul = world.world.consul
     assert consul is not None

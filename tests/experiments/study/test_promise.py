@@ -127,7 +127,7 @@ def test_where_nothing_fails_any_promise_is_kept() -> None:
 def test_a_share_lies_between_0_and_1(share: float) -> None:
     """99.95 would be a promise that nobody can break."""
     results = sengu.run("sentinel-2-hosts", "no-faults", years=1)
-    with pytest.raises(ValueError, match="promise: expected a share between"):
+    with pytest.raises(ValueError, match="promise: expected a percentage between"):
         results.promise(share)
     with pytest.raises(ValueError, match="at_most: expected a share between"):
         results.promise(0.999, at_most=share)

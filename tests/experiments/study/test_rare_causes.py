@@ -41,7 +41,7 @@ def test_a_study_that_may_have_missed_a_cause_says_so() -> None:
     """Ten years without a lost zone would promise 3 minutes a year where 11 are true."""
     results = sengu.run(["patroni-2-sites", "patroni-3-sites"], "cloud-2026", years=2)
     few = results.summary().designs[0]
-    assert few.too_few.endswith("zone-outage strikes east once in 20 years, 80 needed")
+    assert few.too_few.endswith("zone-outage affects east once in 20 years, 80 needed")
     told = few.numbers["downtime_minutes_per_year"], few.seconds_by_class["down"]
     for one in told:
         assert one.text() == "too few years (about 80 needed)"

@@ -172,7 +172,7 @@ def test_a_curve_that_cannot_be_drawn_says_why(
 @pytest.mark.parametrize(
     ("design", "vary", "reason"),
     [
-        ("deck-mysql", "mysqlfailover.monitor.ping=1s,9s", "`pings` and `ping-wait` do"),
+        ("deck-mysql", "mysqlfailover.monitor.ping=1s,9s", "see `pings` and `ping-wait`"),
         ("deck-names", "names.resolver.multi=no,yes", "The first line still gets all requests"),
         ("deck-names", "profile.faults.fault.mtbf=1d,2d", "affects redis, and the design has none"),
     ],
