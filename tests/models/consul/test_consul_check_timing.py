@@ -1,0 +1,71 @@
+"""The timing of a check's runs around hangs, pauses of the agent and reloads."""
+
+import pytest
+
+from sengu.models.consul.spec import CheckSpec
+from sengu.sim.clock import NS_PER_S
+from tests.support.consul_worlds import ConsulWorld
+
+
+class CheckedRedis:
+    """A passing check of a Redis master on host a, whose agent is not a server."""
+
+    def __init__(self) -> None:
+        self.world = ConsulWorld("bcda", 3, redis="a", check=CheckSpec(name="redis"))
+        self.world.run(60)
+        self.kernel = self.world.kernel
+        self.check, self.redis = self.world.checks["a"], self.world.redis["a"]
+        self.result_ns = self.check.spec.run_time_ns + self.check.commit_ns
+        assert self.check.status == "passing"
+
+    def next_run_ns(self) -> int:
+        return self.check.ticker.grid.after(self.kernel.now)
+
+    def assert_turns_critical_at(self, at_ns: int) -> None:
+        self.kernel.run_until(at_ns - 1000)
+        assert self.check.status == "passing"
+        self.kernel.run_until(at_ns + 1000)
+        assert self.check.status == "critical"
+
+
+@pytest.fixture
+def checked() -> CheckedRedis:
+    return CheckedRedis()
+
+
+def test_a_result_appears_after_the_run_and_its_commit(checked: CheckedRedis) -> None:
+    """A check would report its result before its script has finished."""
+    checked.redis.role = "down"
+    checked.assert_turns_critical_at(checked.next_run_ns() + checked.result_ns)
+
+
+def test_a_hung_run_ends_when_redis_answers(checked: CheckedRedis) -> None:
+    """A run that is answered before its timeout would report at the wrong time."""
+    checked.redis.role = "hung"
+    checked.kernel.run_until(checked.next_run_ns() + NS_PER_S)
+    checked.redis.role = "slave"
+    checked.assert_turns_critical_at(checked.kernel.now + checked.result_ns)
+
+
+@pytest.mark.parametrize("misses_a_run", [False, True])
+def test_a_resumed_agent_runs_a_check_at_once_only_if_it_is_overdue(
+    checked: CheckedRedis, misses_a_run: bool
+) -> None:
+    """A pause of the agent would delay an overdue run, or advance one that is not yet due."""
+    kernel, agent = checked.kernel, checked.world.processes["a"]
+    kernel.run_until(checked.next_run_ns() + 1)
+    due_ns = checked.next_run_ns()
+    kernel.run_until(due_ns - NS_PER_S)
+    agent.hang()
+    checked.redis.role = "down"
+    kernel.run_until(due_ns + (1 if misses_a_run else -1) * NS_PER_S // 2)
+    agent.proceed()
+    checked.assert_turns_critical_at(max(kernel.now, due_ns) + checked.result_ns)
+
+
+def test_a_reload_discards_the_run_in_progress(checked: CheckedRedis) -> None:
+    """The result of a run would be published after its check has been restarted."""
+    checked.redis.role = "down"
+    checked.kernel.run_until(checked.next_run_ns() + 1)
+    checked.check.redraw()
+    checked.assert_turns_critical_at(checked.next_run_ns() + checked.result_ns)
