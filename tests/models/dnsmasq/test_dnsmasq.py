@@ -71,7 +71,8 @@ def test_the_hole_of_a_restart(init: str, low_s: float, high_s: float) -> None:
     for _ in range(10):
         world.names.dnsmasqs["a"].restart(codes.append)
         assert world.names.dnsmasqs["a"].answer(APP).status == "refused"
-        assert world.names.resolver("a").answer("nobody") == ("try-again", (), (), 0)
+        answer = world.names.resolver("a").answer("nobody")
+        assert (answer.status, answer.addresses, answer.wait_ns) == ("try-again", (), 0)
         world.run(30.0)
     holes = _hole_s(world)
     assert len(holes) == 10
