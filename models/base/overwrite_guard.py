@@ -17,7 +17,7 @@ _Identity = tuple[int, int]
 _OUTPUTS: Final = ContextVar[tuple[tuple[_Identity, str, Path], ...]]("outputs", default=())
 
 _REPORT_SUFFIXES: Final = (".md", ".html", ".csv", ".patch", ".diff", ".png", ".svg", ".pdf")
-"""No configuration has these; scanning a folder opens earlier reports only to skip them."""
+"""No configuration has these; scanning a directory opens earlier reports only to skip them."""
 
 
 class InputIsOutput(Exception):
@@ -50,7 +50,7 @@ def protect_input(path: Path) -> None:
 
 
 def protect_config(path: Path) -> None:
-    """Like `protect_input`, for a file that may have been found by scanning a folder."""
+    """Like `protect_input`, for a file that may have been found by scanning a directory."""
     if path.suffix.lower() not in _REPORT_SUFFIXES:
         protect_input(path)
 

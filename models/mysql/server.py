@@ -123,7 +123,7 @@ class MySqlServer(Transactions):
         if self.read_only:
             return "is read-only", "super_read_only" if self.spec.super_read_only else "read_only"
         if self.semisync.blocks:
-            return "waits for a slave to acknowledge", "rpl_semi_sync_master_timeout"
+            return "waits for a replica to acknowledge", "rpl_semi_sync_master_timeout"
         return super().refusal
 
     def answer(self, question: str) -> bool | None:

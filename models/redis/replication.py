@@ -274,11 +274,11 @@ class Replication(Entity):
         self.server.store_resync_dump()
         self._start_streaming("full-resync")
 
-    def _start_streaming(self, how: str) -> None:
+    def _start_streaming(self, resync: str) -> None:
         self.phase = "streaming"
         self.since_ns, self.was_linked = -1, True
         self.server.resumable = self.server.has_offset = True
-        self.server.record("link-up", how=how)
+        self.server.record("link-up", how=resync)
         # The watch on `flows` sees no change if another master's writes flowed until this event.
         if self.flows:
             self.server.follow()

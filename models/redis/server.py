@@ -98,7 +98,7 @@ class RedisServer(ReplicatedData):
     def refusal(self) -> tuple[str, str]:
         """The reason why a running master acknowledges no writes, and the responsible option."""
         if self.good_replicas < self.spec.min_replicas_to_write:
-            return "has too few replicas in step", "min_replicas_to_write"
+            return "has too few replicas in sync", "min_replicas_to_write"
         return super().refusal
 
     @property

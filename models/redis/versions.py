@@ -132,4 +132,4 @@ FORGETS_OLD_ELECTION: Final = _SINCE_VALKEY.since("8.0.0")
 """
 
 RANKS_BY_ID: Final = _SINCE_VALKEY.since("8.0.0")
-"""Of two replicas with the same offset, one waits a second longer (``clusterGetReplicaRank``)."""
+"""Tied replicas are ranked by ID, so one waits a second longer (``clusterGetReplicaRank``)."""

@@ -33,8 +33,8 @@ class Request(NamedTuple):
         work_ns: the time that the target needs to produce the reply.
     """
 
-    whom: str
-    what: str
+    target: str
+    command: str
     host: Host
     process: Process | None
     answer: Callable[[], object]
@@ -44,7 +44,7 @@ class Request(NamedTuple):
     @property
     def key(self) -> tuple[str, str]:
         """The key that identifies repetitions of this request within a script."""
-        return self.whom, self.what
+        return self.target, self.command
 
 
 class Outcome(NamedTuple):
@@ -123,19 +123,19 @@ class Reply(simpy.Event):
             self._complete(execute(self.request, 0))
 
     def _complete(self, outcome: Outcome) -> None:
-        whom = self.request.whom
+        target = self.request.target
         if outcome.kind == "answered":
             self._ok, self._value = True, outcome.value
         elif outcome.kind == "refused":
-            self._ok, self._value = False, ConnectionRefusedError(f"{whom} refuses connections")
+            self._ok, self._value = False, ConnectionRefusedError(f"{target} refuses connections")
         else:
-            self._ok, self._value = False, OSError(f"{whom}: {outcome.value}")
+            self._ok, self._value = False, OSError(f"{target}: {outcome.value}")
         self.script.schedule(self, delay=to_seconds(outcome.takes_ns))
 
     def _time_out(self) -> None:
         if not self.triggered:
             timeout_s = self.deadline - self.started_at
-            self.fail(TimeoutError(f"{self.request.whom} did not answer within {timeout_s:g} s"))
+            self.fail(TimeoutError(f"{self.request.target} did not answer within {timeout_s:g} s"))
 
     def _call_at(self, at: Moment, call: Callable[[], None]) -> None:
         simpy.Timeout(self.script, at - self.script.now).callbacks.append(lambda event: call())

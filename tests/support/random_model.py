@@ -1,4 +1,4 @@
-"""Random models that exercise the kernel alone, on a time grid so coarse that ties are the rule."""
+"""Random models that exercise only the kernel, on a time grid so coarse that ties are common."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from sengu.sim.ticker import Ticker
 from sengu.sim.watch import Watch
 
 Log = list[tuple[int, str, int]]
-LONGEST_LOG: Final = 20_000
+MAX_LOG_LINES: Final = 20_000
 
 
 class Knob(Entity):
-    """A bit of state that events turn, and that guards read."""
+    """State that events change and guards read."""
 
     value: int = state(0)
     other: int = state(0)
@@ -35,7 +35,7 @@ class Lower(Entity):
 
     @computed
     def smallest(self) -> int:
-        """Changes seldom although its inputs change often."""
+        """The minimum of the knobs, which changes far less often than they do."""
         return min(knob.value for knob in self.knobs)
 
 
@@ -52,14 +52,14 @@ class Upper(Entity):
 
     @computed
     def chosen(self) -> int:
-        """Reads another cell each time the knob is turned."""
+        """The value of the lower cell that the knob currently selects."""
         return self.lower[self.knob.other % len(self.lower)].smallest
 
 
 class RandomModel:
-    """Knobs turned by drawn events, and tickers, alarms and watches that turn further knobs.
+    """Knobs changed by random events, with tickers, alarms and watches that change other knobs.
 
-    Whatever happens is a line of ``log``, so that a test can also see what a seed has exercised.
+    Every action is appended to ``log``, so a test can also see what a seed has exercised.
     """
 
     def __init__(self, kernel: Kernel, seed: int) -> None:
@@ -82,19 +82,19 @@ class RandomModel:
         self._turns(seed)
 
     def turn_from_outside(self) -> None:
-        """Change and read things in no event at all, as whoever builds a world does."""
+        """Change and read state outside any event, as building a world does."""
         for _ in range(self.draw.between(0, 4)):
             knob = self._knob()
             knob.value = self.draw.between(0, 4)
-            self._note("outside", self.upper.chosen)
+            self._log("outside", self.upper.chosen)
             knob.other = self.draw.between(0, 3)
         if self.draw.between(0, 2):
             self.alarms[0].arm(self.kernel.now + self.draw.between(0, 4))
 
-    def _note(self, what: str, value: int) -> None:
-        self.log.append((self.kernel.now, what, value))
-        # Ten times the longest: a kernel that is broken on purpose may never get past an instant.
-        assert len(self.log) < LONGEST_LOG, "the model does not come to an end"
+    def _log(self, action: str, value: int) -> None:
+        self.log.append((self.kernel.now, action, value))
+        # Ten times the longest normal log. A deliberately broken kernel may loop at one instant.
+        assert len(self.log) < MAX_LOG_LINES, "the model does not terminate"
 
     def _knob(self) -> Knob:
         return self.draw.choice(self.knobs)
@@ -126,47 +126,47 @@ class RandomModel:
             RoundedUp(Regular(phase, 7), Shuffled(1, (1, 2, 2), stream)),
         )
         grid = self.draw.choice(kinds)
-        self._note(f"grid {type(grid).__name__}", n)
+        self._log(f"grid {type(grid).__name__}", n)
         return grid
 
     def _ticker(self, n: int) -> None:
         guard, target = self._reading(), self._knob()
         modulus = self.draw.between(2, 5)
-        after = self._aftermath(f"tick/{n}", modulus, lambda: ticker)
+        after = self._side_effect(f"tick/{n}", modulus, lambda: ticker)
 
         def act() -> None:
-            self._note(f"tick/{n}", self.upper.chosen)
+            self._log(f"tick/{n}", self.upper.chosen)
             target.value = (target.value + 1) % modulus
             # In the middle of the event: cells that have just become out of date are read.
-            self._note("middle", self.upper.chosen + self.lower[1].smallest)
+            self._log("middle", self.upper.chosen + self.lower[1].smallest)
             after(target)
 
         ticker = Ticker(self.kernel, f"tick/{n}", self._grid(n), guard, act)
 
-    def _aftermath(
+    def _side_effect(
         self, path: str, modulus: int, ticker: Callable[[], Ticker]
     ) -> Callable[[Knob], None]:
-        """Return what else a tick does, drawn once."""
+        """Choose a random side effect for a ticker."""
         alarm = self.draw.choice(self.alarms)
         soon = self._soon(path, lambda other: (other + 1) % 3)
 
         def arm(_: Knob) -> None:
-            self._note("arm", alarm.due)
+            self._log("arm", alarm.due)
             alarm.arm(self.kernel.now + modulus - 2)
 
         def disarm(_: Knob) -> None:
-            self._note("disarm", alarm.due)
+            self._log("disarm", alarm.due)
             alarm.disarm()
 
         def turn(target: Knob) -> None:
             target.other = (target.other + 1) % modulus
 
         def regrid(_: Knob) -> None:
-            self._note("regrid", modulus)
+            self._log("regrid", modulus)
             ticker().regrid(Regular(self.kernel.now + modulus - 2, modulus))
 
         def retire(_: Knob) -> None:
-            self._note("retire", modulus)
+            self._log("retire", modulus)
             ticker().retire()
             if self.watches:
                 self.watches[0].retire()
@@ -179,7 +179,7 @@ class RandomModel:
 
         def cascade(target: Knob) -> None:
             def turn() -> None:
-                self._note(f"soon/{path}", target.value)
+                self._log(f"soon/{path}", target.value)
                 target.other = turned(target.other)
 
             self.kernel.call_at(self.kernel.now, rank, turn)
@@ -187,14 +187,14 @@ class RandomModel:
         return cascade
 
     def _watch(self, n: int) -> None:
-        """Watch something; reactions only ever raise, so that settling comes to an end."""
+        """Add a random watch. Reactions only increase values, so settling terminates."""
         reading, target = self._reading(), self._knob()
         alarm, wait = self.draw.choice(self.alarms), self.draw.between(1, 4)
         kind = self.draw.between(0, 4)
         soon = self._soon(f"watch/{n}", lambda other: max(other, 2))
 
         def react(new: int) -> None:
-            self._note(f"watch/{n}", int(new))
+            self._log(f"watch/{n}", int(new))
             if kind == 0 and new:
                 target.other = max(target.other, 2)
             elif kind == 1 and new:
@@ -207,14 +207,14 @@ class RandomModel:
         self.watches.append(Watch(self.kernel, f"watch/{n}", reading, react, initial=0))
 
     def _turns(self, seed: int) -> None:
-        """Schedule the drawn events from outside that start everything."""
+        """Schedule the random external events that drive the model."""
         draw = Streams(seed, 1).stream("turns")
         for n in range(25):
             knob = draw.choice(self.knobs)
             value, at = draw.between(0, 4), draw.between(0, 150)
 
             def turn(knob: Knob = knob, value: int = value, n: int = n) -> None:
-                self._note(f"turn/{n}", value)
+                self._log(f"turn/{n}", value)
                 knob.value = value
 
             self.kernel.call_at(at, self.kernel.claim_rank(f"turn/{n}"), turn)

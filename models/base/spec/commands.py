@@ -48,7 +48,7 @@ class ParsedCommand(NamedTuple):
     """A parsed command with its arguments."""
 
     command: Command
-    given: tuple[str, ...]
+    arguments: tuple[str, ...]
 
 
 def parse_command(text: str, table: Sequence[Command], program: str) -> ParsedCommand:

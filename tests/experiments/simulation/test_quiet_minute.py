@@ -59,7 +59,7 @@ def test_a_commit_that_waits_for_ever_is_the_cause() -> None:
     design = sengu.parse_design(SHOP % f"{NOBODY_ACKNOWLEDGES}infinite")
     found = failure_without_faults(design.spec)
     assert found is not None
-    assert found.reason == "web cannot write to shop, mysql@a waits for a slave to acknowledge"
+    assert found.reason == "web cannot write to shop, mysql@a waits for a replica to acknowledge"
     assert found.path == ("mysql", "shop", "rpl_semi_sync_master_timeout")
 
 

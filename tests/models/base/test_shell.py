@@ -1,4 +1,4 @@
-"""The static shell evaluator: it agrees with a real shell, and ends soon on any input."""
+"""The static shell evaluator agrees with a real shell, and terminates quickly on any input."""
 
 from __future__ import annotations
 
@@ -105,7 +105,7 @@ def test_only_mounted_files_are_read_and_none_is_written(tmp_path):
     ],
 )
 def test_work_is_bounded(script):
-    """One script would keep `sengu .` busy for ever, or fill the memory."""
+    """One script would hang `sengu .`, or exhaust its memory."""
     shell = evaluated(script)
     assert sum(len(joined(text)) for text in shell.files.written.values()) < 10_000_000
     assert len(shell.commands) <= 20_000

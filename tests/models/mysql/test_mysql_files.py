@@ -1,4 +1,4 @@
-"""The files of MySQL as they lie on its hosts, what its tools print, and Connector/J's ways."""
+"""Reading MySQL's configuration files, the output of its tools, and Connector/J URLs."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def design(files: dict[str, str]) -> DesignSpec:
 
 
 def set_up_by_the_shell() -> dict[str, str]:
-    """A group as MySQL Shell leaves it: nothing in my.cnf, and no member among its own seeds."""
+    """Return a group as MySQL Shell sets it up: empty my.cnf, and no member in its own seeds."""
     files = {}
     for number, host in enumerate(HOSTS):
         values = {
@@ -51,8 +51,8 @@ def set_up_by_the_shell() -> dict[str, str]:
     return files
 
 
-def test_what_is_persisted_belongs_to_the_file_of_its_host() -> None:
-    """If this fails, an InnoDB Cluster is three servers alone, or six, or a group of two."""
+def test_persisted_options_belong_to_their_host() -> None:
+    """An InnoDB Cluster would be read as three standalone servers, six, or a group of two."""
     group = design(set_up_by_the_shell()).group_replication["mysql"]
     assert (group.members, group.member_weights["three"]) == (HOSTS, 52)
     assert not check_configs(read(set_up_by_the_shell()))
@@ -69,14 +69,14 @@ def test_what_is_persisted_belongs_to_the_file_of_its_host() -> None:
         '  "memberRole": "PRIMARY"}}}}',
     ],
 )
-def test_a_list_of_members_tells_the_primary(printed: str) -> None:
-    """If this fails, a run-sheet begins with the primary."""
+def test_a_member_list_identifies_the_primary(printed: str) -> None:
+    """A runbook would begin with the primary."""
     group = design({**set_up_by_the_shell(), "members.txt": printed}).group_replication["mysql"]
     assert (group.members[0], len(group.members)) == ("two", 3)
 
 
 def test_the_state_of_router_names_the_members() -> None:
-    """If this fails, it is taken for an application, and the members are assumed."""
+    """Router's state file would be mistaken for an application, and the members guessed."""
     servers = [f"mysql://{host}:3306" for host in HOSTS]
     state = json.dumps({"metadata-cache": {"cluster-metadata-servers": servers}}, indent=1)
     files = {"mysqlrouter.conf": ROUTER, "state.json": state}
@@ -91,10 +91,8 @@ def test_the_state_of_router_names_the_members() -> None:
         ("CHANGE REPLICATION SOURCE TO\n SOURCE_HOST='two', SOURCE_CONNECT_RETRY=5;", "8.0", 5),
     ],
 )
-def test_what_is_printed_or_typed_tells_the_source(
-    printed: str, version: str, retry_s: int
-) -> None:
-    """If this fails, the first file is taken for the source, though all files are alike."""
+def test_tool_output_and_sql_identify_the_source(printed: str, version: str, retry_s: int) -> None:
+    """The first file would be taken for the source, although all files are identical."""
     files = {f"{one}.cnf": f"[mysqld]\nreport_host = {one}\nread_only\n" for one in HOSTS[:2]}
     found = design({**files, "told.txt": printed}).mysql["mysql"]
     assert (found.master, found.version) == ("two", version)
@@ -102,7 +100,7 @@ def test_what_is_printed_or_typed_tells_the_source(
 
 
 @pytest.mark.parametrize(
-    ("url", "goes_on"),
+    ("url", "fails_over"),
     [
         ("mysql://one,two,three/db?", False),
         ("mysql://one,two,three/db?failOverReadOnly=false&", True),
@@ -112,17 +110,17 @@ def test_what_is_printed_or_typed_tells_the_source(
         ("mariadb:replication://one,two,three/db?", False),
     ],
 )
-def test_connector_j_writes_at_another_node_only_if_it_is_told(url: str, goes_on: bool) -> None:
-    """If this fails, a list of hosts looks like a failover where the driver only reads there."""
+def test_connector_j_fails_writes_over_only_if_configured(url: str, fails_over: bool) -> None:
+    """A host list would look like write failover, although the driver only reads there."""
     line = f"spring.datasource.url=jdbc:{url}connectTimeout=1000&socketTimeout=1000"
     spec = design({**GALERA, "application.properties": line})
     script = parse_script(spec, ("down one at 10s for 1h",))
     down_s = dict(run_trial(TrialConfig(spec, script, from_seconds(100))).class_seconds())["down"]
-    assert (down_s < 30) == goes_on
+    assert (down_s < 30) == fails_over
 
 
 def test_the_first_host_that_answers_may_be_read_only() -> None:
-    """If this fails, Connector/J seems to look for the primary of a group."""
+    """Connector/J would appear to search for the primary of a group."""
     url = "jdbc:mysql://one,two,three/db?failOverReadOnly=false&connectTimeout=1000&socketTimeout=1000"
     spec = design({**set_up_by_the_shell(), "app.env": f"URL={url}"})
     trial = run_trial(
@@ -132,7 +130,7 @@ def test_the_first_host_that_answers_may_be_read_only() -> None:
 
 
 def test_a_url_with_the_port_of_router_goes_through_it() -> None:
-    """If this fails, a Router beside a member is passed by, and nobody follows the primary."""
+    """A Router next to a member would be bypassed, and no client would follow the primary."""
     files = {
         "mysqlrouter.conf": ROUTER,
         "app.env": "URL=jdbc:mysql://one:6446/db?socketTimeout=7000",
@@ -143,7 +141,7 @@ def test_a_url_with_the_port_of_router_goes_through_it() -> None:
 
 @pytest.mark.parametrize("order", [1, -1])
 def test_each_file_has_its_own_side_of_semi_sync(order: int) -> None:
-    """If this fails, the last file switches off what the source waits for."""
+    """The last file read would turn off the semi-sync side that the source waits for."""
     sides = "rpl_semi_sync_source_enabled = {}\nrpl_semi_sync_replica_enabled = {}\n"
     files = [
         ("one.cnf", f"[mysqld]\nserver_id = 1\n{sides.format(1, 0)}"),
@@ -154,26 +152,26 @@ def test_each_file_has_its_own_side_of_semi_sync(order: int) -> None:
 
 
 def test_an_arbitrator_may_list_the_nodes_with_commas() -> None:
-    """If this fails, garbd is put on the host of a node."""
+    """The arbitrator, garbd, would be placed on the host of a node."""
     files = {**GALERA, "witness/etc/default/garb": 'GALERA_NODES="one:4567,two:4567,three:4567"'}
     assert design(files).galera["mysql"].garbd == ("witness",)
 
 
-def test_the_application_stands_beside_its_routers() -> None:
-    """If this fails, all clients use the first Router, a single point of failure."""
+def test_the_application_runs_next_to_its_routers() -> None:
+    """All clients would use the first Router, a single point of failure."""
     routers = {f"{host}/etc/mysqlrouter.conf": ROUTER for host in ("web-a", "web-b")}
     instances = design({**set_up_by_the_shell(), **routers}).applications["app"].instances
     assert sorted(instances.values()) == ["web-a", "web-b"]
 
 
 def test_an_upgrade_of_a_group_asks_for_no_hand_over() -> None:
-    """If this fails, a run-sheet has a command that a real group refuses."""
+    """A runbook would contain a command that a real group rejects."""
     short = {"hosts": [*HOSTS, "x"], "group-replication": {"db": [*HOSTS]}, "applications": ["x"]}
     assert "set_as_primary" not in str(sengu.plan(sengu.design(short), upgrade="mysql", trials=2))
 
 
-def test_tune_writes_nothing_into_what_mysql_has_persisted() -> None:
-    """A line of my.cnf would go into mysqld-auto.cnf, and MySQL would not start with that."""
+def test_tune_does_not_edit_persisted_options() -> None:
+    """A my.cnf line would be added to mysqld-auto.cnf, and MySQL would not start."""
     files = set_up_by_the_shell()
     path = ("group-replication", "mysql", "group-replication-member-expel-timeout")
     edits = edits_of(Deployment(read(files)), path, "0s")
@@ -187,7 +185,7 @@ def test_tune_writes_nothing_into_what_mysql_has_persisted() -> None:
 def test_faults_takes_sites_and_prints_commands_that_run(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    """Who asks what the loss of a room does would need a design first, or get one for one room."""
+    """Simulating the loss of a site would need a design file, or would assume a single site."""
     monkeypatch.chdir(tmp_path)
     Path("my.cnf").write_text(GALERA["my.cnf"])
     sites = ["--site", "main=one,two", "--site", "annex=three"]
@@ -204,10 +202,10 @@ def test_faults_takes_sites_and_prints_commands_that_run(
     ("folders", "sites"), [(("fra", "fra", "ams"), 2), (("primary", "replicas", "replicas"), 1)]
 )
 @pytest.mark.parametrize("file", ["etc/my.cnf", "my.cnf"])
-def test_folders_above_those_of_hosts_are_sites(
+def test_directories_above_host_directories_are_sites(
     folders: tuple[str, ...], sites: int, file: str
 ) -> None:
-    """The loss of a data centre would not be tried, or that of one which is only a role."""
+    """The loss of a data centre would not be tried, or a role would be mistaken for a site."""
     files = {
         f"{folder}/{host}/{file}": f"{GALERA['my.cnf']}wsrep_node_address = {host}\n"
         for folder, host in zip(folders, HOSTS, strict=True)
@@ -215,8 +213,8 @@ def test_folders_above_those_of_hosts_are_sites(
     assert len(design(files).sites) == sites
 
 
-def test_a_copy_of_the_folder_of_mysql_includes_its_own_folders(tmp_path: Path) -> None:
-    """Its options would be missing, or be those of the machine on which sengu runs."""
+def test_includes_resolve_within_a_copied_mysql_directory(tmp_path: Path) -> None:
+    """Included options would be missing, or read from the machine that runs sengu."""
     (tmp_path / "conf.d").mkdir()
     (tmp_path / "conf.d" / "cluster.cnf").write_text(GALERA["my.cnf"])
     (tmp_path / "my.cnf").write_text("!includedir /etc/mysql/conf.d/\n")
@@ -225,7 +223,7 @@ def test_a_copy_of_the_folder_of_mysql_includes_its_own_folders(tmp_path: Path) 
 
 
 def test_options_of_the_other_plugin_do_nothing() -> None:
-    """Replication would be simulated as semi-synchronous, and is not."""
+    """Asynchronous replication would be simulated as semi-synchronous."""
     old = "loose_rpl_semi_sync_master_enabled = 1\nloose_rpl_semi_sync_slave_enabled = 1"
     files = {"my.cnf": f"[mysqld]\nplugin_load_add = semisync_source.so\n{old}"}
     assert design(files).mysql["mysql"].semi_sync == "off"
@@ -233,8 +231,8 @@ def test_options_of_the_other_plugin_do_nothing() -> None:
     assert found.breach.instead.startswith("rpl_semi_sync_source_enabled")
 
 
-def test_who_promotes_by_hand_is_offered_orchestrator() -> None:
-    """`sengu improve` would not try what ends the wait for a person."""
+def test_manual_failover_is_offered_orchestrator() -> None:
+    """`sengu improve` would not try the change that removes the wait for an operator."""
     made = sengu.parse_design(drafted(Deployment(read({"my.cnf": "[mysqld]\nsync_binlog = 0"}))))
     changed = [sengu.Design.of(made, one.settings).spec for one in proposed_changes(made.spec)]
     assert sum(bool(one.orchestrator) for one in changed) == 1
@@ -279,14 +277,14 @@ UNIT = "[Service]\nExecStart=/usr/bin/proxysql %s -c /etc/proxysql.cnf\nRestart=
 def test_a_rule_follows_the_source_of_its_program(
     rule: str, wrong: dict[str, str], right: dict[str, str]
 ) -> None:
-    """If this fails, a harmful setting passes, or a stock file gets a warning."""
+    """A harmful setting would pass, or a stock file would get a warning."""
     assert rule in rules_broken(wrong)
     assert rule not in rules_broken(right)
 
 
 @pytest.mark.parametrize("url", ["mysql:loadbalance://one,two,three/db", FAILS_OVER])
-def test_what_connector_j_does_beyond_the_model_is_stated(url: str) -> None:
-    """If this fails, the simulated 10 s look like all that the driver costs."""
+def test_unmodelled_connector_j_behaviour_is_reported(url: str) -> None:
+    """The simulated 10 s would appear to be the driver's whole delay."""
     assert "that the driver" in " ".join(left_out(Deployment(read(GALERA | jdbc(url)))))
 
 
@@ -294,7 +292,7 @@ def test_what_connector_j_does_beyond_the_model_is_stated(url: str) -> None:
     ("option", "timeout_s"), [("maximum-pool-size=5", 30), ("connection-timeout=4000", 4)]
 )
 def test_connector_j_connects_for_as_long_as_its_pool_waits(option: str, timeout_s: int) -> None:
-    """If this fails, each silent host costs the 10 s of PostgreSQL's driver."""
+    """Each silent host would cost the 10 s default of PostgreSQL's driver."""
     spec = design(GALERA | jdbc(FAILS_OVER, f"spring.datasource.hikari.{option}"))
     (use,) = (use for app in spec.applications.values() for use in app.stores.values())
     assert use.connect_timeout == from_seconds(timeout_s)
@@ -302,27 +300,27 @@ def test_connector_j_connects_for_as_long_as_its_pool_waits(option: str, timeout
 
 @pytest.mark.parametrize(("flags", "restarts"), [("--idle-threads", True), ("-e", False)])
 def test_proxysql_restarts_itself(flags: str, restarts: bool) -> None:
-    """If this fails, a crash under its stock unit is an outage until an operator comes."""
+    """A crash under its stock unit would be an outage until an operator responds."""
     files = {"proxysql.cnf": PROXYSQL % ("true", 1), "proxysql.service": UNIT % flags}
     assert (design(GALERA | files).proxysql["mysql"].restart is not None) is restarts
 
 
 def test_the_connect_timeout_of_a_route_is_not_that_of_the_metadata_cache() -> None:
-    """If this fails, Router seems to pass a silent member sooner than it does."""
+    """Router would appear to skip a silent member sooner than it does."""
     text = f"{ROUTER}connect_timeout = 1\n[DEFAULT]\nconnect_timeout = 4\n"
     router = design(set_up_by_the_shell() | {"mysqlrouter.conf": text}).mysql_router["mysql"]
     assert router.connect_timeout == from_seconds(4)
 
 
 def test_galera_does_not_start_with_a_slow_inactive_check() -> None:
-    """If this fails, options pass with which mysqld ends at once."""
+    """Options with which mysqld exits at once would be accepted."""
     options = 'wsrep_provider_options="evs.suspect_timeout=PT3S;evs.inactive_check_period=PT2S"'
     with pytest.raises(sengu.SpecError, match="more than half of evs-suspect-timeout"):
         design({"my.cnf": GALERA["my.cnf"] + options})
 
 
 def test_the_parameters_of_a_route_are_reported() -> None:
-    """If this fails, a Router that closes its connections is silently simulated as another."""
+    """A Router that closes its connections would silently be simulated as one that does not."""
     uri = "metadata-cache://c/?role=PRIMARY&disconnect_on_metadata_unavailable=yes"
     files = set_up_by_the_shell() | {"mysqlrouter.conf": f"{ROUTER}destinations = {uri}\n"}
     assert "mysqlrouter.conf: disconnect_on_metadata_unavailable" in left_out(
@@ -331,7 +329,7 @@ def test_the_parameters_of_a_route_are_reported() -> None:
 
 
 def test_the_advice_on_a_failover_url_fits_galera() -> None:
-    """If this fails, it asks for an address of the primary, which Galera does not have."""
+    """The advice would ask for the address of a primary, which Galera does not have."""
     findings = check_configs(read(GALERA | jdbc("mysql://one,two,three/db")))
     (advice,) = (found.breach.instead for found in findings if found.rule.name == "takes-any-host")
     followed = jdbc(f"mysql://one,two,three/db?{advice.removesuffix(' in the URL')}")
@@ -339,7 +337,7 @@ def test_the_advice_on_a_failover_url_fits_galera() -> None:
 
 
 def test_a_member_that_always_bootstraps_is_reported_with_every_answer() -> None:
-    """If this fails, `inject` shows it rejoining, with no word that the real one does not."""
+    """`inject` would show it rejoining, without a warning that the real one does not."""
     files = set_up_by_the_shell() | {
         "one/etc/my.cnf": "[mysqld]\ngroup_replication_bootstrap_group = ON\n"
     }
