@@ -5,6 +5,7 @@ from __future__ import annotations
 import warnings
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
+from itertools import chain, islice
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, Final
@@ -13,7 +14,7 @@ from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.prices import read_prices
 from sengu.experiments.commands.board.edits import apply_edit
 from sengu.experiments.commands.board.playback import record_playback
-from sengu.experiments.commands.board.table import FaultTable, ordered_faults
+from sengu.experiments.commands.board.table import FaultTable, key_of, ordered_faults
 from sengu.experiments.commands.board.view import describe_design
 from sengu.experiments.commands.board.year import main_rates, yearly_rows, yearly_verdict
 from sengu.experiments.commands.compare.commits import describe_commit_latency
@@ -22,14 +23,16 @@ from sengu.experiments.commands.review.question import review
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.fmea.annual.sources import list_sources
-from sengu.experiments.fmea.findings import finding_of
-from sengu.experiments.fmea.remedies import with_remedies
+from sengu.experiments.fmea.evaluator import FixEvaluator
+from sengu.experiments.fmea.findings import finding_of, rank_findings
+from sengu.experiments.fmea.remedies import complete_finding, survey_placements
 from sengu.experiments.fmea.survey import survey_with
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.study.analysis.assumed_rates import KINDS
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.board.state import BoardState
+    from sengu.experiments.spec.profile import ProfileSpec
     from sengu.models.assembly.design.design import DesignSpec
 
 Body = Mapping[str, Any]
@@ -82,6 +85,7 @@ def _view(board: BoardState, body: Body, send: Send) -> None:
         | {"text": text, "saved": text == board.saved, "file": board.file.name}
         | {"changes": differences(before.spec, design.spec), "diff": board.diff(before.text, text)}
         | {"costs": [*_side_effects(before.spec, design.spec)]}
+        | {"profile": board.profile_of(design).name}
         | {"site_kind": board.site_kind(design), "site_kinds": kinds}
     )
 
@@ -103,25 +107,32 @@ def _rate_settings(body: Body) -> list[str]:
     return [f"{path}={value}" for path, value in body["rates"].items() if value]
 
 
+def _profile_with_rates(board: BoardState, body: Body, design: Design) -> ProfileSpec:
+    return Profile.of(board.profile_of(design), _rate_settings(body)).spec
+
+
 def _faults(board: BoardState, body: Body, send: Send) -> None:
     designs, simulator = _designs(board, body), board.simulator
-    specs = [design.spec for design in designs]
     map_over = simulator.mapper(body["sent"])
-    simulator.cancel_years(*specs)
-    profile = Profile.of(board.profile_of(designs[0]), _rate_settings(body))
-    FaultTable(specs, send).simulate(map_over, simulator.seeds, profile.spec)
+    simulator.cancel_years(*(design.spec for design in designs))
+    profile = _profile_with_rates(board, body, designs[0])
+    FaultTable(designs, send).simulate(map_over, simulator.seeds, profile)
 
 
 def _remedy(board: BoardState, body: Body, send: Send) -> None:
-    """Simulate changes against one finding, and send the first that helps."""
+    """Simulate changes against one finding; send its verified cause and the best fix, if any."""
     design, map_over = board.design(body["text"]), board.simulator.mapper(body["sent"])
-    spec = design.spec
+    spec, profile = design.spec, _profile_with_rates(board, body, design)
     outcomes = survey_with(map_over, spec, ordered_faults(spec), board.simulator.seeds)
-    matching = (outcome for outcome in outcomes if outcome.fault == body["fault"])
-    findings = [*filter(None, (finding_of(outcome, spec, body["harm"]) for outcome in matching))]
-    for finding in with_remedies(findings, design, outcomes, map_over):
-        if finding.remedy is not None:
-            send({"text": finding.remedy.text, "settings": finding.remedy.change.settings})
+    evaluator = FixEvaluator(design, map_over, outcomes)
+    ranked = rank_findings(spec, profile, outcomes, survey_placements(evaluator, profile))
+    unranked = filter(None, (finding_of(outcome, spec) for outcome in outcomes))
+    matching = (finding for finding in chain(ranked, unranked) if key_of(finding) == body["key"])
+    for finding in islice(matching, 1):
+        complete = complete_finding(finding, evaluator)
+        remedy = complete.remedy
+        fix = {"text": remedy.text, "settings": remedy.change.settings} if remedy else {}
+        send({"cause": complete.cause, **fix})
 
 
 def _year(board: BoardState, body: Body, send: Send) -> None:
@@ -129,7 +140,7 @@ def _year(board: BoardState, body: Body, send: Send) -> None:
     prices = read_prices(*(price or 0 for price in body["prices"]))
     design, *baseline = _designs(board, body)
     profile = board.profile_of(design)
-    changed = Profile.of(profile, _rate_settings(body)).spec
+    changed = _profile_with_rates(board, body, design)
     rates, now = [], None
     for estimate in board.simulator.year(design.spec, profile.spec):
         rates = [*main_rates(estimate, profile.spec, body["rates"])]

@@ -14,17 +14,21 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.fmea.changes import Change
 from sengu.experiments.fmea.clauses import clause_of, hosts_of_masters
 from sengu.experiments.fmea.counterparts import match_faults
+from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import (
     REPAIRED_NS,
     FailureMode,
     possible_faults,
 )
-from sengu.experiments.fmea.findings import SHOWN, Finding, finding_of, rank_findings
+from sengu.experiments.fmea.findings import SHOWN, Finding, PlacedTable, finding_of, rank_findings
+from sengu.experiments.fmea.remedies import survey_placements
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
+from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.wording import fault_row
 from sengu.experiments.results.formatting import short_number
 
 if TYPE_CHECKING:
+    from sengu.experiments.api.designs import Design
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.workers import MapInOrder
     from sengu.models.assembly.design.design import DesignSpec
@@ -60,8 +64,9 @@ def ordered_faults(design: DesignSpec) -> list[FailureMode]:
 class FaultTable:
     """The outcomes so far of a design (first) and, if there is one, of its baseline."""
 
-    def __init__(self, designs: Sequence[DesignSpec], send: Callable[[Json], object]) -> None:
-        self._designs, self._send = designs, send
+    def __init__(self, designs: Sequence[Design], send: Callable[[Json], object]) -> None:
+        self._subject, self._send = designs[0], send
+        self._designs = [design.spec for design in designs]
         self._outcomes: list[dict[str, FaultOutcome]] = [{} for _ in designs]
         self._sent_s = 0.0
 
@@ -70,10 +75,16 @@ class FaultTable:
         sides = range(len(self._designs))
         for side in sides:
             self._try(side, map_over, range(1), ("down ", "cut "))
-        self._send_table(findings=self._ranked(profile))
+        self._send_table(findings=[*map(_finding, self._rank(profile)[:SHOWN])])
         for side in reversed(sides):  # The baseline's results are usually in the cache.
             self._try(side, map_over, seeds, ("",))
-        self._send_table(findings=self._ranked(profile), complete=True)
+        outcomes = [*self._outcomes[0].values()]
+        moved = survey_placements(FixEvaluator(self._subject, map_over, outcomes), profile)
+        findings = self._rank(profile, moved)
+        verdict = design_verdict(self._designs[0], outcomes, findings).text
+        self._send_table(
+            findings=[*map(_finding, findings[:SHOWN])], verdict=verdict, complete=True
+        )
 
     def _try(self, side: int, map_over: MapInOrder, seeds: range, kinds: tuple[str, ...]) -> None:
         def add(outcome: FaultOutcome) -> None:
@@ -85,10 +96,8 @@ class FaultTable:
         faults = [fault for fault in ordered_faults(design) if fault.name.startswith(kinds)]
         survey_with(map_over, design, faults, seeds, on_outcome=add)
 
-    def _ranked(self, profile: ProfileSpec) -> list[Json]:
-        design, outcomes = self._designs[0], self._outcomes[0].values()
-        findings = rank_findings(design, profile, outcomes)
-        return [*map(_finding, findings[:SHOWN])]
+    def _rank(self, profile: ProfileSpec, moved: Sequence[PlacedTable] = ()) -> list[Finding]:
+        return rank_findings(self._designs[0], profile, self._outcomes[0].values(), moved)
 
     def _send_table(self, *, complete: bool = False, **more: object) -> None:
         rows = sorted(self._rows(complete=complete), key=itemgetter(0), reverse=True)
@@ -121,7 +130,7 @@ class FaultTable:
             seen.add((target, harms))
             finding = finding_of(now, design) if now else None
             is_compared = len(outcomes) > 1 and (complete or None not in outcomes)
-            harm = max(outcome.badness for outcome in outcomes if outcome)
+            harm = max(outcome.balanced.badness for outcome in outcomes if outcome)
             row = {
                 "fault": name,
                 "label": clause_of(name, design).text,
@@ -156,9 +165,14 @@ def _cell(outcome: FaultOutcome) -> Json:
     return {"harms": [*_harms(outcome)], "orders": outcome.orders, "seed": outcome.worst_seed}
 
 
+def key_of(finding: Finding) -> str:
+    """Return the text by which the page identifies a finding."""
+    return "/".join((finding.outcome.fault, finding.harm, *finding.placement))
+
+
 def _finding(finding: Finding) -> Json:
-    fields = ("harm", "when", "effect", "cause", "frequency")
-    return {"fault": finding.outcome.fault} | {name: getattr(finding, name) for name in fields}
+    fields = ("when", "effect", "cause", "frequency")
+    return {"key": key_of(finding)} | {name: getattr(finding, name) for name in fields}
 
 
 def _verdict(before: FaultOutcome | None, now: FaultOutcome | None) -> str:

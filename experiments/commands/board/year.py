@@ -11,7 +11,12 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.fmea.annual.estimate import HARM_OF
-from sengu.experiments.fmea.annual.table import formatter_for, recommend_by_year
+from sengu.experiments.fmea.annual.table import (
+    HEADLINE,
+    format_rate_range,
+    formatter_for,
+    recommend_by_year,
+)
 from sengu.experiments.results.formatting import (
     Formatter,
     format_seconds,
@@ -41,12 +46,14 @@ _DIFFERENCES: Final[dict[str, tuple[Formatter, str, str]]] = {
 def yearly_rows(
     design: DesignSpec, year: YearlyTotal, prices: Prices
 ) -> dict[str, tuple[str, str]]:
-    """The estimate and its 95 % confidence interval, by the name of the row."""
+    """Return each estimate and its 95 % confidence interval, by the name of the row."""
     rows = {}
-    names = {"down_s": "downtime", "split_brain_s": "two masters", "writes_lost": "lost writes"}
-    for harm, name in names.items():
+
+    for harm, name in HEADLINE.items():
         value, number = year.interval_of(harm), formatter_for(harm)
         rows[name] = value.text_parts(number, brief=True) if value.estimate else ("none seen", "")
+        if harm == "down_s" and (rates := format_rate_range(year, harm)):
+            rows["… with uncertain rates"] = "", rates
     if len(design.stores) > 1:
         lost = ((name, year.mean_of(f"writes_lost:{name}")) for name in design.stores)
         rows["… by store"] = "", ", ".join(f"{name} {short_number(count)}" for name, count in lost)
@@ -62,7 +69,7 @@ def yearly_rows(
 
 
 def yearly_verdict(now: YearlyTotal, before: YearlyTotal) -> str:
-    """The recommendation of `sengu compare`, with each significant difference a year."""
+    """Return the recommendation of `sengu compare`, with each annual difference that matters."""
     advice = recommend_by_year({"Better": now, "Worse": before})
     differences = []
     for metric in (metric for metrics in advice.decisive.values() for metric in metrics):

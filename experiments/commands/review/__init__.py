@@ -1,8 +1,8 @@
 """`sengu review`: one HTML page on which a design review can decide.
 
 plan          the studies that a page needs, and the command that reproduces it
-review        runs them, and collects findings, scenes and remedies
-verdict       the title, the headline numbers and the prices
+review        runs them, and collects findings, scenes and fixes
+verdict       the title, the annual figures and the prices
 assumptions   what a reader must check before trusting the result
 fault_table   the table of single faults, in plain words
 differences   how one design differs from another

@@ -30,7 +30,7 @@ class Page(Answer):
 
     def __init__(self, place: Path, review: Review) -> None:
         self.place, self.results, self._review = place, review.results, review
-        failures = (derive_exit_status(result) for result in review.side_studies)
+        failures = (derive_exit_status(result) for result in review.variations.values())
         self.ending = next((status for status in failures if status.exit_code), self.results.ending)
 
     def parts(self) -> Iterable[Table | str]:

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.results.assumed_parts import assumed_downtime_share
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import format_percent, format_rate, format_seconds
 from sengu.experiments.results.wording import cause_words
@@ -17,7 +17,7 @@ from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.fmea.annual.estimate import YearlyTotal
     from sengu.experiments.spec.profile import FaultSpec, PeopleSpec, ProfileSpec
     from sengu.sim.distributions import Distribution
 
@@ -73,14 +73,12 @@ def caveats(review: Review) -> Iterator[tuple[str, str]]:
         suffix = f" ({name})" * (len(review.designs) > 1)
         yield from ((label + suffix, text) for label, text in _provenance(review, name))
     widest = max((design.spec for design in review.designs.values()), key=lambda d: len(d.sites))
-    for summary in review.summaries(review.subject):
-        profile = review.profiles[summary.profile]
-        rates = sites_assumed(widest, summary.profile, profile)
-        yield "Failure rates", f"Profile {summary.profile}. {rates}"
-        if cause := main_cause(summary, profile):
+    for name, profile in review.profiles.items():
+        yield "Failure rates", f"Profile {name}. {sites_assumed(widest, name, profile)}"
+        if cause := main_cause(review.annual[review.subject, name], profile):
             yield "Main cause", cause
     if any(round(summary.years) < FEW_YEARS for summary in review.summaries(review.subject)):
-        yield "Small sample", "A short simulation may miss the rare outages that dominate the mean."
+        yield "Small sample", "The split-brain risk and the appendix rest on few whole years."
 
 
 def _provenance(review: Review, name: str) -> Iterator[tuple[str, str]]:
@@ -90,8 +88,7 @@ def _provenance(review: Review, name: str) -> Iterator[tuple[str, str]]:
         return
     provenance = design.provenance
     yield "Uncertain input" if provenance.uncertain else "Input", provenance.read_as
-    incidents = review.stored.only("incidents", ("design", "target", "unserved_s")).incidents
-    share = assumed_downtime_share(incidents[incidents["design"] == name], design)
+    share = review.annual[name, next(iter(review.profiles))].assumed_share(design)
     parts = []
     if provenance.assumed_hosts:
         hosts = join_words(provenance.assumed_hosts)
@@ -104,14 +101,16 @@ def _provenance(review: Review, name: str) -> Iterator[tuple[str, str]]:
     yield from (("Open question", text) for text in provenance.doubts)
 
 
-def main_cause(summary: DesignSummary, profile: ProfileSpec) -> str:
+def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
     """Describe the profile entry that causes the most downtime, with its share and rate, or ""."""
-    minutes = {cause: value.estimate for cause, value in summary.unserved_minutes_by_cause.items()}
-    entries = [entry for entry in profile_entries(profile) if minutes.get(entry.name)]
+    seconds = defaultdict[str, float](float)
+    for fault in year.faults:
+        seconds[fault.source.cause] += fault.mean_of("down_s")
+    entries = [entry for entry in profile_entries(profile) if seconds[entry.name]]
     if not entries:
         return ""
-    entry = max(entries, key=lambda entry: minutes[entry.name])
-    share = format_percent(minutes[entry.name] / sum(minutes.values()))
+    entry = max(entries, key=lambda entry: seconds[entry.name])
+    share = format_percent(round(seconds[entry.name] / year.mean_of("down_s"), 2))
     cause = cause_words(entry.name)
     return f"{cause}, with {share} of the downtime: {entry.text} ({entry.status})."
 

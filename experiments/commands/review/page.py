@@ -19,9 +19,9 @@ from sengu.experiments.figures.drawings.html import environment
 from sengu.experiments.figures.labels import join_units
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.fmea.table import finding_command
-from sengu.experiments.results.formatting import format_seconds, short_number
+from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.completion import format_assumptions
-from sengu.experiments.spec.phrases import capital, pluralise
+from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.version import program_version, source_digest
 
 if TYPE_CHECKING:
@@ -33,7 +33,6 @@ _HELPERS: Final = {
     "appendix": appendix,
     "assumptions": assumptions,
     "verdict": verdict,
-    "capital": capital,
     "describe_differences": describe_differences,
     "draw": draw,
     "fault_rows": fault_rows,
@@ -43,7 +42,6 @@ _HELPERS: Final = {
     "paid_hosts": list_paid_hosts,
     "pluralise": pluralise,
     "quote": shlex.quote,
-    "short_number": short_number,
 }
 """The modules and functions that the templates call."""
 

@@ -44,8 +44,6 @@ class PagePlan:
         designs: by name, with the overrides applied.
         design_words: the command-line arguments that name each design.
         variations: a study for each value of ``--sensitivity``, by ``path=value``.
-        plan_study: plans the same years for other designs or settings; see `build_study`.
-        profile_settings: the overrides of the profiles.
         command: writes the same page again.
         incidents: how many of each design to show.
         slo: the availability to check, if any.
@@ -55,8 +53,6 @@ class PagePlan:
     designs: Mapping[str, Design]
     design_words: Mapping[str, Sequence[str]]
     variations: Mapping[str, Study]
-    plan_study: partial[Study]
-    profile_settings: Sequence[str]
     command: str
     incidents: int
     slo: Asked | None
@@ -116,8 +112,6 @@ def page_plan(
         designs={name: Design.of(source, for_design) for name, source in named.items()},
         design_words={name: design_words(_argument(named[name]), for_design) for name in named},
         variations={value: plan_noted(settings=[*settings, value]) for value in values},
-        plan_study=plan_study,
-        profile_settings=[setting for setting in settings if setting not in for_design],
         command=shlex.join(words) + option_for_scripts(point.design for point in study.points),
         incidents=incidents,
         slo=slo,

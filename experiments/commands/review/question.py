@@ -74,13 +74,13 @@ def review(
 ) -> Page:
     """Write a web page for a design review.
 
-    It says what breaks, why, and what to change, for readers who do not know sengu. It is one HTML
+    It shows what breaks, why, and how to fix it, for readers who do not know sengu. It is one HTML
     file that prints on two pages; all metrics and the worst incidents are in a folded appendix.
 
     Args:
         designs: one or more designs: YAML files, or names from ``sengu list``.
         profile: one or more profiles; by default the one that fits the sites of the designs.
-        years: how many years of each design to simulate; by default 30 to 200.
+        years: the whole years to simulate for SLOs, risks and the appendix; by default 30 to 200.
         incidents: how many of the worst incidents of each design to show.
         out: the HTML file to write.
         sensitivity: also simulate a low and a high value of a setting, as in

@@ -1,12 +1,14 @@
-"""Run the simulations behind a review page: single faults, years, remedies and scenes."""
+"""Run the simulations behind a review page: single faults, years, fixes and scenes."""
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
+from itertools import product
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from sengu.experiments.api.designs import Design
 from sengu.experiments.api.progress import print_status
@@ -15,10 +17,13 @@ from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.faults.search.preview import Preview, preview
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.figures.drawings.scene import Scene, key_scenes, record_scenes
+from sengu.experiments.fmea.annual.estimator import estimate_year
+from sengu.experiments.fmea.annual.table import recommend_by_year
 from sengu.experiments.fmea.contrast import QUOTED
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding, rank_findings
 from sengu.experiments.fmea.remedies import survey_placements, with_remedies
+from sengu.experiments.fmea.verdict import DesignVerdict, design_verdict
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.study.analysis.paired_comparison import NEEDED
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend_by_years
@@ -28,33 +33,33 @@ from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:
     from sengu.experiments.commands.review.plan import PagePlan
+    from sengu.experiments.fmea.annual.estimate import YearlyTotal
     from sengu.experiments.fmea.survey import FaultOutcome
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.execution import Execution
     from sengu.experiments.study.result import StudyResult
+    from sengu.experiments.study.workers import MapInOrder
     from sengu.models.assembly.design.design import DesignSpec
-    from sengu.models.base.system import ProposedChange
 
-MAX_REMEDY_YEARS: Final = 200
-"""Chosen: enough to show what a change does, however long the main study ran."""
+Key = TypeVar("Key")
 
 
 class DesignReview(NamedTuple):
-    """The faults of one design. ``findings`` are ranked under the first profile."""
+    """The single faults of one design. ``findings`` are ranked under the first profile."""
 
     spec: DesignSpec
     outcomes: Sequence[FaultOutcome]
     findings: Sequence[Finding]
+    verdict: DesignVerdict
     chains: Preview
 
 
 class ChangedDesign(NamedTuple):
-    """A design with a proposed change, and the years that were simulated with it."""
+    """A design with a fix applied, and its annual estimate by profile."""
 
-    change: ProposedChange
     spec: DesignSpec
-    stored: StudyResult
+    annual: Mapping[str, YearlyTotal]
 
 
 @dataclass(frozen=True)
@@ -62,15 +67,16 @@ class Review:
     """Everything that the page shows.
 
     Attributes:
-        plan: what was asked for.
-        stored, results: the main study, on disk and as an answer.
-        years: the runs of each design and profile.
-        designs: by name.
+        plan: the request.
+        stored, results: the study of whole years, for SLOs, risks and the appendix.
+        years: the number of runs of each design and profile in that study.
+        designs: the single faults, by design.
+        annual: the annual estimate, by (design, profile); the source of all headline means.
         recommendations: by profile; empty for a single design.
-        subject: the design whose findings are on the page: the recommended one, or the first.
-        findings: its first findings, with their remedies.
+        subject: the design whose findings are shown: the recommended or the least troubled one.
+        findings: its first findings, with their fixes.
         scenes: before, during and after each of these.
-        changed: the subject with the first remedy, if there is one.
+        changed: the subject with each fix, by the fix's settings.
         variations: the studies of ``--sensitivity``, by ``path=value``.
     """
 
@@ -79,22 +85,18 @@ class Review:
     results: Results
     years: int
     designs: Mapping[str, DesignReview]
+    annual: Mapping[tuple[str, str], YearlyTotal]
     recommendations: Mapping[str, Recommendation]
     subject: str
     findings: Sequence[Finding]
     scenes: Sequence[tuple[Scene, Scene, Scene]]
-    changed: ChangedDesign | None
+    changed: Mapping[tuple[str, ...], ChangedDesign]
     variations: Mapping[str, StudyResult]
 
     @property
     def profiles(self) -> dict[str, ProfileSpec]:
         """The profiles by name."""
-        return {point.profile_name: point.profile for point in self.plan.study.points}
-
-    @property
-    def side_studies(self) -> list[StudyResult]:
-        """All studies but the main one."""
-        return [*self.variations.values(), *([self.changed.stored] if self.changed else [])]
+        return _profiles_of(self.plan)
 
     @cached_property
     def all_summaries(self) -> list[DesignSummary]:
@@ -103,9 +105,13 @@ class Review:
 
     def summaries(self, design: str) -> list[DesignSummary]:
         """Return a design's summary under each profile in which a run has finished."""
-        return [
-            summary for summary in self.all_summaries if summary.design == design and summary.runs
-        ]
+        return [each for each in self.all_summaries if each.design == design and each.runs]
+
+    def title_of(self, name: str) -> str:
+        """Return the title that a design's file states; empty if it adds nothing to the name."""
+        design = self.plan.designs[name]
+        is_generated = any(assumption.path == ("title",) for assumption in design.assumptions)
+        return "" if is_generated or design.spec.title == name else design.spec.title
 
 
 def run_review(
@@ -115,7 +121,7 @@ def run_review(
     *,
     force: bool = False,
 ) -> Review:
-    """Simulate all that a page needs; ``directory`` is where the main study is saved."""
+    """Simulate all that a page needs; ``directory`` is where the study of whole years is saved."""
     if directory is not None:
         claim_directory(Path(directory), force=force, study=plan.study)
     # Single faults come first, because they give something to read while the years run.
@@ -123,24 +129,25 @@ def run_review(
     stored = simulate_study(plan.study, execution, directory, force=force)
     stored.long_split_brain_s = plan.long_split_brain_s
     years = stored.stopping.looks[-1].years if stored.stopping else plan.study.replications
-    recommendations = _recommend(stored)
-    taken = {recommendation.design for recommendation in recommendations.values()}
-    subject = min(designs, key=lambda name: taken != {QUOTED.format(name)})
-    _, outcomes, ranked, _ = designs[subject]
     with worker_map(execution.workers, execution.dask) as map_over:
-        findings = with_remedies(ranked[:SHOWN], plan.designs[subject], outcomes, map_over)
-    changes = [finding.remedy.change for finding in findings if finding.remedy]
+        annual = _estimate(plan, {name: each.spec for name, each in designs.items()}, map_over)
+        recommendations = _recommend(stored, annual)
+        subject = _choose_subject(annual, recommendations)
+        design, reviewed = plan.designs[subject], designs[subject]
+        findings = with_remedies(reviewed.findings[:SHOWN], design, reviewed.outcomes, map_over)
+        changed = _estimate_fixes(plan, design, findings, map_over)
     return Review(
         plan=plan,
         stored=stored,
         results=Results(stored, asked=plan.slo),
         years=years,
         designs=designs,
+        annual=annual,
         recommendations=recommendations,
         subject=subject,
         findings=findings,
-        scenes=[_replay(finding, plan.designs[subject]) for finding in findings],
-        changed=_simulate_change(plan, subject, changes[0], years, execution) if changes else None,
+        scenes=[_replay(finding, design) for finding in findings],
+        changed=changed,
         variations={
             setting: simulate_study(replace(study, replications=years), execution)
             for setting, study in plan.variations.items()
@@ -148,44 +155,79 @@ def run_review(
     )
 
 
+def _profiles_of(plan: PagePlan) -> dict[str, ProfileSpec]:
+    return {point.profile_name: point.profile for point in plan.study.points}
+
+
 def _review_design(plan: PagePlan, name: str, execution: Execution) -> DesignReview:
-    spec, study = plan.designs[name].spec, plan.study
+    design, study = plan.designs[name], plan.study
+    spec, profile = design.spec, study.points[0].profile
     outcomes = single_faults(spec, TRIALS, study.seed, execution)
-    moved = survey_placements(
-        FixEvaluator(plan.designs[name], map, outcomes), study.points[0].profile
-    )
-    findings = rank_findings(spec, study.points[0].profile, outcomes, moved)
-    if findings:
-        print_status(f"{name}: {findings[0].title}")
+    moved = survey_placements(FixEvaluator(design, map, outcomes), profile)
+    findings = rank_findings(spec, profile, outcomes, moved)
+    verdict = design_verdict(spec, outcomes, findings)
+    print_status(f"{name}: {verdict.text}")
     chains = preview(spec, plan.design_words[name], study.seed)
-    return DesignReview(spec, outcomes, findings, chains)
+    return DesignReview(spec, outcomes, findings, verdict, chains)
 
 
-def _recommend(stored: StudyResult) -> dict[str, Recommendation]:
-    """Return the recommendation under each profile in which several designs have finished runs."""
-    by_profile: dict[str, list[DesignSummary]] = {}
-    for summary in stored.summaries():
-        if summary.runs:
-            by_profile.setdefault(summary.profile, []).append(summary)
-    decided = stored.stopping.decided if stored.stopping else None
+def _estimate(
+    plan: PagePlan, specs: Mapping[Key, DesignSpec], map_over: MapInOrder
+) -> dict[tuple[Key, str], YearlyTotal]:
+    """Return the annual estimate of each design under each profile."""
+    profiles = _profiles_of(plan)
+    keys = [*product(specs, profiles)]
+    jobs = [(specs[key], profiles[profile], plan.study.seed) for key, profile in keys]
+    return dict(zip(keys, map_over(_run_estimate, jobs), strict=True))
+
+
+def _run_estimate(job: tuple[DesignSpec, ProfileSpec, int]) -> YearlyTotal:
+    return estimate_year(*job)
+
+
+def _estimate_fixes(
+    plan: PagePlan, design: Design, findings: Sequence[Finding], map_over: MapInOrder
+) -> dict[tuple[str, ...], ChangedDesign]:
+    fixes = [finding.remedy.change.settings for finding in findings if finding.remedy]
+    specs = {settings: Design.of(design, settings).spec for settings in fixes}
+    annual = _estimate(plan, specs, map_over)
     return {
-        profile: recommend_by_years(stored.only("runs", NEEDED).runs, summaries, decided, QUOTED)
-        for profile, summaries in by_profile.items()
-        if len(summaries) > 1
+        settings: ChangedDesign(spec, {name: annual[settings, name] for name in _profiles_of(plan)})
+        for settings, spec in specs.items()
     }
 
 
-def _simulate_change(
-    plan: PagePlan, name: str, change: ProposedChange, years: int, execution: Execution
-) -> ChangedDesign:
-    design = Design.of(plan.designs[name], change.settings)
-    study = plan.plan_study(
-        [design],
-        settings=plan.profile_settings,
-        years=min(years, MAX_REMEDY_YEARS),
-        note=lambda text: None,
-    )
-    return ChangedDesign(change, design.spec, simulate_study(study, execution))
+def _recommend(
+    stored: StudyResult, annual: Mapping[tuple[str, str], YearlyTotal]
+) -> dict[str, Recommendation]:
+    """Return the recommendation under each profile, based on the figures that the page shows.
+
+    With ``--decide``, it is based on the whole years of the sequential test instead.
+    """
+    decided = stored.stopping.decided if stored.stopping else None
+    summaries, recommendations = stored.summaries(), {}
+    for profile in dict.fromkeys(profile for _, profile in annual):
+        years = {
+            QUOTED.format(name): year for (name, own), year in annual.items() if own == profile
+        }
+        finished = [each for each in summaries if each.profile == profile and each.runs]
+        if decided and len(finished) > 1:
+            runs = stored.only("runs", NEEDED).runs
+            recommendations[profile] = recommend_by_years(runs, finished, decided, QUOTED)
+        elif len(years) > 1:
+            recommendations[profile] = recommend_by_year(years)
+    return recommendations
+
+
+def _choose_subject(
+    annual: Mapping[tuple[str, str], YearlyTotal], recommendations: Mapping[str, Recommendation]
+) -> str:
+    """Return the recommended design, or else the one that is down or split for the least time."""
+    recommended = {advice.design for advice in recommendations.values()}
+    trouble_s = defaultdict[str, float](float)
+    for (name, _), year in annual.items():
+        trouble_s[name] += year.mean_of("trouble_s")
+    return min(trouble_s, key=lambda name: (recommended != {QUOTED.format(name)}, trouble_s[name]))
 
 
 def _replay(finding: Finding, subject: Design) -> tuple[Scene, Scene, Scene]:

@@ -1,28 +1,33 @@
-"""The head of the review page: its title, the headline numbers, and what a change is worth."""
+"""The head of the review page: its title, the annual figures, and what a fix is worth a year."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.api.prices import list_paid_hosts
+from sengu.experiments.fmea.annual.table import (
+    HEADLINE,
+    describe_first_year,
+    describe_method,
+    format_mean,
+    format_rate_range,
+    formatter_for,
+)
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
-from sengu.experiments.results.formatting import format_minutes, format_seconds, short_number
-from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
+from sengu.experiments.results.formatting import format_percent
+from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
+from sengu.experiments.results.wording import probability_words
 from sengu.experiments.spec.phrases import capital, join_words, pluralise
 from sengu.experiments.study.analysis.promise import percent
+from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
     from sengu.experiments.api.prices import Prices
     from sengu.experiments.commands.review.review import Review
-    from sengu.experiments.fmea.findings import Finding, Remedy
-    from sengu.experiments.results.summary import DesignSummary
+    from sengu.experiments.fmea.annual.estimate import YearlyTotal
+    from sengu.models.base.system import ProposedChange
 
-HEADLINE_METRICS: Final = (
-    (DOWNTIME, "downtime", format_minutes),
-    (SPLIT_BRAIN, "split brain", format_seconds),
-    (WRITES_LOST, "lost writes", short_number),
-)
 _SLO_VERDICTS: Final = {
     "yes": "meets the SLO of {share}.",
     "no": "misses the SLO of {share} in {rate}.",
@@ -38,23 +43,19 @@ class Verdict(NamedTuple):
 
 
 class HeadlineNumber(NamedTuple):
-    """A harm a year: its name, its estimate and its confidence interval."""
+    """An annual figure with its sampling error, and with a remark such as the rates' range."""
 
     label: str
     estimate: str
     interval: str
-
-
-class ChangeRow(NamedTuple):
-    """A proposed change, and its result on each finding that it helps against, by number."""
-
-    remedy: Remedy
-    results: list[tuple[int, str]]
+    remark: str = ""
 
 
 def verdict_of(review: Review) -> Verdict:
-    """The first finding of a single design, or the recommendation among several."""
-    title, lines = _compare(review) if len(review.designs) > 1 else _first_finding(review)
+    """Return the verdict on a single design, or the recommendation among several."""
+    title, lines = review.designs[review.subject].verdict.text, list[tuple[str, str]]()
+    if len(review.designs) > 1:
+        title, lines = _compare(review)
     for slo in review.results.promised:
         under = f"Under {slo.profile}, " * (len(review.profiles) > 1)
         met = _SLO_VERDICTS[slo.answer].format(share=percent(slo.share), rate=slo.rate)
@@ -62,34 +63,21 @@ def verdict_of(review: Review) -> Verdict:
     return Verdict(title, lines + [("Decision", text) for text in review.results.decisions])
 
 
-def _first_finding(review: Review) -> Verdict:
-    if not review.findings:
-        return Verdict("No single fault causes an outage, a split brain or lost writes.", [])
-    first = review.findings[0]
-    is_safe = all(finding.harm == "outage" for finding in review.designs[review.subject].findings)
-    title = "No single fault loses data. " * is_safe + first.title
-    change = first.advice.replace("`", "")
-    if first.remedy is None and (rows := change_rows(review.findings)):
-        remedy, ((number, _), *_) = rows[0]
-        change += f" For finding {number}: {remedy.text}"
-    return Verdict(title, [("Why", first.cause), ("Change", change)])
-
-
 def _compare(review: Review) -> Verdict:
     recommendations = review.recommendations
     several = len(recommendations) > 1
-    taken = {found.design for found in recommendations.values()}
-    if len(taken) > 1:
+    recommended = {advice.design for advice in recommendations.values()}
+    if len(recommended) > 1:
         title = "The better design depends on the failure profile."
-    elif any(taken):
-        title = f"Take {taken.pop()}."
-    elif any(found.outcome == "trade-off" for found in recommendations.values()):
+    elif any(recommended):
+        title = f"Take {recommended.pop()}."
+    elif any(advice.outcome == "trade-off" for advice in recommendations.values()):
         title = "No design is better in every respect: it is a trade-off."
     else:
-        title = "The simulated years do not show which design is better."
+        title = "The simulation does not show that one design is better."
     lines = [
-        (f"Under {profile}", found.text) if several else ("Why", capital(found.reason))
-        for profile, found in recommendations.items()
+        (f"Under {profile}", advice.text) if several else ("Why", capital(advice.reason))
+        for profile, advice in recommendations.items()
     ]
     specs = {name: design.spec for name, design in review.designs.items()}
     outcomes = {name: design.outcomes for name, design in review.designs.items()}
@@ -97,49 +85,76 @@ def _compare(review: Review) -> Verdict:
     return Verdict(title, [*lines, ("Difference", contrast)])
 
 
-def headline_numbers(summary: DesignSummary) -> list[HeadlineNumber]:
-    """Downtime, split brain and lost writes a year; the intervals include uncertain rates."""
-    return [
-        HeadlineNumber(label, *value.text_parts(formatter))
-        for metric, label, formatter in HEADLINE_METRICS
-        if (value := summary.told(metric.number)) is not None
-    ]
+def headline_numbers(year: YearlyTotal) -> list[HeadlineNumber]:
+    """Return the availability, downtime, split brain and lost writes of an annual estimate."""
+    numbers = [_availability(year)]
+    for harm, label in HEADLINE.items():
+        value, rates = year.interval_of(harm), format_rate_range(year, harm)
+        estimate, interval = value.text_parts(formatter_for(harm))
+        remark = f"with uncertain rates: {rates}" if rates else ""
+        if not value.estimate:
+            estimate, interval = "none seen", ""
+        numbers.append(HeadlineNumber(f"{label} a year", estimate, interval, remark))
+    return numbers
 
 
-def yearly_cost(summary: DesignSummary, hosts: int, prices: Prices) -> str:
-    """What downtime and hosts cost a year; empty without prices."""
+def _availability(year: YearlyTotal) -> HeadlineNumber:
+    downtime = year.interval_of("down_s")
+    if not downtime.estimate:
+        return HeadlineNumber("availability", "no downtime seen", "")
+    at_least = format_percent(1 - (downtime.high or 0.0) / YEAR_S)
+    at_most = format_percent(1 - (downtime.low or 0.0) / YEAR_S).removesuffix(" %")
+    interval = f"95 % CI {at_least.removesuffix(' %')} to {at_most} %"
+    is_sharp = at_least == f"{at_most} %"
+    return HeadlineNumber(
+        "availability", format_percent(year.availability), interval * (not is_sharp)
+    )
+
+
+def describe_year(review: Review, design: str, profile: str) -> str:
+    """Describe the split brains and the first year of a design, where there is anything to say."""
+    year, sentences = review.annual[design, profile], []
+    if year.mean_of("split_brain_s"):
+        is_written = year.mean_of("split_written_s") > 0
+        written = f"for {format_mean(year, 'split_written_s')} a year" if is_written else ""
+        sentences.append(f"Clients {'' if written else 'never '}write to both masters {written}")
+        for summary in review.summaries(design):
+            if summary.profile == profile:
+                risk = probability_words(summary.numbers[SPLIT_BRAIN_RISK.number])
+                sentences.append(f"{summary.label_of(SPLIT_BRAIN_RISK.number)}: {risk}")
+    texts = [*(f"{sentence.rstrip()}." for sentence in sentences), describe_first_year(year)]
+    return " ".join(texts).rstrip()
+
+
+def describe_sample(review: Review) -> str:
+    """Describe how the subject's annual figures were estimated."""
+    return describe_method(review.annual[review.subject, next(iter(review.profiles))])
+
+
+def yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
+    """Describe the annual cost of downtime and hosts; empty without prices."""
     parts = [f"{prices.format(hosts * prices.host)} for hosts"] if prices.host else []
-    downtime = summary.told(DOWNTIME.number)
-    if prices.minute and downtime is not None:
-        estimate, interval = downtime.scaled(prices.minute).text_parts(prices.format_cell)
+    if prices.minute:
+        cost = year.interval_of("down_s").scaled(prices.minute / 60)
+        estimate, interval = cost.text_parts(prices.format_cell)
         parts.insert(0, f"{estimate} for downtime ({interval})")
     return f"Cost a year: {join_words(parts)}." if parts else ""
 
 
-def change_rows(findings: Sequence[Finding]) -> list[ChangeRow]:
-    """The remedies of the findings; a change that helps against several is listed once."""
-    rows: dict[tuple[str, ...], ChangeRow] = {}
-    for number, finding in enumerate(findings, start=1):
-        if remedy := finding.remedy:
-            row = rows.setdefault(remedy.change.settings, ChangeRow(remedy, []))
-            row.results.append((number, remedy.result))
-    return [*rows.values()]
-
-
 def years_with_change(
-    review: Review,
-) -> Iterator[tuple[str, list[tuple[HeadlineNumber, HeadlineNumber]], str]]:
-    """Yield each profile, the numbers that the first change moves (old, new), and its cost."""
-    if review.changed is None:
-        return
-    hosts = len(list_paid_hosts(review.changed.spec))
+    review: Review, change: ProposedChange
+) -> Iterator[tuple[str, list[tuple[str, str, str]], str]]:
+    """Yield each profile, the figures that a fix changes as (label, old, new), and its price."""
+    changed = review.changed[change.settings]
+    hosts = len(list_paid_hosts(changed.spec))
     more = hosts - len(list_paid_hosts(review.designs[review.subject].spec))
     needs = f"It needs {pluralise(more, 'more host')}. " if more > 0 else ""
-    before = {summary.profile: summary for summary in review.summaries(review.subject)}
-    for after in review.changed.stored.summaries():
-        if after.runs and after.profile in before:
-            pairs = zip(
-                headline_numbers(before[after.profile]), headline_numbers(after), strict=True
-            )
-            moved = [(old, new) for old, new in pairs if old.estimate != new.estimate]
-            yield after.profile, moved, needs + yearly_cost(after, hosts, review.plan.prices)
+    for profile, after in changed.annual.items():
+        before = review.annual[review.subject, profile]
+        figures = [
+            (label, format_mean(before, harm), format_mean(after, harm))
+            for harm, label in HEADLINE.items()
+            if after.reduction(harm, before).more_than_chance
+        ]
+        moved = [(label, old, new) for label, old, new in figures if old != new]
+        yield profile, moved, needs + yearly_cost(after, hosts, review.plan.prices)

@@ -25,6 +25,9 @@ from sengu.experiments.study.analysis.recommendation import Recommendation, reco
 if TYPE_CHECKING:
     from rich.table import Table
 
+    from sengu.experiments.results.metrics import Metric
+    from sengu.experiments.results.statistics.interval import Interval
+
 HEADLINE: Final = {
     "down_s": "downtime",
     "split_brain_s": "split brain",
@@ -117,11 +120,16 @@ def describe_year(year: YearlyTotal, profile_name: str) -> Iterator[str]:
 
 def recommend_by_year(years: Mapping[str, YearlyTotal]) -> Recommendation:
     """Apply the rule of `recommend` to the annual estimates of designs, by name."""
-    return recommend(
-        [*years],
-        lambda metric, design, other: years[design].excess(metric, years[other]),
-        mean_of=lambda metric, design: years[design].mean_of(HARM_OF[metric]),
-    )
+
+    def excess(metric: Metric, design: str, other: str) -> Interval | None:
+        # The rule takes each metric in its own unit, which for downtime is minutes.
+        more = years[design].excess(metric, years[other])
+        return more and more.scaled(1 / metric.scale)
+
+    def mean_of(metric: Metric, design: str) -> float:
+        return years[design].mean_of(HARM_OF[metric]) / metric.scale
+
+    return recommend([*years], excess, mean_of=mean_of)
 
 
 def yearly_row(year: YearlyTotal, fault: YearlyFault) -> dict[str, object]:

@@ -11,6 +11,7 @@ import pytest
 from sengu.experiments.cli import main
 from sengu.experiments.commands.faults.search import preview
 from sengu.experiments.commands.review import review
+from sengu.experiments.fmea.annual import estimator
 from sengu.experiments.simulation.recording.driven_world import RunOrder
 from sengu.experiments.study import execution
 from sengu.experiments.study.chunk_files import PackedChunk
@@ -37,6 +38,7 @@ def write_page() -> Callable[..., Path]:
             # With one trial per fault, a different fault would lead the findings.
             patch.setattr(review, "TRIALS", 2)
             patch.setattr(preview, "BUDGET", 24)
+            patch.setattr(estimator, "FULL", estimator.Effort(1.0, 1, min_occupancy=0.5))
             assert main([*words, *options]) == 0
         return out
 

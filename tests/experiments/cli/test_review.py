@@ -14,7 +14,7 @@ from sengu.experiments.commands.review import appendix
 from sengu.experiments.simulation.world.faults import targets_of
 from sengu.experiments.spec.catalogue import load_design, load_profile
 
-SECTIONS = ("numbers", "caveats", "findings", "changes", "faults", "appendix")
+SECTIONS = ("numbers", "caveats", "findings", "faults", "appendix")
 LARGEST_BYTES = 5_000_000
 EMPTY_ELEMENTS = {"meta", "br", "hr", "img", "col", "wbr", "link", "source"}
 """Elements of HTML that have neither content nor an end tag."""
@@ -130,15 +130,15 @@ def test_every_picture_has_words(text: str) -> None:
     drawings = [attrs for tag, attrs in elements if tag == "svg" and attrs.get("role") == "img"]
     assert len(images) >= 5, "causes, stages, years, paired differences, an incident"
     assert all(len(attrs["alt"]) > 20 for attrs in images)
-    assert len(drawings) == 2 + 3 * 3 + 2, "each design small and in full; three of each finding"
+    assert len(drawings) == 2 + 3 * text.count("<article>") + 2, (
+        "each design small and in full; three of each finding"
+    )
     assert all(attrs["aria-label"] for attrs in drawings)
 
 
 def test_several_designs_get_a_recommendation(text: str) -> None:
     """If this fails, the top of the page does not say which design to choose."""
-    assert re.match(
-        r"Take “|No design is better|The simulated years do not", read(text).words("h1")
-    )
+    assert re.match(r"Take “|No design is better|The simulation does not", read(text).words("h1"))
     front = front_of(text)
     assert front.count("downtime a year") == 2
     assert "deck-redis , 5 hosts: Redis with Sentinel and Consul" in front
@@ -163,6 +163,7 @@ def test_the_same_command_writes_the_same_page(
     assert write_page(tmp_path / "again.html", "--workers", "2").read_text("utf-8") == text
 
 
+@pytest.mark.usefixtures("few_trials")
 def test_text_from_a_design_file_is_escaped(tmp_path: Path) -> None:
     """A design that somebody mails could otherwise run scripts in the reader's browser."""
     markup = "</title><script>alert(1)</script><img src=x onerror=alert(2)>"
@@ -190,10 +191,11 @@ def test_the_decision_comes_first(tmp_path: Path, capsys: pytest.CaptureFixture[
     assert "--years 30 --seed 0 --horizon 5d --decide downtime --max-years 30" in page.words("pre")
 
 
-def test_the_head_says_what_breaks_why_and_what_to_change(
+@pytest.mark.usefixtures("few_trials")
+def test_the_page_has_a_verdict_and_each_fix_with_its_cost(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A reader with one minute would learn of intervals, and not what to do and what it costs."""
+    """If this fails, a reader with one minute does not learn what to do, or what it costs."""
     design = """
 hosts: {a: east, b: west, c: west}
 redis: {shop: [a, b]}
@@ -203,15 +205,19 @@ applications: {web: [a, b]}
     options = ["--years", "2", "--horizon", "30d", "--host-costs", "100 EUR"]
     text = write_review(tmp_path, design, *options)
     title, front = read(text).words("h1"), front_of(text)
-    assert "two masters accept writes" in title
-    assert re.search(r"Why: Sentinel.* promote.* Change: \w.* Then there is one master only", front)
+    title = " ".join(title.split())
+    assert title.startswith("The design survives") and "a lasting split brain" in title
+    assert re.search(r"Why: Sentinel.* promote.* Fix: \w.* Then .* Cost: \w", front)
+    assert front.count("two masters accept writes") == 1, "each finding appears once"
+    assert "web, shop in redis" not in front, "a generated title is not shown"
     assert "TWO MASTERS" in read(text).words("svg")
     assert "Cost a year: 300 EUR for hosts." in front
-    assert "A year with it: about the same." in front and "--set " in front
+    assert "A year with it: " in front and "--set " in front
     # It is printed before the years are simulated.
     assert title in " ".join(capsys.readouterr().err.split())
 
 
+@pytest.mark.usefixtures("few_trials")
 def test_a_manifest_shows_what_was_assumed_and_left_out(tmp_path: Path) -> None:
     """If this fails, only the terminal shows what was assumed, and the mailed page does not."""
     manifest = """

@@ -9,7 +9,6 @@ import json
 import shutil
 from pathlib import Path
 
-import pandas as pd
 import pytest
 
 import sengu
@@ -17,7 +16,7 @@ from sengu.experiments.api.configs import deployment_of
 from sengu.experiments.cli import main
 from sengu.experiments.commands.tune.patch import edits_of, patch_of
 from sengu.experiments.fmea.clauses import hosts_of_masters
-from sengu.experiments.results.assumed_parts import assumed_downtime_share
+from sengu.experiments.results.assumed_parts import assumed_targets
 from sengu.experiments.spec.configs.drafts.every import drafted, left_out, summarise
 from sengu.models.application.system import APPLICATION
 from tests.support.deployments import design_of, programs, rules, write
@@ -129,10 +128,7 @@ def test_downtime_of_assumed_parts_is_separated() -> None:
     """Outages of an application that sengu made up would count against the user's database."""
     design = design_of(DATA / "one-proxy")
     (process, *_) = (name for name in design.processes_of(APPLICATION) if name.endswith("@app2"))
-    targets = ["app1", process, "ga", "front"]
-    incidents = pd.DataFrame({"target": targets, "unserved_s": [1.0, 2.0, 3.0, 4.0]})
-    assert assumed_downtime_share(incidents, design) == pytest.approx(0.3)
-    assert assumed_downtime_share(incidents[:0], design) == 0
+    assert assumed_targets(design) & {"app1", process, "ga", "front"} == {"app1", process}
 
 
 def test_compose_gives_options_and_versions() -> None:

@@ -5,7 +5,7 @@ import { cancel, request } from "./requests.js";
 import { active, baseline, onView, session, view } from "./session.js";
 import { columnHeads, drawTable, resetTable } from "./table.js";
 
-const YEAR_ROWS = ["downtime", "two masters", "lost writes"];
+const YEAR_ROWS = ["downtime", "split brain", "lost writes"];
 
 /** Tests and benchmarks wait for these: "editing", "first", "faults", "year". */
 const setPhase = (phase) => document.body.dataset.phase = phase;
@@ -17,7 +17,8 @@ function drawYear(columns) {
   const rows = (columns[0] ? Object.keys(columns[0]) : YEAR_ROWS).map((name) =>
     make("tr", {}, make("th", { scope: "row" }, name), ...sides.map((side) => cellOf(side?.[name])))
   );
-  fill($("year"), make("thead", {}, columnHeads("A year (95 % CI)")), make("tbody", {}, ...rows));
+  const title = `A year under ${view.profile} (95 % CI)`;
+  fill($("year"), make("thead", {}, columnHeads(title)), make("tbody", {}, ...rows));
 }
 
 /** "Faults: 2 better, 1 worse.", until the yearly verdict replaces it. */
@@ -37,10 +38,12 @@ export async function analyse() {
   setPhase("editing"); // The previous analysis may have ended while the edit was on its way.
   resetFindings();
   resetTable();
+  $("summary").classList.add("stale");
   drawYear([]);
   let hasRanking = false, counts = "";
   const onTable = (table) => {
     drawTable(table);
+    if (table.verdict) Object.assign($("summary"), { textContent: table.verdict, className: "" });
     $("verdict").textContent = counts = countVerdicts(table);
     hasRanking ||= Boolean(table.findings);
     const provisional = table.rows.map((row) => row.finding).filter(Boolean).slice(0, 1);

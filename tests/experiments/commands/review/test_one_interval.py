@@ -1,4 +1,4 @@
-"""One number has one interval: in tables, pictures, on the review page and in Python."""
+"""One number has one interval: in tables, in figures and in Python."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ from typing import Final
 import pytest
 
 import sengu
-from sengu.experiments.commands.review.verdict import headline_numbers
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.wording import formatter_of
 from sengu.experiments.study.analysis.one_at_a_time import AS_IT_IS, kept
@@ -123,11 +122,6 @@ def test_every_printed_number_has_its_interval(study: sengu.Results) -> None:
         "nines": words_of(study.figure("nines")),
         "causes": words_of(study.figure("waterfall", by="cause")),
         "stages": words_of(study.figure("waterfall", by="stage")),
-        "page": " ".join(
-            f"{number.estimate} ({number.interval})"
-            for summary in study.summary().designs
-            for number in headline_numbers(summary)
-        ),
     }
     for place, text in places.items():
         count = 0

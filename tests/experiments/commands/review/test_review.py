@@ -2,32 +2,29 @@
 
 import re
 
-import numpy as np
 import pytest
 
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.commands.review.assumptions import main_cause, profile_entries, source_status
 from sengu.experiments.commands.review.differences import describe_differences
 from sengu.experiments.commands.review.plan import page_plan
+from sengu.experiments.fmea.annual.estimator import estimate_year
+from sengu.experiments.fmea.annual.sources import list_sources
 from sengu.experiments.results.formatting import format_clock, format_elapsed
-from sengu.experiments.results.statistics.means import mean
-from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.models.assembly.systems import SYSTEMS
 from tests.support.paths import ROOT
 from tests.support.site_designs import THREE_ROOMS, TWO_ROOMS
 
 
+@pytest.mark.usefixtures("few_trials")
 def test_the_page_names_the_rate_that_matters_most() -> None:
-    """A reader could not tell which assumption to check first."""
+    """If this fails, a reader cannot tell which assumption to check first."""
     _, profile = load_profile("cloud-2026", [])
-    minutes = {"host-crash": 90.0, "pause": 9.5, "haproxy-crash": 0.5}
-    causes = {cause: mean(np.full(40, value)) for cause, value in minutes.items()}
-    summary = DesignSummary(
-        "a", "cloud-2026", 40, 0, 40.0, "year", 9, unserved_minutes_by_cause=causes
-    )
-    assert main_cause(summary, profile).startswith(
-        "host crash, with 90 % of the downtime: each host goes down once in 2 years, "
+    design = parse_design("{hosts: [a], redis: {cache: [a]}, applications: {web: [a]}}").spec
+    sources = [source for source in list_sources(design, profile) if source.cause == "host-crash"]
+    assert main_cause(estimate_year(design, profile, sources=sources), profile).startswith(
+        "host crash, with 100 % of the downtime: each host goes down once in 2 years, "
         "typically for 5 min"
     )
     *_, operators = profile_entries(profile)

@@ -1,0 +1,84 @@
+"""The terminal, the review page, the board and Python print the same annual figures."""
+
+import re
+from html import unescape
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import sengu
+from sengu.experiments.cli import main
+from sengu.experiments.commands.board.routes import ROUTES
+from sengu.experiments.commands.board.simulator import Simulator
+from sengu.experiments.commands.board.state import BoardState
+from sengu.experiments.commands.review import appendix
+from sengu.experiments.fmea.annual.table import HEADLINE, format_estimate, recommend_by_year
+from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.study.workers import InThisProcess
+from sengu.sim.process_lock import PROCESS_LOCK
+
+pytestmark = pytest.mark.usefixtures("few_trials")
+
+DESIGN = """\
+hosts: [a, b, c, web]
+redis: {shop: [a, b]}
+sentinel: {shop: [a, b, c]}
+applications: {web: [web]}
+"""
+PROFILE = """\
+title: crashes
+faults:
+  crash: {fault: down, on: [a, b, web], mtbf: 90d, mttr: 30min, source: a test}
+"""
+
+
+def test_every_surface_prints_the_same_year(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, one design has several annual downtimes, and people quote any of them."""
+    design, profile = tmp_path / "shop.yaml", tmp_path / "crashes.yaml"
+    design.write_text(DESIGN)
+    profile.write_text(PROFILE)
+    year = sengu.faults(design, profile=profile, workers=1).year
+    assert all(year.mean_of(harm) for harm in HEADLINE)
+    expected = {label: format_estimate(year, harm) for harm, label in HEADLINE.items()}
+
+    main([str(design), "--profile", str(profile), "--workers", "1"])
+    terminal = " ".join(capsys.readouterr().out.split())
+    assert all(f"{label} {text}" in terminal for label, text in expected.items()), terminal
+
+    monkeypatch.setattr(appendix, "downtime_figures", lambda review: ())
+    options: dict[str, Any] = {"years": 1, "horizon": "1d", "incidents": 0, "workers": 1}
+    html = sengu.review(design, profile, out=tmp_path / "page.html", **options).read_text()
+    page = " ".join(unescape(html).split())
+    tiles = re.findall(r"<p>([\w ]+) a year <b>(.*?)</b> <small>(.*?)</small>", page)
+    assert {label: as_text(mean, bounds) for label, mean, bounds in tiles} == expected
+    assert "Under the profile <b>crashes</b>" in page
+    availability = re.findall(r"availability <b>([\d.]+) %", page)
+    assert 1 - float(*availability) / 100 == pytest.approx(1 - year.availability, rel=0.06)
+
+    simulator = Simulator(1, lambda *count, **options: InThisProcess())
+    board = BoardState("shop", DESIGN, design, profile, simulator=simulator)
+    messages: list[Any] = []
+    with PROCESS_LOCK:
+        ROUTES["/year"](board, {"text": DESIGN, "rates": {}, "prices": [0, 0]}, messages.append)
+    (rows,) = messages[-1]["columns"]
+    assert [as_text(*rows[label]) for label in expected] == [*expected.values()]
+
+
+def test_annual_differences_are_weighed_in_the_unit_of_their_metric(tmp_path: Path) -> None:
+    """If this fails, seconds of downtime are taken for minutes when designs are compared."""
+    profile = tmp_path / "crashes.yaml"
+    profile.write_text(PROFILE)
+    year = sengu.faults(sengu.parse_design(DESIGN), profile=profile, workers=1).year
+    worse = year.only(fault.scaled(1.01) for fault in year.faults)
+    advice = recommend_by_year({"a": year, "b": worse})
+    assert not advice.design
+    assert f"b has {format_seconds(0.01 * year.mean_of('down_s'))} more downtime" in advice.text
+
+
+def as_text(mean: str, bounds: str) -> str:
+    """Return an estimate and its interval as the terminal prints them."""
+    bounds = bounds.replace("95 % CI ", "")
+    return mean if bounds == mean else f"{mean} ({bounds})"
