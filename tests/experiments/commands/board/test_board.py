@@ -16,7 +16,6 @@ import pytest
 
 import sengu
 from sengu.experiments.api.prices import NO_PRICES
-from sengu.experiments.commands.board import simulator
 from sengu.experiments.commands.board.edits import apply_edit
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.server import LOOPBACK, Server, open_board
@@ -77,8 +76,7 @@ def send(server: Server, path: str, body: str | None, headers: dict[str, str]) -
 
 
 @pytest.fixture
-def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Server]:
-    monkeypatch.setattr(simulator, "REPLICATIONS", 1)
+def server(tmp_path: Path, few_trials: None) -> Iterator[Server]:
     file = tmp_path / "shop.yaml"
     file.write_text(DESIGN)
     server = Server((LOOPBACK, 0), board_of(DESIGN, file, profile=PROFILE))
@@ -301,9 +299,9 @@ def test_an_error_of_check_is_shown_at_its_field() -> None:
     assert "it uses loop-wait 1s" in shown["warning"]
 
 
-def test_the_downtime_of_assumed_hosts_is_set_apart(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.usefixtures("few_trials")
+def test_the_downtime_of_assumed_hosts_is_set_apart() -> None:
     """If this fails, crashes of an assumed application count against the database."""
-    monkeypatch.setattr(simulator, "REPLICATIONS", 1)
     board = board_of(f"{DESIGN}provenance: {{assumed-hosts: [app1]}}\n", profile=PROFILE)
     (rows,) = ask(board, "/year")["columns"]
     assert rows["downtime of assumed hosts"][0] not in ("0 s", rows["downtime"][0])
@@ -332,6 +330,8 @@ def test_a_meeting_in_the_browser(server: Server, tmp_path: Path) -> None:
     with Tab(server.address, tmp_path / "profile", height=800) as tab:
         tab.find(HELPERS)
         tab.wait("['faults', 'year'].includes(document.body.dataset.phase)", 60)
+        assert tab.find("text('#summary')").startswith("The design survives")
+        assert "A year under " in tab.find("text('#year th')")
         tab.drag("[data-host=w]", "[data-site=fra]")
         tab.wait("yaml().includes('w: fra') && document.body.dataset.phase == 'year'", 60)
         assert "trade-off" in tab.find("text('[data-fault=\"down fra\"]')")

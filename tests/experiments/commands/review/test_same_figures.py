@@ -13,6 +13,7 @@ from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
+from sengu.experiments.fmea import remedies
 from sengu.experiments.fmea.annual.table import HEADLINE, format_estimate, recommend_by_year
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.study.workers import InThisProcess
@@ -37,6 +38,7 @@ def test_every_surface_prints_the_same_year(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, one design has several annual downtimes, and people quote any of them."""
+    monkeypatch.setattr(remedies, "find_remedy", lambda finding, evaluator: None)
     design, profile = tmp_path / "shop.yaml", tmp_path / "crashes.yaml"
     design.write_text(DESIGN)
     profile.write_text(PROFILE)
