@@ -20,6 +20,8 @@ from tests.validation.consistency.stages import validate_stages
 from tests.validation.exact.suite import validate_exact
 from tests.validation.real_programs.client_advice import validate_client_advice
 from tests.validation.real_programs.clients import validate_clients
+from tests.validation.real_programs.consul import TRIALS as CONSUL_TRIALS
+from tests.validation.real_programs.consul import validate_consul
 from tests.validation.real_programs.mysqlfailover import TRIALS as MYSQLFAILOVER_TRIALS
 from tests.validation.real_programs.mysqlfailover import validate_mysqlfailover
 from tests.validation.real_programs.patroni import TRIALS as PATRONI_TRIALS
@@ -82,6 +84,11 @@ VALIDATIONS: Final[dict[str, Validation]] = {
             given.trials or PATRONI_TRIALS, seed=given.seed or 0, workers=given.workers
         ),
         reads=("trials", "seed"),
+    ),
+    "consul": Validation(
+        "Consul, consul-template and dnsmasq against a measured cluster",
+        lambda given: validate_consul(given.trials or CONSUL_TRIALS),
+        reads=("trials",),
     ),
     "clients": Validation(
         "Database clients against measured failovers",
