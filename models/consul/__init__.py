@@ -1,7 +1,7 @@
-"""Consul: servers, agents, gossip, checks, the catalogue, and its DNS and HTTP interfaces.
+"""Consul: servers, agents, gossip, checks, the catalogue, and the DNS and HTTP interfaces.
 
-Two versions, each with the libraries that it pins. Era ``2015`` is consul v0.5.2 with memberlist
-6025015, serf 558a687, raft a8065f2 and yamux b2e5585 (``deps/v0-5-2.json``). ``new`` is
-consul v1.19.2 with memberlist 0.5.0, serf 0.10.1 and raft 1.5.0. Where a docstring here names a
-file of Consul without a version, it is that of v0.5.2, and the rule is the same in both.
+There are two eras, each with the libraries that its version pins. ``2015`` is consul v0.5.2 with
+memberlist 6025015, serf 558a687, raft a8065f2 and yamux b2e5585 (``deps/v0-5-2.json``). ``new`` is
+consul v1.19.2 with memberlist 0.5.0, serf 0.10.1 and raft 1.5.0. A Consul source file cited without
+a version is from v0.5.2, and its rule applies to both eras.
 """

@@ -1,24 +1,24 @@
-"""Anti-entropy: how the statuses of an agent's checks reach the catalogue.
+"""Anti-entropy: how an agent syncs its check statuses to the catalogue.
 
-Source: ``command/agent/local.go`` (``antiEntropy``), in ``new`` ``agent/ae/ae.go``
-(``nextFSMState``). A change is sent at once. If that fails, 2015 drops it; ``new`` goes on trying
-for 7 s (``rpc_hold_timeout``). A dropped change waits for the next change, for the next full sync,
-which comes 60 s + U(0, 60 s) after the last one, or for news of a leader.
+Source: ``antiEntropy`` in ``command/agent/local.go``; in ``new``, ``nextFSMState`` in
+``agent/ae/ae.go``. A change is sent at once. If that fails, 2015 drops it, and ``new`` first
+retries for 7 s (``rpc_hold_timeout``). A dropped change is sent with the next change, with the next
+full sync (60 s + U(0, 60 s) after the last), or after a leader event.
 
-After a full sync that has failed, nothing at all is sent until the next full sync works. It is
-tried after 15 s + U(0, 15 s), or U(0, 3 s) after news of a leader.
+After a failed full sync, nothing is sent until a full sync succeeds. It is retried after 15 s +
+U(0, 15 s), or U(0, 3 s) after a leader event.
 
 A call to a silent server hangs (``rpc_connection.py``): for up to 40 s, or in 2015 for a quarter of
 an hour. A single loop makes all calls, so later updates queue behind it. If the call fails in
 ``new``, a single change is not sent again, and a full sync is retried as above.
 
-News of a leader is the event ``consul:new-leader``. Every election sends it, also one that the last
-leader has won again (``leaderLoop`` in ``consul/leader.go``). To a client the return of the servers
-to its member list counts as well (``nodeJoin`` in ``consul/client.go``). ``new`` answers with a
-full sync after U(0, 3 s). 2015 only shortens the wait after a failed full sync; news that comes
-while nothing has failed is kept in ``consulCh`` for the next failure.
+The leader event, ``consul:new-leader``, follows every election, even if the same server wins
+(``leaderLoop`` in ``consul/leader.go``). A client treats the return of the servers to its member
+list alike (``nodeJoin`` in ``consul/client.go``). ``new`` responds with a full sync after U(0, 3
+s). In 2015 the event only shortens the wait after a failed full sync; otherwise it stays buffered
+in ``consulCh`` until the next failure.
 
-Left out: the return of a single server, which is news to a real client.
+Left out: the return of a single server, which also triggers a sync on a real client.
 """
 
 from __future__ import annotations
@@ -50,10 +50,10 @@ _UNSCALED_MEMBERS: Final = 128
 
 
 def scale_factor(members: int) -> int:
-    """Return the factor on the random waits: 1 up to 128 members, 1 more for each doubling.
+    """Return the multiplier of the random waits: 1 up to 128 members, plus 1 for each doubling.
 
-    In 2015 it is on the fixed part of the gap between full syncs too. Source: ``aeScale`` in
-    ``command/agent/util.go``; in ``new`` ``scaleFactor`` and ``resetNextFullSyncCh`` in
+    In 2015 it also multiplies the fixed part of the full sync interval. Source: ``aeScale`` in
+    ``command/agent/util.go``; in ``new``, ``scaleFactor`` and ``resetNextFullSyncCh`` in
     ``agent/ae/ae.go``.
     """
     if members <= _UNSCALED_MEMBERS:
@@ -73,7 +73,7 @@ class BlockedCall(NamedTuple):
 
 
 class LeaderNews(NamedTuple):
-    """An agent's knowledge of the leader, from gossip; a new term or return is news."""
+    """The leader as an agent knows it from gossip. Any change of it is a leader event."""
 
     leader: Server
     term: int
@@ -81,13 +81,16 @@ class LeaderNews(NamedTuple):
 
 
 class AntiEntropy(Entity):
-    """Keeps the catalogue in line with the checks of one agent.
+    """The loop that syncs one agent's checks to the catalogue.
 
-    ``reach`` returns the leader that the agent's calls reach now. ``failing``: the last full sync
-    failed. ``held``: a change is being sent again and again (``new``). ``blocked``: the call that
-    hangs. ``queued``: the sync that waits behind it.
-    ``unused_news``: news of a leader came while nothing had
-    failed (2015); a cluster that has run for a while has left some.
+    Attributes:
+        reachable_leader: Returns the leader that the agent's calls reach.
+        failing: Whether the last full sync failed.
+        retrying: Whether a change is being retried during the RPC hold (``new``).
+        blocked: The call that hangs on a silent server.
+        queued: The sync that waits behind ``blocked``.
+        has_buffered_event: Whether a leader event arrived while nothing had failed (2015). That is
+            true in any cluster that has run for a while.
     """
 
     process: Final[Process]
@@ -95,20 +98,20 @@ class AntiEntropy(Entity):
     factor: Final[int]
     full_sync_ns: Final[int]
     catalogue: Final[Catalogue]
-    reach: Final[Callable[[], Server | None]]
+    reachable_leader: Final[Callable[[], Server | None]]
     hanging_connection: Final[Callable[[], RpcConnection | None]]
     full: Final[Ticker]
     retry: Final[Ticker]
     news_rank: Final[int]
     checks: tuple[Check, ...] = state(())
     failing: bool = state(False)
-    held: bool = state(False)
+    retrying: bool = state(False)
     blocked: BlockedCall | None = state(None)
     queued: SyncKind | None = state(None)
     hold: Final[Timer]
-    grids: int = hidden(0)
+    grid_count: int = hidden(0)
     last_news: LeaderNews | None = hidden(None)
-    unused_news: bool = hidden(True)
+    has_buffered_event: bool = hidden(True)
 
     def __init__(
         self,
@@ -116,7 +119,7 @@ class AntiEntropy(Entity):
         era: Era,
         catalogue: Catalogue,
         members: int,
-        reach: Callable[[], Server | None],
+        reachable_leader: Callable[[], Server | None],
         leader_news: Callable[[], LeaderNews | None],
         hanging_connection: Callable[[], RpcConnection | None],
     ) -> None:
@@ -127,19 +130,19 @@ class AntiEntropy(Entity):
         self.factor = scale_factor(members)
         self.full_sync_ns = FULL_SYNC_NS * (self.factor if era == "2015" else 1)
         self.catalogue = catalogue
-        self.reach = reach
+        self.reachable_leader = reachable_leader
         self.hanging_connection = hanging_connection
         self.hold = Timer(kernel, f"{self.path}/hold")
         self.news_rank = kernel.claim_rank(f"{self.path}/new-leader")
         self.full = Ticker(
-            kernel, f"{self.path}/full", self._full_grid(), self._full_matters, self.sync
+            kernel, f"{self.path}/full", self._full_grid(), self._needs_full_sync, self.sync
         )
         self.retry = Ticker(
-            kernel, f"{self.path}/retry", self._retry_grid(), self._retry_matters, self.sync
+            kernel, f"{self.path}/retry", self._retry_grid(), self._should_retry, self.sync
         )
-        Watch(kernel, f"{self.path}/held", self._held_can_go, self._send_held, False)
-        Watch(kernel, f"{self.path}/hang", self._hang_is_over, self._hang_ended, False)
-        Watch(kernel, f"{self.path}/leader", leader_news, self._leader_news_came, initial=None)
+        Watch(kernel, f"{self.path}/held", self._can_send_retry, self._send_retry, False)
+        Watch(kernel, f"{self.path}/hang", self._is_unblocked, self._on_unblocked, False)
+        Watch(kernel, f"{self.path}/leader", leader_news, self._on_leader_event, initial=None)
 
     def _full_grid(self) -> Paired:
         return self._grid(self.full_sync_ns, FULL_SYNC_NS * self.factor)
@@ -148,12 +151,12 @@ class AntiEntropy(Entity):
         return self._grid(RETRY_NS, RETRY_NS * self.factor)
 
     def _grid(self, low_ns: int, spread_ns: int) -> Paired:
-        """Return gaps of low + U(0, spread), the first one from now.
+        """Return a grid with gaps of low + U(0, spread), starting now.
 
-        Each gap has that distribution, but gaps come in pairs with a fixed sum (``Paired``).
+        Each gap has that distribution, but pairs of gaps have a fixed sum (``Paired``).
         """
-        self.grids += 1
-        stream = self.kernel.stream(self.path, "grid", str(self.grids))
+        self.grid_count += 1
+        stream = self.kernel.stream(self.path, "grid", str(self.grid_count))
         first_ns = self.kernel.now + low_ns + stream.between(0, spread_ns)
         return Paired(first_ns, low_ns, low_ns + spread_ns, stream)
 
@@ -161,21 +164,21 @@ class AntiEntropy(Entity):
 
     @property
     def can_push(self) -> bool:
-        """Whether a call from the agent reaches a leader that can commit."""
-        leader = self.reach()
+        """Whether the agent's calls reach a leader that can commit."""
+        leader = self.reachable_leader()
         return leader is not None and leader.has_quorum
 
     @property
     def in_sync(self) -> bool:
-        """Whether the catalogue holds the statuses that the agent holds."""
+        """Whether the catalogue has the same statuses as the agent."""
         return all(check.record.status == check.status for check in self.checks)
 
     def push(self) -> bool:
-        """Send all statuses that differ. Return whether the catalogue holds them now."""
-        leader = self.reach()
+        """Send all statuses that differ, and return whether they were committed."""
+        leader = self.reachable_leader()
         if leader is None or not leader.commit(self._write):
             return False
-        self.held = False
+        self.retrying = False
         return True
 
     def _write(self) -> None:
@@ -185,15 +188,15 @@ class AntiEntropy(Entity):
                 self.process.record("synced", check=check.spec.check_id, status=check.status)
 
     def push_change(self) -> None:
-        """Send a changed status. If that fails, 2015 drops it, and ``new`` tries for 7 s.
+        """Send a changed status. If that fails, 2015 drops it, and ``new`` retries for 7 s.
 
-        While a failed full sync waits for its retry, the change waits with it.
+        After a failed full sync, the change waits for the retry of that sync.
         """
         if self.failing or self._block("changes") or self.push():
             return
         self.process.record("sync-failed")
         if self.era == "new":
-            self._hold()
+            self._start_hold()
 
     def _block(self, kind: SyncKind) -> bool:
         """Make a sync wait if it hangs or another one does; return whether it waits."""
@@ -203,13 +206,13 @@ class AntiEntropy(Entity):
             self.blocked = BlockedCall(kind, connection, connection.hang_of_a_new_call)
         return self.blocked is not None
 
-    def _hang_is_over(self) -> bool:
+    def _is_unblocked(self) -> bool:
         if self.blocked is None or not self.process.running:
             return False
         connection = self.blocked.connection
         return connection.silent_server is None and not connection.new_calls_hang
 
-    def _hang_ended(self, over: bool) -> None:
+    def _on_unblocked(self, over: bool) -> None:
         blocked, queued = self.blocked, self.queued
         if not over or blocked is None:
             return
@@ -225,31 +228,29 @@ class AntiEntropy(Entity):
         elif queued == "changes":
             self.push_change()
 
-    def _hold(self) -> None:
-        self.held = True
-        self.hold.set(self.kernel.now + RPC_HOLD_NS, self._drop_held)
+    def _start_hold(self) -> None:
+        self.retrying = True
+        self.hold.set(self.kernel.now + RPC_HOLD_NS, self._end_hold)
 
-    def _drop_held(self) -> None:
-        self.held = False
+    def _end_hold(self) -> None:
+        self.retrying = False
 
-    def _held_can_go(self) -> bool:
-        return self.held and self.process.running and self.can_push
+    def _can_send_retry(self) -> bool:
+        return self.retrying and self.process.running and self.can_push
 
-    def _send_held(self, can_go: bool) -> None:
+    def _send_retry(self, can_go: bool) -> None:
         if can_go:
             self.push()
 
     # Full syncs ------------------------------------------------------------------------------
 
-    def _full_matters(self) -> bool:
+    def _needs_full_sync(self) -> bool:
         if not self.process.running or self.failing or self.queued == "full":
             return False
         return not (self.in_sync and self.can_push)
 
     def sync(self) -> None:
-        """Do a full sync. A failed one is tried again after 15 s + U(0, 15 s), or on news of a
-        leader.
-        """
+        """Run a full sync; after a failure, retry in 15 s + U(0, 15 s) or on a leader event."""
         if self._block("full"):
             return
         if self.can_push and self.push():
@@ -263,40 +264,40 @@ class AntiEntropy(Entity):
         if not self.failing:
             self.failing = True
             self.retry.regrid(self._retry_grid())
-            if self.unused_news:
-                self.unused_news = False
+            if self.has_buffered_event:
+                self.has_buffered_event = False
                 self._sync_soon()
 
-    def _retry_matters(self) -> bool:
+    def _should_retry(self) -> bool:
         return self.process.running and self.failing and self.blocked is None and self.can_push
 
-    def _leader_news_came(self, news: LeaderNews | None) -> None:
+    def _on_leader_event(self, news: LeaderNews | None) -> None:
         if news is None or news == self.last_news:
             return
-        known, self.last_news = self.last_news, news
-        if self.failing or (self.era == "new" and known is not None):
+        previous, self.last_news = self.last_news, news
+        if self.failing or (self.era == "new" and previous is not None):
             self._sync_soon()
         elif self.era == "2015":
-            self.unused_news = True
+            self.has_buffered_event = True
 
     def _sync_soon(self) -> None:
         draw = self.kernel.stream(self.path, "new-leader")
         wait_ns = draw.between(0, AFTER_LEADER_NS * self.factor)
-        self.kernel.call_at(self.kernel.now + wait_ns, self.news_rank, self._sync_on_news)
+        self.kernel.call_at(self.kernel.now + wait_ns, self.news_rank, self._sync_after_event)
 
-    def _sync_on_news(self) -> None:
+    def _sync_after_event(self) -> None:
         if self.process.running and (self.failing or not self.in_sync):
             self.sync()
 
-    # The life of the agent -------------------------------------------------------------------
+    # Agent lifecycle -------------------------------------------------------------------------
 
     def started(self) -> None:
-        """Do a full sync at once and set the timers anew. The servers have just joined its list."""
-        self.failing, self.unused_news = False, True
+        """Run a full sync and restart the timers. The servers have just joined its member list."""
+        self.failing, self.has_buffered_event = False, True
         self.full.regrid(self._full_grid())
         self.sync()
 
     def stopped(self) -> None:
-        """Forget what was under way."""
-        self.failing = self.held = False
+        """Drop all pending syncs."""
+        self.failing = self.retrying = False
         self.blocked = self.queued = None

@@ -1,17 +1,16 @@
-"""Autopilot: a dead server loses its vote, so that the quorum shrinks with the cluster (``new``).
+"""Autopilot: dead servers lose their vote, so the quorum shrinks with the cluster (since 0.8).
 
 Source: ``reconcile.go``, ``state.go`` and ``stable_promoter.go`` of raft-autopilot v0.1.6, with the
 defaults in ``agent/consul/config.go`` of consul v1.19.2 (``CleanupDeadServers`` on, no
 ``MinQuorum``, ``ServerStabilizationTime`` 10 s).
 
-Every 10 s the leader looks for servers that gossip holds for failed, and has them leave, as
-``consul force-leave`` does: the node goes out of the catalogue with its services, and the server
-out of the quorum. At one look these are never half of the servers or more. So of five servers that
-fail one by one the last two still have a leader. Two servers stay two: both are needed. A server
-that returns joins without a vote, and has it back when it has been well for 10 s.
+Every 10 s the leader removes the servers that gossip reports as failed, like ``consul
+force-leave``. The node and its services leave the catalogue, and the server leaves the quorum. One
+pass removes fewer than half of the voters. So if five servers fail one by one, the last two still
+have a leader; neither of those can be removed. A returning server joins as a non-voter, and is
+promoted once it has been healthy for 10 s.
 
-Simplified: a server is well while it hears from the leader. In 2015 there is no autopilot, and only
-a server that leaves on purpose loses its vote.
+Simplification: a server is healthy while it hears from the leader.
 """
 
 from __future__ import annotations
@@ -29,22 +28,22 @@ from sengu.sim.ticker import Ticker
 from sengu.sim.watch import Watch
 
 # ``AutopilotInterval`` and ``ServerHealthInterval`` in ``agent/consul/config.go``.
-LOOKS_EVERY_NS: Final = 10 * NS_PER_S
-_HEALTH_EVERY_NS: Final = 2 * NS_PER_S
+AUTOPILOT_INTERVAL_NS: Final = 10 * NS_PER_S
+_HEALTH_INTERVAL_NS: Final = 2 * NS_PER_S
 SERVER_STABILIZATION_NS: Final = 10 * NS_PER_S
 
 
 class Autopilot(Entity):
-    """The autopilot of one server, which acts while that server leads.
+    """The autopilot of one server, active while that server leads.
 
-    ``others`` are those of the other servers, and ``views`` what this server's member list says of
-    them, in the same order. ``well`` is due when this server, as one without a vote, has heard from
-    a leader for long enough.
+    ``others`` are the autopilots of the other servers, and ``views`` this server's views of them,
+    in the same order. ``stable`` is due once this server, as a non-voter, has been healthy for long
+    enough.
     """
 
     server: Final[Server]
-    well: Final[Alarm]
-    looks: Final[Ticker]
+    stable: Final[Alarm]
+    ticker: Final[Ticker]
     others: tuple[Autopilot, ...] = state(())
     views: tuple[MemberView, ...] = state(())
 
@@ -52,33 +51,39 @@ class Autopilot(Entity):
         kernel = server.kernel
         super().__init__(kernel, f"{server.path}/autopilot")
         self.server = server
-        self.well = Alarm(kernel, f"{self.path}/well")
-        phase_ns = kernel.stream(self.path, "phase").between(0, LOOKS_EVERY_NS)
-        self.looks = Ticker(
+        self.stable = Alarm(kernel, f"{self.path}/well")
+        phase_ns = kernel.stream(self.path, "phase").between(0, AUTOPILOT_INTERVAL_NS)
+        self.ticker = Ticker(
             kernel,
             f"{self.path}/looks",
-            Regular(phase_ns, LOOKS_EVERY_NS),
-            self._would_change_votes,
-            self._look,
+            Regular(phase_ns, AUTOPILOT_INTERVAL_NS),
+            self._should_reconcile,
+            self._reconcile,
         )
-        Watch(kernel, f"{self.path}/joined", self._waits_for_vote, self._joined, initial=False)
+        Watch(
+            kernel,
+            f"{self.path}/joined",
+            self._is_waiting_for_vote,
+            self._on_waiting_change,
+            initial=False,
+        )
         if starts_with_leadership:
             Watch(kernel, f"{self.path}/leads", self._is_elected, self._restart_timer, False)
 
-    # The server itself, as one that has no vote ----------------------------------------------
+    # As a non-voter --------------------------- ----------------------------------------------
 
-    def _waits_for_vote(self) -> bool:
-        # Without a stale view it hears of every commit.
+    def _is_waiting_for_vote(self) -> bool:
+        # Without a stale view, it receives every commit.
         return self.server.suffrage == "nonvoter" and self.server.stale_view is None
 
-    def _joined(self, waits: bool) -> None:
-        if waits:
-            seen_ns = self.kernel.stream(self.path, "health").between(0, _HEALTH_EVERY_NS)
-            self.well.arm(self.kernel.now + seen_ns + SERVER_STABILIZATION_NS)
+    def _on_waiting_change(self, is_waiting: bool) -> None:
+        if is_waiting:
+            noticed_ns = self.kernel.stream(self.path, "health").between(0, _HEALTH_INTERVAL_NS)
+            self.stable.arm(self.kernel.now + noticed_ns + SERVER_STABILIZATION_NS)
         else:
-            self.well.disarm()
+            self.stable.disarm()
 
-    # The leader ------------------------------------------------------------------------------
+    # As the leader---------------------------------------------------------------------------
 
     def _is_elected(self) -> bool:
         # The leader of term 1 took over long before the run, so its timer has a random phase.
@@ -87,27 +92,29 @@ class Autopilot(Entity):
     def _restart_timer(self, is_elected: bool) -> None:
         """Start the ticker with the leadership (``Autopilot.run`` in Consul 1.7.3)."""
         if is_elected:
-            self.looks.regrid(Regular(self.kernel.now + LOOKS_EVERY_NS, LOOKS_EVERY_NS))
+            self.ticker.regrid(
+                Regular(self.kernel.now + AUTOPILOT_INTERVAL_NS, AUTOPILOT_INTERVAL_NS)
+            )
 
-    def _promoted(self) -> list[Server]:
-        """Return the servers that get their vote now (``CalculatePromotionsAndDemotions``)."""
-        return [one.server for one in self.others if one.well.due]
+    def _servers_to_promote(self) -> list[Server]:
+        """Return the servers to promote to voters (``CalculatePromotionsAndDemotions``)."""
+        return [pilot.server for pilot in self.others if pilot.stable.due]
 
-    def _removed(self) -> list[MemberView]:
-        """Return the failed servers that are to leave now (``pruneDeadServers``)."""
+    def _servers_to_remove(self) -> list[MemberView]:
+        """Return the failed servers to remove (``pruneDeadServers``)."""
         failed: dict[Suffrage, list[MemberView]] = {"voter": [], "nonvoter": [], "none": []}
         for other, view in zip(self.others, self.views, strict=True):
             if view.status == "failed":
                 failed[other.server.suffrage].append(view)
         return failed["nonvoter"] + failed["voter"][: (self.server.voters - 1) // 2]
 
-    def _would_change_votes(self) -> bool:
+    def _should_reconcile(self) -> bool:
         server = self.server
         leads = server.role == "leader" and server.established and server.has_quorum
-        return leads and bool(self._promoted() or self._removed())
+        return leads and bool(self._servers_to_promote() or self._servers_to_remove())
 
-    def _look(self) -> None:
-        for server in self._promoted():
+    def _reconcile(self) -> None:
+        for server in self._servers_to_promote():
             self.server.commit(partial(setattr, server, "suffrage", "voter"))
-        for view in self._removed():
+        for view in self._servers_to_remove():
             view.force_leave()

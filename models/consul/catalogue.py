@@ -1,13 +1,12 @@
-"""The catalogue: which nodes and services are registered, and the statuses of their checks.
+"""The catalogue: registered nodes and services, and the statuses of their checks.
 
-There is one copy, as the leader has committed it. A server that is cut off from the leader goes on
-with a :class:`Snapshot` of the moment of the cut. Source: ``consul/state_store.go`` and
-``consul/leader.go``.
+There is a single copy, as committed by the leader. A server that loses the leader continues with a
+:class:`Snapshot` from that moment. Source: ``consul/state_store.go`` and ``consul/leader.go``.
 
-The leader registers each server under the service ``consul`` (``handleAliveMember``). So a template
-that lists all services writes the servers too, and the loss of a server rewrites every hosts file.
-An external node has no agent and no check: it is never critical, and only a call removes it. Left
-out: sessions, transactions, and an external node with the name of an agent's node.
+The leader registers each server under the service ``consul`` (``handleAliveMember``). A template
+that lists all services therefore includes the servers, and the loss of one rewrites every hosts
+file. An external node has no agent and no check, so it is never critical, and only an API call
+removes it. Left out: sessions, transactions, and external nodes with the name of an agent's node.
 """
 
 from __future__ import annotations
@@ -20,14 +19,14 @@ from sengu.sim.state import Entity, computed, hidden, state
 from sengu.sim.trace import Trace
 
 SERVERS: Final = "consul"
-"""The service of the servers themselves, in both eras."""
+"""The service under which the servers are registered, in both eras."""
 
 
 class Row(NamedTuple):
-    """One registered instance of a service. Its tags are in small letters, as DNS compares them.
+    """A registered instance of a service, with lowercase tags.
 
-    ``healthy``: no check is critical, which is what DNS asks. ``passing``: all checks pass, which
-    is what consul-template asks. A warning is healthy and not passing.
+    DNS requires ``healthy``: no check is critical. consul-template requires ``passing``: all checks
+    pass. An instance with a warning is healthy, but not passing.
     """
 
     host: str
@@ -37,9 +36,9 @@ class Row(NamedTuple):
 
 
 class Snapshot(NamedTuple):
-    """A server's catalogue at one moment: the rows of every service, and all nodes.
+    """A server's copy of the catalogue at one moment.
 
-    ``external`` has pairs of node and address, ``kv`` pairs of key and value.
+    ``external`` has (node, address) pairs, and ``kv`` (key, value) pairs.
     """
 
     services: tuple[tuple[str, tuple[Row, ...]], ...]
@@ -49,7 +48,7 @@ class Snapshot(NamedTuple):
 
 
 class NodeRecord(Entity):
-    """A node and its serfHealth. ``serf`` None: not registered (it never joined, or has left)."""
+    """A node and its serfHealth; ``serf`` is None if it has never joined, or has left."""
 
     name: Final[str]
     serf: Status | None = state(None)
@@ -60,7 +59,7 @@ class NodeRecord(Entity):
 
 
 class CheckRecord(Entity):
-    """The check of a service on one node, as committed. ``status`` None: not registered."""
+    """The committed check of a service on one node; ``status`` is None if it is not registered."""
 
     node: Final[NodeRecord]
     tags: Final[tuple[str, ...]]
@@ -93,19 +92,19 @@ class ServiceRecord(Entity):
                 continue
             healthy = check.status != "critical" and check.node.serf != "critical"
             passing = check.status == "passing" and check.node.serf == "passing"
-            known = rows.get(check.node.name)
-            tags = check.tags if known is None else tuple(sorted({*known.tags, *check.tags}))
-            healthy = healthy and (known is None or known.healthy)
-            passing = passing and (known is None or known.passing)
+            previous = rows.get(check.node.name)
+            tags = check.tags if previous is None else tuple(sorted({*previous.tags, *check.tags}))
+            healthy = healthy and (previous is None or previous.healthy)
+            passing = passing and (previous is None or previous.passing)
             rows[check.node.name] = Row(check.node.name, tags, healthy, passing)
         return tuple(rows[host] for host in sorted(rows))
 
 
 class Catalogue(Entity):
-    """Nodes, services and keys. ``index`` counts commits, as raft's last log index does.
+    """Nodes, services and keys. ``index`` counts commits, like Raft's last log index.
 
-    ``external`` has the nodes without an agent as (name, address), by name; an address is the name
-    of a host. ``kv`` has (key, value), by key.
+    ``external`` has the sorted (name, address) pairs of the nodes without an agent; an address is
+    the name of a host. ``kv`` has the sorted (key, value) pairs.
     """
 
     trace: Final[Trace]
@@ -134,7 +133,7 @@ class Catalogue(Entity):
     # Reading ---------------------------------------------------------------------------------
 
     def node(self, name: str) -> NodeRecord | None:
-        """Return the record of the agent's node ``name``; None if no agent has that name."""
+        """Return the record of an agent's node; None if no agent has that name."""
         return self._nodes.get(name)
 
     def rows(self, service: str) -> tuple[Row, ...]:
@@ -143,26 +142,25 @@ class Catalogue(Entity):
         return () if record is None else record.rows
 
     def listed(self, service: str) -> tuple[str, ...]:
-        """Return the hosts that a query for ``service`` gets now, sorted."""
+        """Return the sorted hosts of a service's healthy instances."""
         return tuple(row.host for row in self.rows(service) if row.healthy)
 
     def has_node(self, name: str) -> bool:
-        """Whether the node is registered, healthy or not."""
+        """Return whether the node is registered, healthy or not."""
         record = self._nodes.get(name)
         return record is not None and record.serf is not None
 
     @computed
     def listed_nodes(self) -> tuple[tuple[str, str], ...]:
-        """(name, address) of every node, dead ones included, sorted: ``/v1/catalog/nodes``."""
+        """The sorted (name, address) of all nodes, including dead ones (``/v1/catalog/nodes``)."""
         agents = ((node.name, node.name) for node in self.nodes if node.serf)
         return tuple(sorted((*agents, *self.external)))
 
     @computed
     def passing_services(self) -> tuple[tuple[str, tuple[tuple[str, str], ...]], ...]:
-        """Every registered service, by name, with (node, address) of its passing instances.
+        """All registered services by name, each with (node, address) of its passing instances.
 
-        A service without a passing instance is still there, with none, as in
-        ``/v1/catalog/services``.
+        As in ``/v1/catalog/services``, this includes services without a passing instance.
         """
         listed = []
         for service in self.services:
@@ -173,12 +171,12 @@ class Catalogue(Entity):
         return tuple(listed)
 
     def snapshot(self) -> Snapshot:
-        """Return what a server knows that hears of no further commit."""
+        """Return a copy of the current state."""
         services = tuple((service.name, service.rows) for service in self.services)
         nodes = tuple(node.name for node in self.nodes if node.serf)
         return Snapshot(services, nodes, self.external, self.kv)
 
-    # Writing (by the leader alone) -----------------------------------------------------------
+    # Writing (leader only) ------- -----------------------------------------------------------
 
     def make_check_record(
         self, host: str, service: str, check: str, tags: tuple[str, ...]
@@ -188,9 +186,9 @@ class Catalogue(Entity):
         if record is None:
             record = self._services[service] = ServiceRecord(self.kernel, service)
             self.services = tuple(self._services[name] for name in sorted(self._services))
-        made = CheckRecord(self.kernel, self._nodes[host], service, check, tags)
-        record.checks = tuple(sorted((*record.checks, made), key=lambda item: item.path))
-        return made
+        check_record = CheckRecord(self.kernel, self._nodes[host], service, check, tags)
+        record.checks = tuple(sorted((*record.checks, check_record), key=lambda item: item.path))
+        return check_record
 
     def set_check(self, record: CheckRecord, status: Status) -> None:
         """Commit the status that an agent has sent."""
@@ -199,7 +197,7 @@ class Catalogue(Entity):
             self.index += 1
 
     def set_serf(self, node: NodeRecord, status: Status) -> None:
-        """Commit serfHealth. Services and other checks of the node stay as they are."""
+        """Commit serfHealth, leaving the node's services and other checks unchanged."""
         if node.serf != status:
             if status == "passing":
                 self.join(node)
@@ -209,7 +207,7 @@ class Catalogue(Entity):
             self.trace.add(self.kernel.now, self.path, "serfHealth", node=node.name, status=status)
 
     def join(self, node: NodeRecord) -> None:
-        """Register a node that is alive, and its server if it runs one."""
+        """Register a live node, and its server if it has one."""
         node.serf = "passing"
         if node.name in self._servers:
             self._servers[node.name].status = "passing"
@@ -225,7 +223,7 @@ class Catalogue(Entity):
         self.trace.add(self.kernel.now, self.path, "deregister", node=node.name)
 
     def register_node(self, name: str, address: str) -> None:
-        """Commit an external node. If it exists, its address is replaced (``EnsureRegistration``).
+        """Commit an external node, or replace its address (``EnsureRegistration``).
 
         Raises ValueError for the name of an agent's node.
         """

@@ -1,12 +1,13 @@
-"""Script and HTTP checks: the agent's loop that runs them, and what it makes of the result.
+"""Script and HTTP checks: their schedule, timeouts and results.
 
-Source: ``command/agent/check.go`` (``CheckMonitor``, ``CheckHTTP``), in ``new``
-``agent/checks/check.go``. The first run comes U(0, interval) after the check is registered. The
-next one starts one interval after the last has ended, so the period is interval + run time. A run
-that hangs is critical at the timeout.
+Source: ``CheckMonitor`` and ``CheckHTTP`` in ``command/agent/check.go``; in ``new``,
+``agent/checks/check.go``. The first run starts U(0, interval) after registration. Each further run
+starts one interval after the previous one ends, so the period is interval + run time. A run that
+hangs becomes critical at the timeout.
 
-Simplified: a run reads DNS and role at one instant, its start. The agent's own status changes with
-the catalogue's, a commit late. On a slow host the result comes late, but the period stays.
+Simplifications: a run reads DNS and the role at its start. The agent's own status changes together
+with the catalogue's, one commit late. On a slow host the result is late, but the period is
+unchanged.
 """
 
 from __future__ import annotations
@@ -28,40 +29,40 @@ Outcome = Literal["passing", "warning", "critical", "hung"]
 
 
 class CheckBody(Protocol):
-    """One run of a health check: the part in which script and HTTP checks differ.
+    """The part of a health check that differs between scripts and HTTP.
 
-    Its methods change nothing and read observable state, so that guards may call them.
+    Its methods only read observable state, so guards may call them.
     """
 
     def outcome(self) -> Outcome:
-        """Return how a run that begins now ends."""
+        """Return the outcome of a run that starts now."""
 
     def hangs(self) -> bool:
-        """Whether what is checked accepts a connection and never answers."""
+        """Return whether the target accepts connections but never answers."""
 
     def answered_now(self) -> Status:
-        """Return the result of a run that has waited for an answer and gets it now."""
+        """Return the result of a hung run that gets its answer now."""
 
 
 class Check(Entity):
-    """One check of one agent.
+    """A check of one agent.
 
-    ``status`` is what the agent holds, ``record`` what the catalogue holds. ``hanging``: the last
-    run got no answer, and no run since then did.
+    ``status`` is the agent's local status, and ``record`` the catalogue's. ``hanging`` is true from
+    a run that gets no answer until a run gets one.
     """
 
     process: Final[Process]
     spec: Final[CheckSpec | HttpCheckSpec]
     body: Final[CheckBody]
     record: Final[CheckRecord]
-    changed: Final[Callable[[], object]]
+    on_change: Final[Callable[[], object]]
     timeout_ns: Final[int]
     commit_ns: Final[int]
     ticker: Final[Ticker]
     status: Status = state("critical")
     hanging: bool = state(False)
     hanging_since_ns: int = hidden(0)
-    ending: Final[Timer]
+    end_timer: Final[Timer]
     unread_result: Status | None = hidden(None)
 
     def __init__(
@@ -70,7 +71,7 @@ class Check(Entity):
         spec: CheckSpec | HttpCheckSpec,
         body: CheckBody,
         record: CheckRecord,
-        changed: Callable[[], object],
+        on_change: Callable[[], object],
         *,
         era: Era,
         commit_ns: int,
@@ -81,19 +82,17 @@ class Check(Entity):
         self.spec = spec
         self.body = body
         self.record = record
-        self.changed = changed
+        self.on_change = on_change
         self.timeout_ns = spec.timeout_ns(era)
         self.commit_ns = commit_ns
         self.status = spec.status
-        self.ending = Timer(kernel, f"{self.path}/end")
+        self.end_timer = Timer(kernel, f"{self.path}/end")
         self.ticker = Ticker(
-            kernel, f"{self.path}/run", self._first_grid(), self._would_matter, self._run
+            kernel, f"{self.path}/run", self._first_grid(), self._should_run, self._run
         )
-        Watch(
-            kernel, f"{self.path}/answered", self._answered, self._answered_changed, initial=False
-        )
+        Watch(kernel, f"{self.path}/answered", self._is_answered, self._on_answered, initial=False)
 
-    # The grids -------------------------------------------------------------------------------
+    # Schedule  -------------------------------------------------------------------------------
 
     @property
     def _period_ns(self) -> int:
@@ -107,9 +106,9 @@ class Check(Entity):
         wait_ns = self.kernel.stream(self.path, "phase").between(0, self.spec.interval_ns)
         return Regular(self.kernel.now + wait_ns, self._period_ns)
 
-    # The loop --------------------------------------------------------------------------------
+    # Runs --- --------------------------------------------------------------------------------
 
-    def _would_matter(self) -> bool:
+    def _should_run(self) -> bool:
         if not self.process.running:
             return False
         outcome = self._outcome()
@@ -120,11 +119,11 @@ class Check(Entity):
         return round(self.spec.run_time_ns * self.process.host.slow_factor)
 
     def _outcome(self) -> Outcome:
-        """Return how a run would end now. A run that is slower than its timeout counts as hung."""
+        """Return the outcome of a run that starts now; one that exceeds its timeout is hung."""
         return "hung" if self._run_ns > self.timeout_ns else self.body.outcome()
 
     def _run(self) -> None:
-        if self.ending.pending:
+        if self.end_timer.pending:
             return
         now = self.kernel.now
         outcome = self._outcome()
@@ -138,11 +137,11 @@ class Check(Entity):
         elif outcome != self.status:
             self._end_at(now + self._run_ns + self.commit_ns, outcome)
 
-    def _answered(self) -> bool:
+    def _is_answered(self) -> bool:
         return self.hanging and not self.body.hangs() and self._run_ns <= self.timeout_ns
 
-    def _answered_changed(self, answered: bool) -> None:
-        """End the run that waits when an answer comes, and return to the usual period."""
+    def _on_answered(self, answered: bool) -> None:
+        """Finish the hung run once it is answered, and return to the normal period."""
         if not answered:
             return
         now, cycle_ns = self.kernel.now, self._hanging_period_ns
@@ -152,81 +151,82 @@ class Check(Entity):
             next_ns = now - waited_ns + cycle_ns
         else:
             next_ns = now + self._run_ns + self.spec.interval_ns
-            self.ending.clear()
+            self.end_timer.clear()
             result = self.body.answered_now()
             if result != self.status:
                 self._end_at(now + self._run_ns + self.commit_ns, result)
         self.ticker.regrid(Regular(next_ns, self._period_ns))
 
     def _end_at(self, at_ns: int, status: Status) -> None:
-        self.ending.set(at_ns, lambda: self._end(status))
+        self.end_timer.set(at_ns, lambda: self._end(status))
 
     def _end(self, status: Status) -> None:
         if self.process.running:
             self._publish(status)
         else:
-            # The agent stands still: it takes the result in when it goes on.
+            # A paused agent reads the result when it resumes.
             self.unread_result = status
 
     def _publish(self, status: Status) -> None:
         if status != self.status:
             self.status = status
             self.process.record("check", check=self.spec.check_id, status=status)
-            self.changed()
+            self.on_change()
 
-    # The life of the agent -------------------------------------------------------------------
+    # Agent lifecycle -------------------------------------------------------------------------
 
     def register(self) -> None:
-        """Start with the status of the definition and with a new random phase."""
+        """Reset to the initial status, and draw a new phase."""
         self.status = self.spec.status
         self.redraw()
 
     def redraw(self) -> None:
-        """Draw a new phase, as a start and a reload do. A run under way is forgotten."""
-        self.ending.clear()
+        """Draw a new phase, as on a start or reload. A run in progress is dropped."""
+        self.end_timer.clear()
         self.hanging, self.unread_result = False, None
         self.ticker.regrid(self._first_grid())
 
     def stop(self) -> None:
-        """Forget the run under way: the agent has ended."""
-        self.ending.clear()
+        """Drop the run in progress, because the agent has stopped."""
+        self.end_timer.clear()
         self.hanging, self.unread_result = False, None
 
     def resumed(self, paused_ns: int) -> None:
-        """Go on after the agent stood still. A run that fell due meanwhile starts at once."""
+        """Continue after a pause of the agent. An overdue run starts at once."""
         if self.unread_result is not None:
             status, self.unread_result = self.unread_result, None
             self._publish(status)
         now = self.kernel.now
         due = self.ticker.grid.until(now)
         if not self.hanging and due is not None and due > now - paused_ns:
-            # One nanosecond on: the turn at this very instant may be over.
+            # Add a nanosecond, because the tick of this instant may have passed.
             self.ticker.regrid(Regular(now + 1, self._period_ns))
 
 
 HttpProbe = Callable[[], Literal["passing", "warning", "critical", "hung"]]
-"""What a GET to the application brings now: 2xx, 429, another code or a refused connection, or
-nothing at all; reads observable state only."""
+"""A function that returns the result of a GET: passing (2xx), warning (429), critical (another code
+or a refused connection) or hung. It only reads observable state.
+"""
 
 
 class HttpCheck:
-    """The HTTP check of one application: 2xx is passing, 429 warning, all else critical.
+    """The HTTP check of an application: 2xx is passing, 429 is warning, all else is critical.
 
-    Each run opens a new connection (``CheckHTTP`` turns keep-alive off).
+    Each run opens a new connection, because ``CheckHTTP`` disables keep-alive.
     """
 
     def __init__(self, probe: HttpProbe) -> None:
         self.probe = probe
 
     def outcome(self) -> Outcome:
-        """Return how a run that begins now ends."""
+        """Return the outcome of a run that starts now."""
         return self.probe()
 
     def hangs(self) -> bool:
-        """Whether the application accepts the connection and does not answer."""
+        """Return whether the application accepts connections but does not answer."""
         return self.probe() == "hung"
 
     def answered_now(self) -> Status:
-        """Return the result of a run that has waited: the answer of now, or an error."""
-        found = self.probe()
-        return "critical" if found == "hung" else found
+        """Return the result of a hung run that ends now."""
+        outcome = self.probe()
+        return "critical" if outcome == "hung" else outcome

@@ -39,13 +39,13 @@ from sengu.sim.trace import Trace
 
 
 class ConsulCluster(Entity):
-    """The whole cluster. ``processes`` has the Consul process of every host with an agent, by host.
+    """A Consul datacenter. ``processes`` has the Consul process of each host with an agent.
 
-    ``name_servers``: what the name server of a host answers to ``host`` or ``dig`` there, for each
-    host that has one of its own. On the others the agent itself is asked.
+    ``name_servers`` has, for each host with its own name server, the function that answers ``host``
+    or ``dig`` there. Other hosts query their agent directly.
 
-    Raises ValueError if a server of the spec has no process, or if an external node has the name of
-    an agent's node or points to no host.
+    Raises ValueError if a server has no process, or if an external node has the name of an agent's
+    node or points to an unknown host.
     """
 
     spec: Final[ConsulSpec]
@@ -81,17 +81,17 @@ class ConsulCluster(Entity):
             host: Server(ordered[host], network, self.catalogue, spec)
             for host in sorted(set(spec.servers))
         }
-        everyone = tuple(self.servers.values())
-        self._connect_servers(everyone)
+        all_servers = tuple(self.servers.values())
+        self._connect_servers(all_servers)
         gossip = Gossip(kernel, network, spec, ordered)
         self.views = gossip.views
-        forwarders = everyone if spec.simulated_era == "new" else ()
+        forwarders = all_servers if spec.simulated_era == "new" else ()
         forwarding = {server.host: forwarding_connection(server) for server in forwarders}
         self.agents = {
             host: Agent(
                 process,
                 gossip,
-                everyone,
+                all_servers,
                 forwarding,
                 leader_news=partial(self._leader_news, host),
             )
@@ -102,24 +102,24 @@ class ConsulCluster(Entity):
         if AUTOPILOT.holds(spec.version):
             self._start_autopilots()
         self.dns = Dns(kernel, spec, self.servers, self.agents, self.catalogue)
-        # Filled while the world is built; what they answer is observable.
+        # Filled while the world is built. The answers depend on observable state only.
         self.name_servers = {}
         self._apis = {}
         self._place_external_nodes()
 
-    def _connect_servers(self, everyone: tuple[Server, ...]) -> None:
-        """Let each server know the others. Two servers share one pair of connections."""
+    def _connect_servers(self, servers: tuple[Server, ...]) -> None:
+        """Introduce the servers to each other. Each two share one pair of connections."""
         heartbeats = {
-            (one.host, other.host): Heartbeats(
+            (first.host, second.host): Heartbeats(
                 self.kernel,
-                f"consul/heartbeats/{one.host}={other.host}",
-                self.network.route(one.host, other.host).loss,
+                f"consul/heartbeats/{first.host}={second.host}",
+                self.network.route(first.host, second.host).loss,
                 self.spec.multiplier,
             )
-            for one, other in combinations(everyone, 2)
+            for first, second in combinations(servers, 2)
         }
-        for server in everyone:
-            server.others = tuple(other for other in everyone if other is not server)
+        for server in servers:
+            server.others = tuple(other for other in servers if other is not server)
             server.heartbeats = tuple(
                 heartbeats[min(server.host, other.host), max(server.host, other.host)]
                 for other in server.others
@@ -139,13 +139,13 @@ class ConsulCluster(Entity):
         nodes = self.spec.external_nodes
         for name, address in nodes.items():
             if name in self.agents:
-                raise ValueError(f"external node {name} bears the name of an agent's node")
+                raise ValueError(f"external node {name} has the name of an agent's node")
             if address not in self.network.site_of:
-                raise ValueError(f"external node {name} points to {address}, which is no host")
+                raise ValueError(f"external node {name} points to {address}, which is not a host")
         self.catalogue.external = tuple(sorted(nodes.items()))
 
     def _watch_member(self, host: str, gossip: Gossip) -> None:
-        """Make every server's view of one member, and what the leader does about it."""
+        """Create each server's view of one member, and the reconciler of its node."""
         member = gossip.members[host]
         views: dict[str, MemberView] = {}
         for server in self.servers.values():
@@ -168,9 +168,9 @@ class ConsulCluster(Entity):
         Reconciler(self.kernel, node, own, self.catalogue, views, lambda: self.leader)
 
     def _leader_news(self, host: str) -> LeaderNews | None:
-        """Return the leader as gossip shows it on ``host``; None if that host is marked failed.
+        """Return the leader as ``host`` knows it from gossip; None if that host is marked failed.
 
-        When members return, a client adds the servers to its list again, and a server does not.
+        When members return, only a client adds the servers to its list again.
         """
         leader = self.leader
         if leader is None:
@@ -182,7 +182,7 @@ class ConsulCluster(Entity):
 
     @computed
     def leader(self) -> Server | None:
-        """The server that leads, runs and has taken over. Of two, the one elected later."""
+        """The running, established leader; of two, the one with the higher term."""
         leading = [
             server
             for server in self.servers.values()
@@ -192,12 +192,12 @@ class ConsulCluster(Entity):
 
     @property
     def programs(self) -> Iterable[HttpApi]:
-        """Those that understand ``commands``."""
+        """The HTTP APIs, which accept ``commands``."""
         return map(self.http, self.agents)
 
     @property
     def lane(self) -> Lane:
-        """Its lane in a timeline: does it have a leader, and does it miss members?"""
+        """The timeline lane: whether there is a leader, and whether members have failed."""
 
         def state() -> str:
             if self.leader is None:
@@ -208,16 +208,16 @@ class ConsulCluster(Entity):
         return Lane("consul", "consul", state)
 
     def listed(self, service: str) -> tuple[str, ...]:
-        """Return the hosts that the catalogue lists for a service now, sorted."""
+        """Return the sorted hosts of a service's healthy instances."""
         return self.catalogue.listed(service)
 
     def register_check(
         self, host: str, service: str, tags: tuple[str, ...], spec: CheckSpec, probe: RoleProbe
     ) -> Check:
-        """Give the agent on ``host`` an instance of ``service`` with one check.
+        """Register an instance of ``service`` on ``host``, with a script check.
 
-        The check looks up the name of the service under its first tag, if it has one, at the name
-        server of the host. Called while the world is built, before the processes start.
+        The script resolves the service's name, with its first tag if any, at the host's name
+        server. Call this while the world is built, before the processes start.
         """
         name = ".".join((*tags[:1], service, "service", self.spec.datacenter, "consul"))
 
@@ -231,10 +231,10 @@ class ConsulCluster(Entity):
     def register_http_check(
         self, host: str, service: str, tags: tuple[str, ...], spec: HttpCheckSpec, probe: HttpProbe
     ) -> Check:
-        """Give the agent on ``host`` an instance of ``service`` with an HTTP check.
+        """Register an instance of ``service`` on ``host``, with an HTTP check.
 
-        ``probe`` is what the application on that host would answer. Called while the world is
-        built, before the processes start.
+        ``probe`` returns the application's response. Call this while the world is built, before the
+        processes start.
         """
         return self._add_check(host, service, tags, spec, HttpCheck(probe))
 
@@ -267,13 +267,13 @@ class ConsulCluster(Entity):
         return self._apis[host]
 
     def listing(self, host: str, *, allow_stale: bool = False) -> AgentListing:
-        """Return the lists of the catalogue as the agent on ``host`` gives them."""
+        """Return the catalogue listings of the agent on ``host``."""
         return AgentListing(self.agents[host], self.catalogue, allow_stale=allow_stale)
 
     def bootstrap(self) -> None:
-        """Put the cluster into its steady state now; call it once, before the run.
+        """Put the cluster into its steady state. Call this once, before the run.
 
-        A leader is elected, every running agent has joined, and every check has run once.
+        Afterwards there is a leader, every running agent has joined, and every check has run once.
         """
         running = [server for server in self.servers.values() if server.process.running]
         if running:

@@ -1,4 +1,4 @@
-"""Commands that scripts can send to an agent of Consul."""
+"""Commands that scripts can send to a Consul agent."""
 
 from __future__ import annotations
 
@@ -8,25 +8,25 @@ from sengu.models.base.spec.commands import Command
 from sengu.models.consul.http_api import HttpApi
 
 
-def _of_consul(at: HttpApi) -> HttpApi:
-    """Return the API of an agent; raises OSError while its servers have no leader."""
-    if not at.works:
+def _require_leader(api: HttpApi) -> HttpApi:
+    """Return the API if a write would commit; otherwise raise OSError."""
+    if not api.works:
         raise OSError("500 No cluster leader")
-    return at
+    return api
 
 
-def _kv_get(at: HttpApi, key: str) -> str | None:
-    return dict(_of_consul(at).catalogue.kv).get(key)
+def _kv_get(api: HttpApi, key: str) -> str | None:
+    return dict(_require_leader(api).catalogue.kv).get(key)
 
 
-def _kv_put(at: HttpApi, key: str, value: str) -> bool:
-    _of_consul(at).put_kv(key, value, lambda status: None)
+def _kv_put(api: HttpApi, key: str, value: str) -> bool:
+    _require_leader(api).put_kv(key, value, lambda status: None)
     return True
 
 
 CONSUL_COMMANDS: Final = (
     Command("kv get <key>", _kv_get, "the value, or `None`", acts=True),
     Command(
-        "kv put <key> <value>", _kv_put, "`True`", acts=True, takes_ns=lambda at: at.commit_ns + 1
+        "kv put <key> <value>", _kv_put, "`True`", acts=True, takes_ns=lambda api: api.commit_ns + 1
     ),
 )

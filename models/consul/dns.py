@@ -1,16 +1,17 @@
-"""The DNS interface of the agents: what a program on a host gets for a name.
+"""The DNS interface of the agents.
 
 Source: ``command/agent/dns.go`` (``dispatch``, ``nodeLookup``, ``serviceLookup``,
 ``filterServiceNodes``). Names are ``[tag.]service.service[.datacenter].consul`` and
-``host.node[.datacenter].consul``. An address is the name of a host. A node is found whatever its
-health. All TTLs are 0. Without ``dns_config.allow_stale`` every query goes to the leader. With it,
-a server that is cut off answers with what it last knew, until that is older than ``max_stale``
-(here it ages from the moment at which heartbeats end, really from the last one). One of ``new``
-that has started since then must first hear from a leader (``canServeReadRequest`` in
-``agent/consul/rpc.go``).
+``host.node[.datacenter].consul``. An address is the name of a host. A node resolves regardless of
+its health, and all TTLs are 0.
 
-Left out: a follower's lag of up to 50 ms (``new``), the 7 s for which a server that may not answer
-waits for a leader (``new``), SOA records, other types of records, and prepared queries.
+Without ``dns_config.allow_stale``, every query goes to the leader. With it, a server that has lost
+the leader answers from its last state, until that is older than ``max_stale``. The age counts from
+the loss of contact; in reality, from the last heartbeat. In ``new``, a restarted server must first
+hear from a leader (``canServeReadRequest`` in ``agent/consul/rpc.go``).
+
+Left out: a follower's lag of up to 50 ms (``new``), the 7 s hold before a SERVFAIL (``new``), SOA
+and other record types, and prepared queries.
 """
 
 from __future__ import annotations
@@ -31,10 +32,10 @@ DnsStatus = Literal["noerror", "empty", "nxdomain", "servfail", "refused", "time
 
 
 class DnsAnswer(NamedTuple):
-    """An answer. ``addresses`` are names of hosts, and empty unless ``status`` is ``noerror``.
+    """A DNS answer. ``addresses`` are host names, and are empty unless ``status`` is ``noerror``.
 
-    ``empty``: NOERROR without records. ``refused``: no agent listens on that host. ``timeout``: the
-    agent or its host gives no answer.
+    ``empty`` is NOERROR without records. ``refused`` means that no agent is listening, and
+    ``timeout`` that no answer arrives.
     """
 
     status: DnsStatus
@@ -42,7 +43,7 @@ class DnsAnswer(NamedTuple):
 
 
 class Question(NamedTuple):
-    """The parts of a name. ``kind`` "" is a name that Consul does not serve."""
+    """A parsed name. ``kind`` is "" if Consul does not serve it."""
 
     kind: Literal["service", "node", ""]
     name: str = ""
@@ -51,7 +52,7 @@ class Question(NamedTuple):
 
 @lru_cache(maxsize=4096)
 def parse(name: str, datacenter: str) -> Question:
-    """Split a DNS name. A final dot, and the case of tag and node, do not matter."""
+    """Parse a DNS name, ignoring a final dot and the case of tags and nodes."""
     labels = name.rstrip(".").split(".")
     if labels.pop().lower() != "consul":
         return Question("")
@@ -68,7 +69,7 @@ def parse(name: str, datacenter: str) -> Question:
     return Question("")
 
 
-# An agent of 2015 puts at most 3 addresses into a UDP answer (``maxServiceResponses``).
+# In 2015 a UDP answer has at most 3 addresses (``maxServiceResponses``).
 _UDP_ANSWER_LIMIT: Final = 3
 
 
@@ -93,14 +94,14 @@ class Dns:
         self._too_stale: dict[str, Alarm] = {}
         for host, server in servers.items() if spec.allows_stale else ():
             self._too_stale[host] = Alarm(kernel, f"{server.path}/too-stale")
-            ages = partial(self._ages, self._too_stale[host])
-            Watch(kernel, f"{server.path}/ages", partial(_is_cut_off, server), ages, False)
+            on_change = partial(self._on_contact_change, self._too_stale[host])
+            Watch(kernel, f"{server.path}/ages", partial(_is_cut_off, server), on_change, False)
 
     def answer(self, name: str, from_host: str, query: int | None = None) -> DnsAnswer:
-        """Return what a program on ``from_host`` gets for ``name`` now; guards may call it.
+        """Return the answer for ``name`` on ``from_host``. Guards may call this.
 
-        Without ``query`` these are all addresses, sorted. With the number of a query they are as in
-        one UDP answer: in a random order of that host and number, and in 2015 at most 3.
+        Without ``query``, the answer has all addresses, sorted. With a query number it is a single
+        UDP answer: shuffled by host and number, and in 2015 limited to 3 addresses.
         """
         lookup = self._lookups.get((from_host, name))
         if lookup is None:
@@ -108,7 +109,7 @@ class Dns:
         answer = lookup.answer
         if query is None or answer.status != "noerror":
             return answer
-        # Each address has a weight of its own, so that a further one changes the order of no two.
+        # Each address has its own weight, so adding one does not reorder the others.
         shuffled = sorted(answer.addresses, key=lambda host: self._weight(from_host, host, query))
         limit = _UDP_ANSWER_LIMIT if self.era == "2015" else len(shuffled)
         return DnsAnswer("noerror", tuple(shuffled[:limit]))
@@ -116,14 +117,14 @@ class Dns:
     def _weight(self, from_host: str, address: str, query: int) -> float:
         return self.kernel.stream("consul/dns", from_host, address).uniform_at(query)
 
-    def _ages(self, too_stale: Alarm, cut_off: bool) -> None:
+    def _on_contact_change(self, too_stale: Alarm, cut_off: bool) -> None:
         if cut_off:
             too_stale.arm(self.kernel.now + self._max_stale_ns)
         else:
             too_stale.disarm()
 
     def look_up(self, question: Question, server: Server) -> DnsAnswer:
-        """Return what a server answers now that the agent reaches."""
+        """Return the answer of a server that the agent reaches."""
         view: Catalogue | Snapshot = self.catalogue
         too_stale = self._too_stale.get(server.host)
         if too_stale is None or too_stale.due:
@@ -135,8 +136,8 @@ class Dns:
         elif server.stale_view is not None:
             view = server.stale_view
         if question.kind == "node":
-            known = self._node(view, question.name)
-            return DnsAnswer("noerror", (known,)) if known else DnsAnswer("nxdomain")
+            address = self._node(view, question.name)
+            return DnsAnswer("noerror", (address,)) if address else DnsAnswer("nxdomain")
         if question.kind == "":
             return DnsAnswer("nxdomain")
         rows = _rows(view, question.name)
@@ -148,16 +149,18 @@ class Dns:
         return DnsAnswer("empty" if rows and self.era == "2015" else "nxdomain")
 
     def _node(self, view: Catalogue | Snapshot, name: str) -> str:
-        """Return the host of the node with that name ("" if none), healthy or not."""
+        """Return the address of a node, healthy or not; "" if it is unknown."""
         for host in sorted(self.agents):
             if host.lower() == name:
-                held = view.has_node(host) if isinstance(view, Catalogue) else host in view.nodes
-                return host if held else ""
+                is_registered = (
+                    view.has_node(host) if isinstance(view, Catalogue) else host in view.nodes
+                )
+                return host if is_registered else ""
         return next((address for node, address in view.external if node.lower() == name), "")
 
 
 class Lookup(Entity):
-    """One name as one agent answers it; one cell for all programs on the host that ask."""
+    """The answer of one agent for one name, shared by all programs on its host."""
 
     dns: Final[Dns]
     agent: Final[Agent]
@@ -171,12 +174,12 @@ class Lookup(Entity):
 
     @computed
     def answer(self) -> DnsAnswer:
-        """The answer of now, with all addresses, sorted."""
+        """The current answer, with all addresses, sorted."""
         agent = self.agent
         if not agent.process.running:
             return DnsAnswer("refused" if agent.process.refuses else "timeout")
         server = agent.server
-        # A call to a server that was killed fails at once; one to a silent server hangs.
+        # A call to a killed server fails at once, and a call to a silent server hangs.
         if server is None or agent.reachability == "refused":
             return DnsAnswer("servfail")
         if agent.reachability == "silent":

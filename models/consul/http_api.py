@@ -1,15 +1,15 @@
-"""The HTTP API of the agent on a host: calls that write to the catalogue, and lists of it.
+"""The HTTP API of an agent: catalogue writes and listings.
 
-Source: ``command/agent/http.go`` and ``catalog_endpoint.go``; ``forward`` in ``consul/rpc.go``. A
-call that writes is one commit. The answer is 200, or 500 if there is no leader or no server: at
-once in 2015, after up to 7 s in ``new``. A call waits while the server of the agent is silent, and
-fails when the connection to it ends (``rpc_connection.py``). It waits too while the agent, or a
-leader without a quorum, does. Nobody there means no status. If the host goes down, the caller does
-as well, and ``done`` is never called.
+Source: ``command/agent/http.go`` and ``catalog_endpoint.go``; ``forward`` in ``consul/rpc.go``.
+Each write is one commit. The status is 200, or 500 without a leader or server: at once in 2015,
+after up to 7 s in ``new``. A call waits while the agent's server is silent, and fails when that
+connection closes (``rpc_connection.py``). It also waits for a paused agent, and for a leader
+without a quorum. If no agent is listening, the status is None. If the host goes down, so does the
+caller, and ``done`` is never called.
 
-A listing needs a leader. Without one, a consistent query fails. A stale query blocks on its server
-until that server catches up. Left out: the 2 s of staleness that consul-template tolerates, the 7 s
-for which ``new`` holds a read that fails, and the time that ``curl`` takes.
+A listing needs a leader. Without one, a consistent query fails, and a stale query blocks on its
+server until that server catches up. Left out: the 2 s of staleness that consul-template tolerates,
+the 7 s for which ``new`` holds a failing read, and the run time of ``curl``.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ CallState = Literal["off", "gone", "hung", "no-server", "silent", "no-leader", "
 
 
 class Request(NamedTuple):
-    """A call under way. ``hang``: the number of the hang in which it waits for a server, or 0."""
+    """A call in flight. ``hang`` is the number of the connection hang that it waits in, or 0."""
 
     number: int
     apply: Callable[[], object]
@@ -41,7 +41,7 @@ class Request(NamedTuple):
 
 
 class HttpApi(Entity):
-    """The API of one agent. ``waiting`` has the calls that can neither succeed nor fail yet."""
+    """The HTTP API of an agent. ``waiting`` has the calls that can neither succeed nor fail yet."""
 
     agent: Final[Agent]
     catalogue: Final[Catalogue]
@@ -57,54 +57,56 @@ class HttpApi(Entity):
         self.catalogue = catalogue
         self.commit_ns = commit_ns
         self.rank = kernel.claim_rank(self.path)
-        Watch(kernel, f"{self.path}/outlook", self._waits_for, self._try_again, initial=None)
+        Watch(
+            kernel, f"{self.path}/outlook", self._blocking_state, self._retry_waiting, initial=None
+        )
 
     @property
     def process(self) -> Process:
-        """The process that answers."""
+        """The agent's process."""
         return self.agent.process
 
-    # The calls -------------------------------------------------------------------------------
+    # Endpoints -------------------------------------------------------------------------------
 
     def register_node(self, name: str, address: str, done: Done) -> None:
-        """``PUT /v1/catalog/register``: add a node, or give it another address."""
+        """Add a node, or change its address (``PUT /v1/catalog/register``)."""
         self._call(lambda: self.catalogue.register_node(name, address), done)
 
     def deregister_node(self, name: str, done: Done) -> None:
-        """``PUT /v1/catalog/deregister``: remove a node; 200 also if there is none."""
+        """Remove a node, even one that does not exist (``PUT /v1/catalog/deregister``)."""
         self._call(lambda: self.catalogue.deregister_node(name), done)
 
     def put_kv(self, key: str, value: str, done: Done) -> None:
-        """``PUT /v1/kv/<key>``."""
+        """Set a key (``PUT /v1/kv/<key>``)."""
         self._call(lambda: self.catalogue.put_key(key, value), done)
 
     def delete_kv(self, key: str, done: Done) -> None:
-        """``DELETE /v1/kv/<key>``; 200 also if there is none."""
+        """Delete a key, even one that does not exist (``DELETE /v1/kv/<key>``)."""
         self._call(lambda: self.catalogue.delete_key(key), done)
 
     def write(self, apply: Callable[[], object], done: Done) -> None:
-        """Any other call that writes; ``apply`` is called when it is committed."""
+        """Make any other write; ``apply`` is called when it commits."""
         self._call(apply, done)
 
     @property
     def works(self) -> bool:
         """Whether a call would be committed now."""
-        return self._state_of_calls() == "good"
+        return self._call_state() == "good"
 
-    # One call --------------------------------------------------------------------------------
+    # Request handling------------------------------------------------------------------------
 
     def _call(self, apply: Callable[[], object], done: Done) -> None:
         self.calls += 1
         request = Request(self.calls, apply, done, 0, self.kernel.now)
-        wait_ns = self.commit_ns if self._state_of_calls() == "good" else 0
-        # The answer never comes before the caller has gone on.
-        self._later(wait_ns, lambda: self._attempt(request))
+        wait_ns = self.commit_ns if self._call_state() == "good" else 0
+        # Never respond synchronously.
+        self._call_after(wait_ns, lambda: self._attempt(request))
 
-    def _later(self, wait_ns: int, call: Callable[[], object]) -> None:
+    def _call_after(self, wait_ns: int, call: Callable[[], object]) -> None:
         self.kernel.call_at(self.kernel.now + wait_ns, self.rank, call)
 
-    def _state_of_calls(self) -> CallState:
-        """Return what keeps a call from its commit now, "good" if nothing does."""
+    def _call_state(self) -> CallState:
+        """Return the reason why a call cannot commit, or "good"."""
         agent, process = self.agent, self.agent.process
         if not process.running:
             if process.host.down:
@@ -121,8 +123,8 @@ class HttpApi(Entity):
         return "good" if leader.has_quorum else "no-quorum"
 
     def _attempt(self, request: Request) -> None:
-        """Answer a call if that is possible now, else let it wait."""
-        state = self._state_of_calls()
+        """Respond to a call if possible; otherwise let it wait."""
+        state = self._call_state()
         if state == "off":
             return
         if state == "gone":
@@ -139,12 +141,12 @@ class HttpApi(Entity):
             leader = self.agent.leader_in_reach
             written = leader is not None and leader.commit(request.apply)
             request.done(200 if written else 500)
-        elif state == "no-leader" and self._holds(request):
+        elif state == "no-leader" and self._is_held(request):
             self._wait(request)
         else:
             request.done(500)
 
-    def _holds(self, request: Request) -> bool:
+    def _is_held(self, request: Request) -> bool:
         held_ns = self.kernel.now - request.since_ns
         return self.agent.era == "new" and held_ns < RPC_HOLD_NS
 
@@ -152,22 +154,22 @@ class HttpApi(Entity):
         self.waiting = (*self.waiting, request)
         left_ns = request.since_ns + RPC_HOLD_NS - self.kernel.now
         if self.agent.era == "new" and left_ns > 0:
-            self._later(left_ns, lambda: self._hold_ends(request.number))
+            self._call_after(left_ns, lambda: self._end_hold(request.number))
 
-    def _hold_ends(self, number: int) -> None:
+    def _end_hold(self, number: int) -> None:
         for request in self.waiting:
             if request.number == number:
                 self._release((request,))
 
-    def _waits_for(self) -> tuple[CallState, Server | None, int] | None:
+    def _blocking_state(self) -> tuple[CallState, Server | None, int] | None:
         """Return the state on which the waiting calls depend; None if none waits."""
         if not self.waiting:
             return None
         connection = self.agent.connection
-        return self._state_of_calls(), connection.silent_server, connection.last_failed_hang
+        return self._call_state(), connection.silent_server, connection.last_failed_hang
 
-    def _try_again(self, waits_for: object) -> None:
-        if waits_for is not None:
+    def _retry_waiting(self, blocking_state: object) -> None:
+        if blocking_state is not None:
             self._release(self.waiting)
 
     def _release(self, requests: tuple[Request, ...]) -> None:
@@ -176,15 +178,15 @@ class HttpApi(Entity):
             self._attempt(request)
 
 
-Standing = Literal["answered", "error", "silent", "stale"]
+QueryState = Literal["answered", "error", "silent", "stale"]
 
 
 class AgentListing(Entity):
-    """Lists of nodes and services, as one host sees them.
+    """The node and service listings of one agent.
 
-    Its methods change nothing and read observable state, so that guards may call them. A blocking
-    query that is under way when the server falls silent waits as ``rpc_connection.py`` says,
-    however a new query would end.
+    Its methods only read observable state, so guards may call them. A blocking query that is in
+    flight when the server falls silent hangs (``rpc_connection.py``), even if a new query would
+    succeed.
     """
 
     agent: Final[Agent]
@@ -197,19 +199,19 @@ class AgentListing(Entity):
         self.allow_stale = allow_stale
         self.catalogue = catalogue
 
-    def ask(self) -> int:
-        """Return a mark for a query that is asked now, to be given to ``standing``."""
+    def start_query(self) -> int:
+        """Return the token of a query that starts now, for ``query_state``."""
         return self.agent.connection.hangs_begun
 
-    def standing(self, asked: int) -> Standing:
-        """Return how a query with that mark stands now: answered, failed, or without an answer."""
+    def query_state(self, token: int) -> QueryState:
+        """Return the current state of the query with this token."""
         if not self.agent.process.running:
-            return self._standing
-        return self.agent.connection.fate_of_call(asked) or self._standing
+            return self._new_query_state
+        return self.agent.connection.state_of_call(token) or self._new_query_state
 
     @computed
-    def _standing(self) -> Standing:
-        """The outcome of a query now; one cell for all that ask the same agent."""
+    def _new_query_state(self) -> QueryState:
+        """The state of a new query, shared by all callers of this agent."""
         agent, process = self.agent, self.agent.process
         if not process.alive:
             return "error"
@@ -229,7 +231,7 @@ class AgentListing(Entity):
         return agent.era == "2015" or server.heard_a_leader or agent.is_held
 
     def nodes(self) -> tuple[tuple[str, str], ...]:
-        """Return (name, address) of all nodes, dead ones included, by name then address."""
+        """Return (name, address) of all nodes, including dead ones, sorted."""
         return self.catalogue.listed_nodes
 
     def services(self) -> tuple[tuple[str, tuple[tuple[str, str], ...]], ...]:

@@ -1,18 +1,18 @@
-"""The Consul servers: elections, the leader, and what a server knows without one.
+"""Consul servers: Raft elections, leadership, and stale state without a leader.
 
 Source: ``raft.go`` of hashicorp/raft (``runFollower``, ``runCandidate``, ``electSelf``,
-``requestVote``). Both eras work alike; neither has pre-vote. So a server that was cut off disturbs
-the cluster when it returns: it has raised its term at each failed election, the leader sees the
-newer term and steps down, and the returning server cannot win with its older log. Measured, a cut
-of up to a minute ends so 0.6 s after the heal, a cut of minutes after 5 s and at most 13 s
-(``raft_cuts.csv`` in ``tests/fidelity/data/own``). Here it is always 0.2 s.
+``requestVote``). Neither era has pre-vote, so a server that returns from a partition disrupts the
+cluster. It has raised its term at each failed election; the leader sees that term and steps down,
+and the returning server cannot win with its older log. Measured, the leader steps down 0.6 s after
+a partition of up to a minute heals, and 5 s (at most 13 s) after a longer one (``raft_cuts.csv`` in
+``tests/fidelity/data/own``). The model always takes 0.2 s.
 
-The quorum is counted over the servers that have a vote. A server that leaves on purpose loses it;
-in ``new`` a dead one does too (``autopilot.py``).
+The quorum counts voters only. A server that leaves gracefully loses its vote, and with autopilot so
+does a dead one (``autopilot.py``).
 
-Simplified: the votes of an election arrive at once (really 2 ms later). A candidate that becomes a
-follower again keeps its timer. Elections that cannot succeed are not simulated but counted, when
-the term matters; two candidates that are cut off together do not raise each other's term.
+Simplifications: votes arrive at once, not after 2 ms. A candidate that reverts to follower keeps
+its timer. Elections that cannot succeed are not simulated, but counted when the term is needed. Two
+candidates on the same minority side do not raise each other's term.
 """
 
 from __future__ import annotations
@@ -38,19 +38,19 @@ from sengu.sim.watch import Watch
 Role = Literal["follower", "candidate", "leader"]
 Suffrage = Literal["voter", "nonvoter", "none"]
 
-# At multiplier 1; the election timeout is the same (raft, ``DefaultConfig`` in ``config.go``).
+# At multiplier 1. The election timeout is equal (``DefaultConfig`` in raft's ``config.go``).
 HEARTBEAT_TIMEOUT_S: Final = 1.0
-# A new leader waits for a barrier and reads the state that only leaders keep (``leaderLoop`` in
-# ``consul/leader.go``). How long that takes is an estimate, not measured.
+# A new leader waits for a barrier and loads leader-only state (``leaderLoop`` in
+# ``consul/leader.go``). The duration is an estimate.
 ESTABLISH_LOW_NS: Final = from_seconds(0.05)
 ESTABLISH_HIGH_NS: Final = from_seconds(0.5)
 
 
-# A leader calls a server that refuses again after 10 ms, then after twice as long each time, at
-# most 10.24 s (``backoff`` in raft's ``util.go``). Measured with raft 1.1.2, late calls come 13.4,
-# 23.7 and 33.9 s after the kill (``raft_restarts.csv`` in ``tests/fidelity/data/own``).
+# A leader retries a server that refuses connections with exponential backoff, from 10 ms to 10.24 s
+# (``backoff`` in raft's ``util.go``). Measured with raft 1.1.2, the late retries come 13.4, 23.7
+# and 33.9 s after the kill (``raft_restarts.csv`` in ``tests/fidelity/data/own``).
 _LONGEST_BACKOFF_NS: Final = from_seconds(10.24)
-_LATE_TRIES_FROM_NS: Final = from_seconds(13.4)
+_FIRST_LATE_RETRY_NS: Final = from_seconds(13.4)
 # Consul's Raft transport times out after 10 s (``setupRaft`` in ``agent/consul/server.go``). Within
 # that time, Linux sends the last SYN of a connection attempt after 7 s.
 _TRANSPORT_TIMEOUT_NS: Final = from_seconds(10)
@@ -58,16 +58,17 @@ _LAST_SYN_NS: Final = from_seconds(7)
 
 
 class Server(Entity):
-    """One Consul server.
+    """A Consul server.
 
-    ``known_leader`` is the leader it believes in: itself if it leads, None if it knows none.
-    ``established``: it leads and has taken over, so it answers queries. ``stale_view`` is what it
-    knew when it lost the leader; None while it hears of every commit. ``not_yet_called_by`` is a
-    leader that has not noticed yet that this server is back. ``cannot_win_since_ns``: since when it
-    stands for election without a chance (elections before that are counted); -1: it does not.
-
-    ``suffrage`` is what the configuration of the others says: "none" if it is no longer in there,
-    which it does not know itself. ``heard_a_leader``: since it started.
+    Attributes:
+        suffrage: Its role in the other servers' Raft configuration. It is not aware of "none".
+        known_leader: The server that it considers leader, possibly itself; None if there is none.
+        heard_a_leader: Whether it has heard from a leader since it started.
+        established: Whether it leads and has finished taking over, so that it answers queries.
+        stale_view: Its catalogue when it lost the leader; None while it receives all commits.
+        not_yet_called_by: A leader that has not noticed yet that this server is back.
+        final_caller: A leader that has removed this server, and will call it once more.
+        cannot_win_since_ns: The start of its uncounted hopeless elections; -1 if there are none.
     """
 
     host: Final[str]
@@ -117,28 +118,28 @@ class Server(Entity):
         self.lease = Lease(self, multiplier)
         self.final_call = Timer(kernel, f"{self.path}/final-call")
         self.vote_request = Timer(kernel, f"{self.path}/vote-request")
-        # Followers and candidates both wait U(1, 2) timeouts (``randomTimeout``), and both timeouts
-        # are equal, so one loop serves the two.
+        # Followers and candidates both wait U(1, 2) times the same timeout (``randomTimeout``), so
+        # they share one ticker.
         self.election_timer = Ticker(
             kernel,
             f"{self.path}/timer",
             self._election_grid(),
-            self._would_ask_for_votes,
-            self._ask_for_votes,
+            self._should_start_election,
+            self._start_election,
         )
         Watch(
             kernel,
             f"{self.path}/contact",
             self._leader_heard,
-            self._leader_heard_changed,
+            self._on_leader_change,
             initial=None,
         )
-        Watch(kernel, f"{self.path}/in-vain", self._cannot_win, self._cannot_win_changed, False)
+        Watch(kernel, f"{self.path}/in-vain", self._cannot_win, self._on_cannot_win_change, False)
 
-    # What is true now ------------------------------------------------------------------------
+    # Current state ---------------------------------------------------------------------------
 
     def reaches(self, other: Server) -> bool:
-        """Whether a call from here to the other server is answered now."""
+        """Return whether ``other`` answers a call from this server."""
         if not (self.process.running and other.process.running):
             return False
         route = self.network.route(self.host, other.host)
@@ -146,24 +147,24 @@ class Server(Entity):
 
     @property
     def voters(self) -> int:
-        """How many servers have a vote, dead ones included."""
+        """The number of voters, including dead ones."""
         return sum(1 for server in (self, *self.others) if server.suffrage == "voter")
 
     @property
     def majority(self) -> int:
-        """How many servers make a quorum, itself included."""
+        """The quorum size."""
         return self.voters // 2 + 1
 
     @computed
     def has_quorum(self) -> bool:
-        """Whether it runs and reaches enough servers to commit, if it is the leader."""
+        """Whether it is running and reaches enough voters to commit as leader."""
         voters = [other for other in self.others if other.suffrage == "voter"]
         reached = sum(1 for other in voters if self.reaches(other))
         return self.process.running and reached + 1 >= self.majority
 
     @computed
     def leader_in_reach(self) -> Server | None:
-        """The leader to which this server forwards a request now (itself, if it leads)."""
+        """The leader to which it forwards requests, possibly itself."""
         known_leader = self.known_leader
         if known_leader is None or not (known_leader.role == "leader" and known_leader.established):
             return None
@@ -173,19 +174,19 @@ class Server(Entity):
 
     @property
     def index(self) -> int:
-        """Its last log index. A candidate whose log is behind a voter's does not get the vote."""
+        """Its last log index. Voters reject a candidate whose log is behind their own."""
         return self.catalogue.index if self.stale_view is None else self.stale_index
 
     # Followers and candidates ----------------------------------------------------------------
 
     def _election_grid(self, *key: str) -> Paired:
-        timeout_ns, life = self.heartbeat_timeout_ns, self.process.incarnation
-        stream = self.kernel.stream(self.path, "election-timer", str(life), *key)
+        timeout_ns, incarnation = self.heartbeat_timeout_ns, self.process.incarnation
+        stream = self.kernel.stream(self.path, "election-timer", str(incarnation), *key)
         first_ns = self.kernel.now + timeout_ns + stream.between(0, timeout_ns)
         return Paired(first_ns, timeout_ns, 2 * timeout_ns, stream)
 
     def _leader_heard(self) -> Server | None:
-        """Return the leader whose heartbeats arrive here now."""
+        """Return the leader whose heartbeats it receives."""
         heard = [
             other
             for other in self.others
@@ -196,7 +197,7 @@ class Server(Entity):
         ]
         return max(heard, key=lambda other: other.term, default=None)
 
-    def _leader_heard_changed(self, leader: Server | None) -> None:
+    def _on_leader_change(self, leader: Server | None) -> None:
         self._count_failed_elections()
         if leader is None:
             if self.role != "leader":
@@ -231,10 +232,10 @@ class Server(Entity):
                 other.term = self.term
 
     def _lose_contact(self) -> None:
-        """Note that heartbeats have ended; the last one came up to one heartbeat interval ago."""
+        """Start the heartbeat timeout, from a last heartbeat up to one interval ago."""
         timeout_s = self.heartbeat_timeout_ns / 1e9
-        between = Uniform(timeout_s / 10, timeout_s / 5)
-        age_ns = between.first_residual_ns(self.kernel.stream(self.path, "last-contact"))
+        heartbeat_gap = Uniform(timeout_s / 10, timeout_s / 5)
+        age_ns = heartbeat_gap.first_residual_ns(self.kernel.stream(self.path, "last-contact"))
         self.heartbeat_timeout.arm(self.kernel.now - age_ns + self.heartbeat_timeout_ns)
         if self.stale_view is None:
             self.stale_index = self.catalogue.index
@@ -251,10 +252,10 @@ class Server(Entity):
         return both_vote and is_free and self.reaches(other)
 
     def _may_win(self) -> bool:
-        free = sum(1 for other in self.others if self._may_get_vote_of(other))
-        return self.suffrage == "voter" and free + 1 >= self.majority
+        possible_votes = sum(1 for other in self.others if self._may_get_vote_of(other))
+        return self.suffrage == "voter" and possible_votes + 1 >= self.majority
 
-    def _would_ask_for_votes(self) -> bool:
+    def _should_start_election(self) -> bool:
         return (
             self.process.running
             and self.role != "leader"
@@ -263,18 +264,20 @@ class Server(Entity):
         )
 
     def _cannot_win(self) -> bool:
-        """Whether it stands for election at each timeout and cannot get enough votes."""
-        waits = self.process.running and self.role != "leader" and self.heartbeat_timeout.due
+        """Return whether it starts an election at each timeout, but cannot get enough votes."""
+        has_timed_out = (
+            self.process.running and self.role != "leader" and self.heartbeat_timeout.due
+        )
         if self.suffrage == "nonvoter":
             return False
-        return waits and self.known_leader is None and not self._may_win()
+        return has_timed_out and self.known_leader is None and not self._may_win()
 
-    def _cannot_win_changed(self, cannot_win: bool) -> None:
+    def _on_cannot_win_change(self, cannot_win: bool) -> None:
         self._count_failed_elections()
         self.cannot_win_since_ns = self.kernel.now if cannot_win else -1
 
     def _count_failed_elections(self) -> None:
-        """Raise its term by one for each failed election that has not been counted yet."""
+        """Raise the term by one for each failed election that is not counted yet."""
         since_ns, now = self.cannot_win_since_ns, self.kernel.now
         if since_ns >= 0:
             grid = self.election_timer.grid
@@ -282,9 +285,9 @@ class Server(Entity):
             self.term += grid.count_until(now) - grid.count_until(since_ns)
             self.cannot_win_since_ns = now
 
-    def _ask_for_votes(self) -> None:
-        """Stand for election. A server that knows a leader refuses, and does not note the term."""
-        if self._disk_too_slow():
+    def _start_election(self) -> None:
+        """Start an election. A server that rejects the request also ignores its term."""
+        if self._is_disk_too_slow():
             return
         self.known_leader = None
         if self.suffrage == "nonvoter":
@@ -306,16 +309,16 @@ class Server(Entity):
         elif self.suffrage == "voter" and votes >= self.majority:
             self.lead()
 
-    def _disk_too_slow(self) -> bool:
+    def _is_disk_too_slow(self) -> bool:
         return self.process.host.fsync_ns > self.heartbeat_timeout_ns
 
-    # The leader ------------------------------------------------------------------------------
+    # Leadership ------------------------------------------------------------------------------
 
     def lead(self) -> None:
-        """Become leader now, and serve the catalogue once established."""
+        """Become leader, and serve the catalogue once established."""
         self.role, self.known_leader, self.stale_view = "leader", self, None
         self.heard_a_leader = True
-        # Its first entry: a server that does not get it has the older log from here on.
+        # Its first log entry. A server that misses it has an older log from now on.
         self.catalogue.index += 1
         self.heartbeat_timeout.disarm()
         self.record("leader-elected", term=self.term)
@@ -329,24 +332,23 @@ class Server(Entity):
             self.record("leader-established", term=term)
 
     def commit(self, apply: Callable[[], object]) -> bool:
-        """Write to the catalogue; return False, with nothing written, if that is impossible now.
+        """Commit a write to the catalogue; return False, without writing, if that is impossible.
 
-        A leader whose disk takes longer for an fsync than the heartbeat timeout loses its place.
-        This is an assumption about the effect. In the source heartbeats have a goroutine of their
-        own (``heartbeat`` in ``replication.go``), so a slow disk alone only delays writes. But a
-        host short of I/O can starve the whole process, and then the leader is lost (such a host:
-        consul issue 1212).
+        Assumption: a leader whose fsync takes longer than the heartbeat timeout loses its
+        leadership. In the source, heartbeats have their own goroutine (``heartbeat`` in
+        ``replication.go``), so a slow disk alone only delays writes. But I/O starvation can stall
+        the whole process, as in consul issue 1212.
         """
         if not (self.role == "leader" and self.established and self.has_quorum):
             return False
-        if self._disk_too_slow():
+        if self._is_disk_too_slow():
             self.step_down("slow-fsync")
             return False
         apply()
         return True
 
     def step_down(self, reason: str) -> None:
-        """Stop leading (no effect on a server that does not lead)."""
+        """Give up the leadership, if it has it."""
         if self.role == "leader":
             self.role, self.known_leader, self.established = "follower", None, False
             self.record("leader-lost", reason=reason)
@@ -354,10 +356,10 @@ class Server(Entity):
             # ``runFollower`` starts a new timer.
             self.election_timer.regrid(self._election_grid("deposed", str(self.term)))
 
-    # Its vote --------------------------------------------------------------------------------
+    # Suffrage --------------------------------------------------------------------------------
 
     def leave(self) -> None:
-        """Give up its vote before it stops on purpose; that takes a leader that can commit it.
+        """Give up its vote before a graceful stop, if a leader can commit that.
 
         Source: ``Leave`` in ``consul/server.go``.
         """
@@ -381,82 +383,80 @@ class Server(Entity):
         self.final_caller = None
 
     def rejoin(self) -> None:
-        """Be among the servers again: in 2015 with a vote at once, in ``new`` without one."""
+        """Rejoin the Raft configuration: as a voter in 2015, as a non-voter in ``new``."""
         if self.suffrage == "none":
             self.suffrage = "voter" if self.era == "2015" else "nonvoter"
 
-    # The life of the process -----------------------------------------------------------------
+    # Process lifecycle -----------------------------------------------------------------------
 
     def started(self) -> None:
-        """Come up as a follower, with the log that is on disk, and without a known leader."""
+        """Start as a follower, with the log on disk and no known leader."""
         self.heard_a_leader = False
         self.heartbeat_timeout.arm(self.kernel.now)
         self._wait_to_be_called()
         self.election_timer.regrid(self._election_grid())
 
     def _wait_to_be_called(self) -> None:
-        """Wait until the leader calls this server again, which is late after a long absence (2015).
+        """Wait for the leader's next retry, which is late after a long outage (2015).
 
-        By then it has stood for election, and its newer term costs the leader its place: about 1.6
-        s without a leader. Measured, 38 of 41 servers that were down for 25 to 35 s did this, half
-        of those down for 15 s (here all), and none that was back within 6 s (``raft_restarts.csv``
-        in ``tests/fidelity/data/own``). Since raft 1.3.7 the leader waits for at most half a
-        heartbeat timeout.
+        By then this server has started an election, and its newer term deposes the leader for about
+        1.6 s. Measured, that happened for 38 of 41 servers that were down for 25 to 35 s, for half
+        of those down for 15 s (in the model, for all), and for none that returned within 6 s
+        (``raft_restarts.csv`` in ``tests/fidelity/data/own``). Since raft 1.3.7, the leader waits
+        at most half a heartbeat timeout.
         """
         self.not_yet_called_by = None
-        now, life = self.kernel.now, self.process.incarnation
-        overdue_ns = now - self.stopped_at_ns - _LATE_TRIES_FROM_NS
+        now, incarnation = self.kernel.now, self.process.incarnation
+        overdue_ns = now - self.stopped_at_ns - _FIRST_LATE_RETRY_NS
         if self.stopped_at_ns < 0 or overdue_ns < 0 or self.era == "new":
             return
-        self.not_yet_called_by = next((one for one in self.others if one.role == "leader"), None)
+        self.not_yet_called_by = next((peer for peer in self.others if peer.role == "leader"), None)
         next_try_ns = now + _LONGEST_BACKOFF_NS - overdue_ns % _LONGEST_BACKOFF_NS
-        self.kernel.call_at(next_try_ns, self.call_rank, lambda: self._called(life))
+        self.kernel.call_at(next_try_ns, self.call_rank, lambda: self._on_leader_call(incarnation))
 
-    def _called(self, life: int) -> None:
-        if life == self.process.incarnation:
+    def _on_leader_call(self, incarnation: int) -> None:
+        if incarnation == self.process.incarnation:
             self.not_yet_called_by = None
 
     def stopped(self) -> None:
-        """Die. Term and log stay on disk."""
+        """Stop. The term and the log stay on disk."""
         self.stopped_at_ns = self.kernel.now
         self._count_failed_elections()
         self.step_down("stopped")
         self.role, self.known_leader = "follower", None
 
     def resumed(self, paused_ns: int) -> None:
-        """Go on after the process stood still."""
+        """Continue after the process was paused."""
         self.lease.resumed(paused_ns)
 
     def record(self, event: str, **fields: object) -> None:
-        """Trace one event of this server."""
+        """Trace an event of this server."""
         self.catalogue.trace.add(self.kernel.now, self.path, event, **fields)
 
 
-# Contact between the Consul leader and its followers: lost packets, and the leader's lease --------
+# Packet loss between leader and followers, and the leader's lease ---------------------------------
 #
-# A leader has two connections to each follower. One carries heartbeats, the other entries and,
-# every 50 to 100 ms, the commit index (``heartbeat`` and ``replicate`` in raft's
-# ``replication.go``). Either counts as contact. So a follower misses its leader only while both
-# connections are silent.
+# A leader has two connections to each follower. One carries heartbeats; the other carries entries
+# and, every 50 to 100 ms, the commit index (``heartbeat`` and ``replicate`` in raft's
+# ``replication.go``). Either counts as contact, so a follower loses it only if both stall.
 #
-# A leader that cannot reach a quorum steps down when its lease ends (``checkLeaderLease`` in
-# ``raft.go``). Until then it answers reads from old data, and cannot commit.
+# A leader that cannot reach a quorum steps down when its lease expires (``checkLeaderLease`` in
+# ``raft.go``). Until then it serves reads from old data, and cannot commit.
 
 
-# A heartbeat every U(1, 2) tenths of the heartbeat timeout (1 s at multiplier 1); entries or the
-# commit index every U(1, 2) times 50 ms (CommitTimeout).
+# Heartbeats are sent every U(1, 2) tenths of the heartbeat timeout (1 s at multiplier 1). Entries
+# or the commit index are sent every U(1, 2) times 50 ms (``CommitTimeout``).
 HEARTBEATS_PER_S: Final = 1 / 0.15
 ENTRIES_PER_S: Final = 1 / 0.075
-WAIT_S: Final = 0.25
-"""Until the first retransmission on a connection that is mostly idle and loses 10 %."""
+RETRANSMIT_S: Final = 0.25
+"""The first retransmission timeout of a mostly idle connection with 10 % packet loss."""
 
 
 class Heartbeats(LossyConnection):
-    """The connections between two servers. ``stalled``: packet loss keeps both of them silent now.
+    """The two connections between two servers; ``stalled`` while packet loss stalls both.
 
-    Silences shorter than the leader's lease, half of the heartbeat timeout, are left out. Held
-    against hashicorp/raft on links that lose packets: ``raft_loss.csv`` in
-    ``tests/fidelity/data/own``.
+    Stalls shorter than the leader's lease, half the heartbeat timeout, are left out. Validated
+    against hashicorp/raft on lossy links (``raft_loss.csv`` in ``tests/fidelity/data/own``).
     """
 
     multiplier: Final[int]
@@ -466,30 +466,30 @@ class Heartbeats(LossyConnection):
         super().__init__(kernel, path, loss, shortest_s=0.5 * multiplier)
 
     def begins_per_s(self) -> float:
-        """Return how often a second both connections fall silent together."""
-        p_one = p_silence(self.loss.p, WAIT_S, self.shortest_s)
-        one_per_s = HEARTBEATS_PER_S / self.multiplier * p_one
-        return one_per_s * min(1.0, ENTRIES_PER_S * p_one * self.shortest_s)
+        """Return the rate at which both connections stall together, per second."""
+        p_stall = p_silence(self.loss.p, RETRANSMIT_S, self.shortest_s)
+        stalls_per_s = HEARTBEATS_PER_S / self.multiplier * p_stall
+        return stalls_per_s * min(1.0, ENTRIES_PER_S * p_stall * self.shortest_s)
 
     def length_s(self) -> float:
-        """Return how long both stay silent, s."""
-        # For a silence of twice the length both must lose one more packet (p squared), and there
-        # is twice the time in which the two can meet (times two).
+        """Return the length of a stall of both connections, in seconds."""
+        # For a stall of twice the length, both must lose one more packet (p squared), and they have
+        # twice the time to overlap (times two).
         p_doubles = min(2.0 * self.loss.p**2, self.loss.p)
-        return silence_s(p_doubles, WAIT_S, self.shortest_s, self.uniform())
+        return silence_s(p_doubles, RETRANSMIT_S, self.shortest_s, self.uniform())
 
 
 LEADER_LEASE_S: Final = 0.5
-# The lease counts from the last contact, up to 0.1 s before the cut; the leader looks at it a
-# little later than it ends.
-_LOOKED_AT_WITHIN_NS: Final = from_seconds(0.05)
+# The lease starts at the last contact, up to 0.1 s before the partition. The leader checks it
+# slightly after it expires.
+_LEASE_CHECK_DELAY_NS: Final = from_seconds(0.05)
 
 
 class Lease(Entity):
-    """Runs while its server leads without a quorum. ``length_ns`` is the shortest that it lasts.
+    """The timer of a leader that has lost its quorum; ``length_ns`` is its minimum.
 
-    Measured, a leader that is cut off steps down after 0.475 to 0.62 s (median 0.52), at multiplier
-    5 after 2.48 to 2.52 s (``raft_cuts.csv`` in ``tests/fidelity/data/own``).
+    Measured, an isolated leader steps down after 0.475 to 0.62 s (median 0.52), and at multiplier 5
+    after 2.48 to 2.52 s (``raft_cuts.csv`` in ``tests/fidelity/data/own``).
     """
 
     server: Final[Server]
@@ -502,24 +502,24 @@ class Lease(Entity):
         self.server = server
         self.length_ns = from_seconds(LEADER_LEASE_S * multiplier)
         self.ending = Timer(kernel, self.path)
-        Watch(kernel, f"{self.path}/quorum", self._lacks_quorum, self._run, False)
+        Watch(kernel, f"{self.path}/quorum", self._lacks_quorum, self._on_quorum_change, False)
 
     def _lacks_quorum(self) -> bool:
         return self.server.role == "leader" and not self.server.has_quorum
 
-    def _run(self, lacks_quorum: bool) -> None:
+    def _on_quorum_change(self, lacks_quorum: bool) -> None:
         self.ending.clear()
         if lacks_quorum:
             draw = self.kernel.stream(self.server.path, "lease")
-            at_ns = self.kernel.now + self.length_ns + draw.between(0, _LOOKED_AT_WITHIN_NS)
-            self.ending.set(at_ns, self._over)
+            at_ns = self.kernel.now + self.length_ns + draw.between(0, _LEASE_CHECK_DELAY_NS)
+            self.ending.set(at_ns, self._expire)
 
-    def _over(self) -> None:
-        # A process that stands still finds out when it goes on.
+    def _expire(self) -> None:
+        # A paused process steps down when it resumes.
         if self.server.process.running:
             self.server.step_down("lease")
 
     def resumed(self, paused_ns: int) -> None:
-        """Step down if the lease has ended while the process stood still."""
+        """Step down if the lease expired while the process was paused."""
         if paused_ns >= self.length_ns:
             self.server.step_down("lease")

@@ -1,14 +1,16 @@
-"""Calls that an agent has under way when its server falls silent.
+"""RPCs that are in flight when a server falls silent.
 
-All calls of an agent to its server share one connection, yamux over TCP. Every 30 s a keepalive
-pings (``keepalive`` and ``Ping`` in yamux's ``session.go``). ``new`` waits 10 s for the answer.
-Without one the connection ends, and all its calls fail. In 2015 the ping waits for ever: the calls
-hang until TCP gives up after a quarter of an hour, though new calls go to another server by then.
+All calls from an agent to its server share one yamux connection over TCP, with a keepalive ping
+every 30 s (``keepalive`` and ``Ping`` in yamux's ``session.go``). In ``new`` the ping times out
+after 10 s, which closes the connection and fails all its calls. In 2015 the ping has no timeout, so
+the calls hang until TCP gives up after a quarter of an hour, although new calls go to another
+server by then. In ``new``, a follower's connection to the leader hangs in the same way.
 
-If the server is back before, the calls go on: TCP has kept what was sent. If it has restarted, they
-fail at once. Simplified: a second server that falls silent meanwhile begins no hang of its own.
-In ``new``, a follower's connection to the leader hangs in the same way. Left out: that case in
-2015, and TCP's wait for its next retransmission.
+If the server returns in time, TCP delivers what was sent and the calls continue. If it has
+restarted, they fail at once.
+
+Simplification: a second server that falls silent meanwhile starts no separate hang. Left out:
+forwarded calls in 2015, and TCP's wait for its next retransmission.
 """
 
 from __future__ import annotations
@@ -35,32 +37,34 @@ Link = Literal["answered", "refused", "silent"]
 LinkState = tuple["Server | None", Link | Literal["idle"]]
 
 KEEPALIVE_NS: Final = 30 * NS_PER_S
-# How long a connection lasts after a ping that is not answered.
+# The time from an unanswered ping until the connection closes.
 PING_TIMEOUT_NS: Final[dict[Era, int]] = {"2015": TCP_TIMEOUT_NS, "new": 10 * NS_PER_S}
 
 
-def link_to(server: Server, network: Network, here: str) -> Link:
-    """Return how a call from the host ``here`` to that server ends now."""
-    arrives = network.route(here, server.host).answers
-    found = call_now(network, here, server.process, arrives=arrives)
-    return "silent" if found == "hung" else found
+def link_to(server: Server, network: Network, source: str) -> Link:
+    """Return the outcome of a call from the host ``source`` to ``server``."""
+    arrives = network.route(source, server.host).answers
+    outcome = call_now(network, source, server.process, arrives=arrives)
+    return "silent" if outcome == "hung" else outcome
 
 
 class RpcConnection(Entity):
-    """The connection of one process to its server. A *hang* begins when the server falls silent.
+    """The connection of a process to its server. A *hang* begins when the server falls silent.
 
-    ``silent_server`` is the server that the calls wait for, None if it answers. ``hangs_begun``
-    counts the hangs; ``last_failed_hang`` is the number of the last one whose calls failed.
-    ``server_called`` returns the server that new calls go to; ``when_given_up`` is called when the
-    connection has ended without an answer.
+    Attributes:
+        current_server: Returns the server that new calls go to.
+        on_timeout: Called when the connection closes for lack of an answer.
+        silent_server: The server that the calls wait for; None if there is no hang.
+        hangs_begun: The number of hangs so far.
+        last_failed_hang: The number of the last hang whose calls failed.
     """
 
     process: Final[Process]
     network: Final[Network]
     ping_timeout_ns: Final[int]
-    server_called: Final[Callable[[], Server | None]]
-    when_given_up: Final[Callable[[], object]]
-    ending: Final[Timer]
+    current_server: Final[Callable[[], Server | None]]
+    on_timeout: Final[Callable[[], object]]
+    timeout: Final[Timer]
     silent_server: Server | None = state(None)
     hangs_begun: int = state(0)
     last_failed_hang: int = state(0)
@@ -71,45 +75,51 @@ class RpcConnection(Entity):
         process: Process,
         network: Network,
         era: Era,
-        server_called: Callable[[], Server | None],
-        when_given_up: Callable[[], object],
+        current_server: Callable[[], Server | None],
+        on_timeout: Callable[[], object],
     ) -> None:
         super().__init__(process.kernel, path)
         self.process = process
         self.network = network
         self.ping_timeout_ns = PING_TIMEOUT_NS[era]
-        self.server_called = server_called
-        self.when_given_up = when_given_up
-        self.ending = Timer(process.kernel, path)
-        nobody: LinkState = (None, "answered")
-        Watch(process.kernel, f"{path}/link", self._link_now, self._link_changed, initial=nobody)
+        self.current_server = current_server
+        self.on_timeout = on_timeout
+        self.timeout = Timer(process.kernel, path)
+        no_server: LinkState = (None, "answered")
+        Watch(
+            process.kernel,
+            f"{path}/link",
+            self._link_state,
+            self._on_link_change,
+            initial=no_server,
+        )
 
     @property
     def new_calls_hang(self) -> bool:
-        """Whether the server that is called now is silent."""
-        server, here = self.server_called(), self.process.host.name
-        return server is not None and link_to(server, self.network, here) == "silent"
+        """Whether the server that new calls go to is silent."""
+        server, host = self.current_server(), self.process.host.name
+        return server is not None and link_to(server, self.network, host) == "silent"
 
     @property
     def hang_of_a_new_call(self) -> int:
-        """The number of the hang that a call to a silent server joins now."""
+        """The number of the hang that a new call to a silent server joins."""
         return self.hangs_begun + (self.silent_server is None)
 
-    def fate_of_call(self, hangs_begun: int) -> Literal["", "silent", "error"]:
-        """Return what became of a call made after ``hangs_begun`` hangs; "": it goes on."""
+    def state_of_call(self, hangs_begun: int) -> Literal["", "silent", "error"]:
+        """Return the state of a call made after ``hangs_begun`` hangs; "" if it is unaffected."""
         if self.last_failed_hang > hangs_begun:
             return "error"
         return "silent" if self.hangs_begun > hangs_begun and self.silent_server is not None else ""
 
-    def _link_now(self) -> LinkState:
+    def _link_state(self) -> LinkState:
         if not self.process.running:
             return None, "idle"
-        server = self.silent_server or self.server_called()
+        server = self.silent_server or self.current_server()
         if server is None:
             return None, "answered"
         return server, link_to(server, self.network, self.process.host.name)
 
-    def _link_changed(self, state: LinkState) -> None:
+    def _on_link_change(self, state: LinkState) -> None:
         server, link = state
         if link == "idle":
             if not self.process.alive:
@@ -125,16 +135,16 @@ class RpcConnection(Entity):
         self.silent_server = server
         self.hangs_begun += 1
         wait_ns = self.kernel.stream(self.path).between(0, KEEPALIVE_NS) + self.ping_timeout_ns
-        self.ending.set(self.kernel.now + wait_ns, self._give_up)
+        self.timeout.set(self.kernel.now + wait_ns, self._give_up)
 
     def _give_up(self) -> None:
         self.last_failed_hang = self.hangs_begun
         self._end_hang()
-        self.when_given_up()
+        self.on_timeout()
 
     def _end_hang(self) -> None:
         self.silent_server = None
-        self.ending.clear()
+        self.timeout.clear()
 
 
 def forwarding_connection(server: Server) -> RpcConnection:

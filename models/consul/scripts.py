@@ -1,7 +1,7 @@
-"""The three scripts that the talk runs with Consul: a check of Redis, and two hooks for MySQL.
+"""The talk's three Consul scripts: a Redis check, and two MySQL failover hooks.
 
-Source: the talk "How we failed at redundancy" (kenjiskywalker, YAPC::Asia Tokyo 2015), slides 47 to
-50 (``redis-master-check.rb``), 69 (``deregister-master-db.sh``) and 70 (``register-master-db.sh``).
+Source: "How we failed at redundancy" (kenjiskywalker, YAPC::Asia Tokyo 2015), slides 47 to 50
+(``redis-master-check.rb``), 69 (``deregister-master-db.sh``) and 70 (``register-master-db.sh``).
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from sengu.models.consul.spec import HooksSpec, Script
 
 Role = Literal["master", "slave", "down", "hung"]
 RoleProbe = Callable[[], Role]
-"""What ``redis-cli info`` on the host of the check would say; reads observable state only."""
+"""A function that returns the role in the local ``redis-cli info``, from observable state."""
 
 
 class RedisMasterCheck:
@@ -24,17 +24,18 @@ class RedisMasterCheck:
 
     The script has three conditions:
 
-    1. ``host -W 1 master.foo-redis.service...`` lists more than one address: critical. If DNS or
-       Consul is down, it lists none, and the check goes on. ``host`` asks the name server of
-       resolv.conf and does not read /etc/hosts.
-    2. ``netstat`` shows no port 6379: critical. This never happens, because Ruby's backticks never
-       return nil, so it is left out here.
-    3. ``redis-cli info`` says role:master: passing. Anything else, also no answer: critical.
+    1. If ``host -W 1 master.foo-redis.service...`` lists more than one address, the result is
+       critical. If DNS or Consul is down, it lists none, and the script continues. ``host`` queries
+       the name server in resolv.conf, and does not read /etc/hosts.
+    2. If ``netstat`` does not show port 6379, the result is critical. This is left out: it never
+       triggers, because Ruby's backticks never return nil.
+    3. If ``redis-cli info`` shows role:master, the result is passing; otherwise it is critical.
 
-    Nobody asks whether the one address is this host's own. ``redis-cli`` has no timeout, so a Redis
-    that hangs holds the script until the agent's timeout. ``script`` may choose a variant for
-    comparison: ``role-only`` has no condition 1, ``yield`` fails if any other host is listed.
-    ``resolve`` is what ``host`` gets for the tagged name.
+    The script does not check that the single address is its own. ``redis-cli`` has no timeout, so a
+    hung Redis blocks the script until the agent's timeout.
+
+    ``script`` selects a variant: ``role-only`` omits condition 1, and ``yield`` fails if any other
+    host is listed. ``resolve`` returns the answer of ``host`` for the tagged name.
     """
 
     def __init__(
@@ -46,22 +47,22 @@ class RedisMasterCheck:
         self.probe = probe
 
     def outcome(self) -> Outcome:
-        """Return how a run that reads DNS and role now ends."""
+        """Return the outcome of a run that reads DNS and the role now."""
         role = self.probe()
-        # The script asks DNS first; of a slave, or of no Redis, its answer changes nothing.
-        if role not in ("master", "hung") or self._dns_forbids():
+        # The script queries DNS first, but the answer is irrelevant for a replica or a dead Redis.
+        if role not in ("master", "hung") or self._fails_dns_condition():
             return "critical"
         return "hung" if role == "hung" else "passing"
 
     def hangs(self) -> bool:
-        """Whether ``redis-cli`` waits for ever."""
+        """Return whether ``redis-cli`` blocks."""
         return self.probe() == "hung"
 
     def answered_now(self) -> Literal["passing", "critical"]:
-        """Return the result of condition 3 alone: there a run goes on that has waited for Redis."""
+        """Return the result of condition 3, where a run resumes after waiting for Redis."""
         return "passing" if self.probe() == "master" else "critical"
 
-    def _dns_forbids(self) -> bool:
+    def _fails_dns_condition(self) -> bool:
         if self.script == "role-only":
             return False
         addresses = self.resolve().addresses
@@ -70,19 +71,21 @@ class RedisMasterCheck:
         return len(addresses) > 1
 
 
-# curl(1): "Failed to connect to host". A connection that breaks later is 52 or 56; callers ask
-# no more than whether it is 0.
+# curl(1): "Failed to connect to host". A connection that breaks later gives 52 or 56, but callers
+# only test for 0.
 _CURL_COULD_NOT_CONNECT: Final = 7
 
 Step = Callable[[Done], object]
 
 
 def deregister_master_db(api: HttpApi, spec: HooksSpec, done: Callable[[int], object]) -> None:
-    """Run ``deregister-master-db.sh``: remove the master's name. ``done`` gets the exit code."""
+    """Run ``deregister-master-db.sh``, which removes the master's name; pass ``done`` the exit
+    code.
+    """
     _run(
         (
-            lambda then: api.deregister_node(spec.master_name, then),
-            lambda then: api.delete_kv(spec.master_name, then),
+            lambda callback: api.deregister_node(spec.master_name, callback),
+            lambda callback: api.delete_kv(spec.master_name, callback),
         ),
         done,
     )
@@ -91,29 +94,29 @@ def deregister_master_db(api: HttpApi, spec: HooksSpec, done: Callable[[int], ob
 def register_master_db(
     api: HttpApi, spec: HooksSpec, address: str, done: Callable[[int], object]
 ) -> None:
-    """Run ``register-master-db.sh``: give the name to the new master on the host ``address``."""
+    """Run ``register-master-db.sh``, which points the name at the new master on ``address``."""
     node = spec.master_name + ("}" if spec.typo else "")
     _run(
         (
-            lambda then: api.deregister_node(spec.slave_name, then),
-            lambda then: api.register_node(node, address, then),
-            lambda then: api.put_kv(spec.master_name, address, then),
+            lambda callback: api.deregister_node(spec.slave_name, callback),
+            lambda callback: api.register_node(node, address, callback),
+            lambda callback: api.put_kv(spec.master_name, address, callback),
         ),
         done,
     )
 
 
 def _run(steps: tuple[Step, ...], done: Callable[[int], object]) -> None:
-    """Make one ``curl`` call after the other; each is a commit of its own.
+    """Make the ``curl`` calls in sequence, each as a separate commit.
 
-    ``curl`` without ``-f`` returns 0 whatever the status code. The scripts have no ``set -e``, so
-    they return the exit code of their last call alone.
+    Without ``-f``, ``curl`` exits with 0 for any HTTP status. The scripts have no ``set -e``, so
+    they return the exit code of their last call.
     """
 
-    def ended(status: Status) -> None:
+    def on_response(status: Status) -> None:
         if len(steps) > 1:
             _run(steps[1:], done)
         else:
             done(_CURL_COULD_NOT_CONNECT if status is None else 0)
 
-    steps[0](ended)
+    steps[0](on_response)

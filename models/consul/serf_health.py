@@ -1,8 +1,8 @@
-"""serfHealth: how the leader brings the catalogue in line with its member list.
+"""serfHealth: the leader reconciles the catalogue with its member list.
 
-Source: ``consul/leader.go`` (``reconcileMember``, and ``reconcile`` by a new leader and every 60
-s). All three are one rule here: the catalogue is to say what the leader's member list says. So is
-the quorum: a server that has left loses its vote. Left out: a failed member is removed after 72 h.
+Source: ``consul/leader.go``: ``reconcileMember`` on each event, and ``reconcile`` after an election
+and every 60 s. The model merges all three into one rule: the catalogue and the Raft configuration
+follow the leader's member list. Left out: the removal of a failed member after 72 h.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity
 from sengu.sim.watch import Watch
 
-# What a commit of the leader takes, without the fsync: an estimate, not measured.
+# The duration of a commit without its fsync; an estimate.
 COMMIT_NS: Final = from_seconds(0.02)
 
 _EVENTS: Final = {
@@ -27,11 +27,11 @@ _EVENTS: Final = {
     "left": "EventMemberLeave",
 }
 
-Wanted = tuple[Server, MemberStatus] | None
+Desired = tuple[Server, MemberStatus] | None
 
 
 class Reconciler(Entity):
-    """Keeps the record of one node in line with the leader's member list."""
+    """The reconciliation of one node's record with the leader's member list."""
 
     leader: Final[Callable[[], Server | None]]
     views: Final[dict[str, MemberView]]
@@ -57,28 +57,28 @@ class Reconciler(Entity):
         self.server = server
         self.catalogue = catalogue
         self.rank = kernel.claim_rank(self.path)
-        Watch(kernel, f"{self.path}/wish", self._wanted, self._wanted_changed, initial=None)
+        Watch(kernel, f"{self.path}/wish", self._desired, self._on_desired_change, initial=None)
 
-    def _wanted(self) -> Wanted:
-        """Return the leader, if it can commit, and the status that its list gives the member."""
+    def _desired(self) -> Desired:
+        """Return the leader, if it can commit, and the member's status in its list."""
         leader = self.leader()
         if leader is None or not leader.has_quorum:
             return None
         return leader, self.views[leader.host].status
 
-    def _agrees(self, leader: Server, status: MemberStatus) -> bool:
+    def _is_reconciled(self, leader: Server, status: MemberStatus) -> bool:
         if status == "failed" and self.node.serf is None and leader.era == "new":
-            return True  # Nothing is left to mark (``HandleFailedMember``).
+            return True  # There is no node to mark (``HandleFailedMember``).
         if status == "alive" and self.server is not None and self.server.suffrage == "none":
             return False
         serf = {"alive": "passing", "failed": "critical", "left": None}[status]
         return self.node.serf == serf
 
-    def _wanted_changed(self, wanted: Wanted) -> None:
-        if wanted is None:
+    def _on_desired_change(self, desired: Desired) -> None:
+        if desired is None:
             return
-        leader, status = wanted
-        if self._agrees(leader, status):
+        leader, status = desired
+        if self._is_reconciled(leader, status):
             return
         leader.record(_EVENTS[status], node=self.node.name)
         # Adding a server to the Raft configuration is a commit of its own (``joinConsulServer``).
@@ -88,10 +88,10 @@ class Reconciler(Entity):
         self.kernel.call_at(at_ns, self.rank, self._write)
 
     def _write(self) -> None:
-        wanted = self._wanted()
-        # A leader that has changed its mind meanwhile has a later write under way.
-        if wanted is not None and not self._agrees(*wanted):
-            leader, status = wanted
+        desired = self._desired()
+        # If the status has changed again, a later write is already scheduled.
+        if desired is not None and not self._is_reconciled(*desired):
+            leader, status = desired
             leader.commit(lambda: self._apply(leader, status))
 
     def _apply(self, leader: Server, status: MemberStatus) -> None:

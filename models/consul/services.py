@@ -1,4 +1,4 @@
-"""The Consul cluster of a world, with a check for each service on each host that runs it."""
+"""Build the Consul cluster of a world, with a check for each service instance."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ def build_consul(
     stores: Mapping[str, Store],
     applications: Mapping[str, tuple[Application, ...]],
 ) -> ConsulCluster:
-    """Return the cluster in its steady state, an agent on each host.
+    """Return the cluster in its steady state, with an agent on each host.
 
-    Called when what is checked runs.
+    The stores and applications must already be running.
     """
     spec = ground.design.consul
     assert spec is not None

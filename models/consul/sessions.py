@@ -1,11 +1,11 @@
-"""The sessions of a datacenter, and the keys that go with them.
+"""Consul sessions, and the keys that they hold.
 
-Source: ``consul/session_ttl.go`` of Consul 1.19.2. **Consul ends a session after twice its time to
-live**, and takes none below 10 s, so that each lives for 20 s or longer. Here a session is given
-the time after which it ends.
+Source: ``consul/session_ttl.go`` of Consul 1.19.2. A session expires after twice its TTL, and the
+minimum TTL is 10 s, so each lasts at least 20 s. In the model, a session is created with its
+effective lifetime.
 
-**With its node go its sessions** (``deleteNodeTxn`` in ``state/catalog.go``): when the agent leaves
-in order, and when the autopilot removes a server that is silent.
+Deregistering a node destroys its sessions (``deleteNodeTxn`` in ``state/catalog.go``). That happens
+when its agent leaves gracefully, and when autopilot removes a silent server.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _MULTIPLIER: Final = 2
 
 
 class SessionKeys(LeasedKeys):
-    """The keys and sessions of one datacenter; the holder of a session is its node."""
+    """The keys and sessions of a datacenter. Each session belongs to a node."""
 
     def __init__(self, cluster: ConsulCluster) -> None:
         times = LeaseTimes(_MULTIPLIER * _SHORTEST_SESSION_NS, 0, 0)
@@ -35,22 +35,30 @@ class SessionKeys(LeasedKeys):
 
         super().__init__(cluster.kernel, "consul", cluster.trace, can_commit, times)
         for node in cluster.catalogue.nodes:
-            ends = partial(self._end_those_of, node.name)
-            gone = partial(_is_gone, node)
-            Watch(self.kernel, f"{self.path}/node/{node.name}", gone, ends, initial=True)
+            revoke = partial(self._revoke_sessions, node.name)
+            is_deregistered = partial(_is_deregistered, node)
+            Watch(
+                self.kernel, f"{self.path}/node/{node.name}", is_deregistered, revoke, initial=True
+            )
         path = f"{self.path}/leader"
-        Watch(self.kernel, path, lambda: cluster.leader, self._led_by, initial=cluster.leader)
+        Watch(
+            self.kernel,
+            path,
+            lambda: cluster.leader,
+            self._on_leader_change,
+            initial=cluster.leader,
+        )
 
-    def _led_by(self, leader: object) -> None:
+    def _on_leader_change(self, leader: object) -> None:
         if leader is not None:
             self.new_leader()
 
-    def _end_those_of(self, node: str, is_gone: bool) -> None:
+    def _revoke_sessions(self, node: str, is_gone: bool) -> None:
         if is_gone:
-            for number in [number for number, one in self.leases.items() if one.holder == node]:
+            for number in [number for number, lease in self.leases.items() if lease.holder == node]:
                 self.revoke(number)
 
 
-def _is_gone(node: NodeRecord) -> bool:
-    """Whether the catalogue does not have that node."""
+def _is_deregistered(node: NodeRecord) -> bool:
+    """Return whether the node is missing from the catalogue."""
     return node.serf is None

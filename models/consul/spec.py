@@ -1,8 +1,8 @@
-"""Options of a Consul deployment, under Consul's own names.
+"""Consul options, under Consul's own names.
 
-The era ``2015`` is Consul 0.5.2 with the memberlist, serf and raft that it pins; ``new`` is
-1.19.2. What an era fixes is a property here and not an option. Sources: ``command/agent/check.go``
-(0.5.2), ``agent/checks/check.go`` (1.19.2), ``DefaultLANConfig`` in memberlist's ``config.go``.
+The era ``2015`` is Consul 0.5.2 with the memberlist, serf and raft that it pins; ``new`` is 1.19.2.
+Values that follow from the version are properties, not options. Sources: ``command/agent/check.go``
+(0.5.2), ``agent/checks/check.go`` (1.19.2), and ``DefaultLANConfig`` in memberlist's ``config.go``.
 """
 
 from __future__ import annotations
@@ -47,31 +47,31 @@ Era = Literal["2015", "new"]
 Status = Literal["passing", "warning", "critical"]
 Script = Literal["three-conditions", "role-only", "yield"]
 
-# What a script check is given that names no timeout, in both eras.
+# The default timeout of a script check, in both eras.
 _SCRIPT_TIMEOUT_NS = from_seconds(30)
-# An HTTP check, likewise.
+# The default timeout of an HTTP check.
 _HTTP_TIMEOUT_NS = from_seconds(10)
 
 
 class HooksSpec(StrictModel):
-    """The names that the scripts of mysqlfailover take away and give.
+    """The Consul nodes that the mysqlfailover hooks deregister and register.
 
-    `deregister-master-db.sh` takes the master's node out of Consul's catalogue, and
-    `register-master-db.sh` registers it again at the new master's address. Scripts and names are
-    those of slides 69 and 70 of the talk.
+    `deregister-master-db.sh` removes the master's node from the catalogue, and
+    `register-master-db.sh` registers it again with the new master's address. The scripts and names
+    are from slides 69 and 70 of the talk.
     """
 
     kind: ClassVar[str] = "hooks"
     master_name: Name = "foo-db-master"
-    """The node of the master."""
+    """The master's node."""
     slave_name: Name = "foo-db-slave"
-    """The node of the slave, which a failover removes."""
+    """The replica's node, which a failover removes."""
     typo: YesNo = False
-    """Register the node under the name that slide 70 has as printed, with a brace in it."""
+    """Reproduce the typo on slide 70, which registers the node with a brace in its name."""
 
 
 class AnyCheckSpec(StrictModel):
-    """What the checks of a service have in common."""
+    """Options common to all checks."""
 
     tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
         "interval": ("1s", "1min"),
@@ -79,68 +79,70 @@ class AnyCheckSpec(StrictModel):
     name: Name
     """The name of the check."""
     id: Name | None = None
-    """The id of the check, one a host. Default: `name`"""
+    """The check's ID, unique on each host. Default: `name`"""
     interval: PositiveDuration = from_seconds(30)
-    """Time from the end of one run to the start of the next. Below 1 s it counts as 1 s. The
-    default is that of slide 50 of the talk."""
+    """Time from the end of one run to the start of the next; at least 1 s. The default is from
+    slide 50 of the talk.
+    """
     timeout: PositiveDuration | None = None
-    """How long a run may take."""
+    """The timeout of a run."""
     status: Status = "critical"
     """The status before the first run."""
 
     @property
     def check_id(self) -> str:
-        """The id under which the agent keeps it."""
+        """The ID under which the agent registers it."""
         return self.id or self.name
 
     @property
     def interval_ns(self) -> int:
-        """The interval, never below 1 s: Consul raises it silently (``MinInterval``)."""
+        """The interval, which Consul silently raises to at least 1 s (``MinInterval``)."""
         return max(self.interval, from_seconds(1))
 
 
 class CheckSpec(AnyCheckSpec):
-    """A script that Consul runs on each host to see whether its Redis is the master."""
+    """A script check that tests whether the local Redis is the master."""
 
     kind: ClassVar[str] = "check"
     timeout: PositiveDuration | None = None
-    """How long a run may take; Consul of 2015 ignores it for scripts. Default: `30s`"""
+    """The script's timeout; ignored before Consul 0.7. Default: `30s`"""
     script: Script = "three-conditions"
-    """What it wants: `role-only` that Redis is a master; `three-conditions`, the script of the
-    talk, that Consul lists no second one either; `yield` that Consul lists no other host."""
+    """The passing condition. `role-only`: Redis is a master. `three-conditions`, the talk's script:
+    in addition, Consul lists at most one master. `yield`: in addition, Consul lists no other host.
+    """
     script_run_time: Duration = from_seconds(0.1)
-    """How long it runs after it has read DNS and the role; 0.05 to 0.2 s are usual."""
+    """The script's run time after it has read DNS and the role; typically 0.05 to 0.2 s."""
 
     def timeout_ns(self, era: Era) -> int:
-        """How long a run may take; 2015 ignores ``timeout`` for scripts."""
+        """Return the timeout of a run; 2015 ignores ``timeout`` for scripts."""
         if era == "2015" or self.timeout is None:
             return _SCRIPT_TIMEOUT_NS
         return self.timeout
 
     @property
     def run_time_ns(self) -> int:
-        """How long a run takes that is answered."""
+        """The duration of a run that does not hang."""
         return self.script_run_time
 
 
 class HttpCheckSpec(AnyCheckSpec):
-    """A page of an application that the Consul agent of its host fetches.
+    """An HTTP check of an application, by the Consul agent on its host.
 
-    The check is `critical` while nobody listens. It times out while the process stands still, or
-    has more load than its `capacity`.
+    The check is `critical` while nothing is listening. It times out while the process is paused, or
+    its load exceeds its `capacity`.
     """
 
     kind: ClassVar[str] = "http-check"
     timeout: PositiveDuration | None = None
-    """How long an answer may take. Consul of 2015 never waits longer than `interval`. Default:
-    `10s`"""
+    """The request timeout; before Consul 0.7, at most `interval`. Default: `10s`"""
     latency: Duration
-    """How long a healthy application takes to answer."""
+    """The response time of a healthy application."""
 
     def timeout_ns(self, era: Era) -> int:
-        """How long an answer may take: ``timeout``, or 10 s.
+        """Return the request timeout: ``timeout``, or 10 s.
 
-        2015 takes no timeout as long as the interval, and never waits longer than one.
+        2015 ignores a timeout that is not below the interval, and never waits longer than the
+        interval.
         """
         if era == "new":
             return self.timeout or _HTTP_TIMEOUT_NS
@@ -150,43 +152,46 @@ class HttpCheckSpec(AnyCheckSpec):
 
     @property
     def run_time_ns(self) -> int:
-        """How long a run takes that is answered."""
+        """The duration of a run that does not hang."""
         return self.latency
 
 
 class GossipSpec(StrictModel):
-    """How the agents find out that one of them is dead: memberlist's settings for a LAN."""
+    """Failure detection between agents: memberlist's LAN settings."""
 
     kind: ClassVar[str] = "gossip"
     probe_interval: PositiveDuration = from_seconds(1)
     """Time between two probes of an agent."""
     suspicion_mult: int | None = Field(default=None, ge=1)
-    """Factor on the time for which a silent agent is suspected before it counts as dead; with up to
-    nine agents it is that many seconds. Default: `5` before 0.9, else `4`"""
+    """Multiplier of the time for which a silent agent is suspected before it is declared failed.
+    With up to nine agents, it equals that time in seconds. Default: `5` before 0.9, else `4`
+    """
 
 
 class DnsConfigSpec(StrictModel):
-    """How the agents answer DNS queries: `dns_config` of Consul's configuration."""
+    """DNS settings: `dns_config` in Consul's configuration."""
 
     kind: ClassVar[str] = "dns-config"
     other_names: ClassVar[Mapping[str, str]] = {
-        "service-ttl": "it is taken as 0, the default; leave it out",
-        "node-ttl": "it is taken as 0, the default; leave it out",
+        "service-ttl": "the default of 0 is assumed; leave it out",
+        "node-ttl": "the default of 0 is assumed; leave it out",
         "only-passing": "a warning counts as healthy, the default; leave it out",
     }
     allow_stale: YesNo | None = None
-    """Let any server answer, also one that has lost the leader; otherwise there are no answers
-    without a leader. Default: no before 0.7, else yes"""
+    """Let any server answer, even without a leader. Otherwise DNS fails while there is no leader.
+    Default: no before 0.7, else yes
+    """
     max_stale: PositiveDuration | None = None
-    """How long after its last word from the leader such a server still answers. Default: `5s`
-    before 0.7.1, else ten years"""
+    """The maximum time since its last contact with the leader for which a server answers. Default:
+    `5s` before 0.7.1, else ten years
+    """
 
 
 class ConsulServiceSpec(StrictModel):
-    """A service in Consul, defined by the same file on each host that runs what it is `of`.
+    """A Consul service, with the same definition on each host that runs its target.
 
-    A Redis group or an application has one service at most. MySQL is published by `external-nodes`
-    and the scripts of mysqlfailover instead.
+    A Redis group or an application has at most one service. MySQL is published through
+    `external-nodes` and the mysqlfailover hooks instead.
     """
 
     kind: ClassVar[str] = "service"
@@ -200,19 +205,19 @@ class ConsulServiceSpec(StrictModel):
     tags: tuple[Name, ...] = ()
     """Tags; the first becomes part of the name: `master.sessions.service.dc1.consul`."""
     check: CheckSpec | None = None
-    """The script that checks it; required for Redis."""
+    """The script check; required for Redis."""
     http_check: HttpCheckSpec | None = None
-    """The page that checks it; required for an application."""
+    """The HTTP check; required for an application."""
 
     @model_validator(mode="after")
-    def _one_check(self) -> ConsulServiceSpec:
+    def _require_one_check(self) -> ConsulServiceSpec:
         if (self.check is None) == (self.http_check is None):
             raise FieldError(("of",), "a service needs either check (a script) or http-check")
         return self
 
 
 class ConsulSpec(StrictModel):
-    """A Consul cluster with an agent on each host, and the services that are registered in it."""
+    """A Consul cluster with an agent on each host, and its services."""
 
     kind: ClassVar[str] = "consul"
     short_form: ClassVar[tuple[str, ...] | None] = ("servers",)
@@ -224,42 +229,43 @@ class ConsulSpec(StrictModel):
     """The Consul version, which sets the defaults and all timers that are not options. Versions
     before 0.7 behave like `0.5.2`, the version of the talk, and later ones like `1.19.2`."""
     era: Era = Field(default="new", json_schema_extra={"deprecated": True})
-    """An older way to say `version`: `2015` is 0.5.2, and `new` is 1.19.2."""
+    """Deprecated alias of `version`: `2015` is 0.5.2, and `new` is 1.19.2."""
     servers: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b", "c"]])
     """The hosts whose agent is a server; the others are clients."""
     raft_multiplier: int | None = Field(default=None, ge=1, le=10)
-    """Factor on all Raft timers. Default: `1` before 0.7, else `5`"""
+    """Multiplier of all Raft timers. Default: `1` before 0.7, else `5`"""
     datacenter: Name = "dc1"
-    """Part of every name."""
+    """The datacenter, which is part of every DNS name."""
     gossip: GossipSpec = GossipSpec()
-    """How a dead agent is found."""
+    """Failure detection between agents."""
     dns_config: DnsConfigSpec = DnsConfigSpec()
-    """How the agents answer DNS queries."""
+    """DNS settings."""
     commit_time: Duration = from_seconds(0.05)
-    """How long one write to the catalogue takes; 5 to 50 ms are usual in a LAN."""
+    """The duration of a write to the catalogue; typically 5 to 50 ms in a LAN."""
     external_nodes: dict[Name, Name] = Field(default={})
-    """Names without an agent and without health, such as that of a database's master, and the host
-    to which each points at first."""
+    """Nodes without an agent or health checks, such as a database's master name, and the host that
+    each initially points to.
+    """
     other_names: ClassVar[Mapping[str, str]] = {
-        "allow-stale": "it stands in dns-config",
-        "max-stale": "it stands in dns-config",
-        "bootstrap-expect": "the cluster is taken to be complete; leave it out",
-        "retry-join": "the cluster is taken to be complete; leave it out",
+        "allow-stale": "it belongs in dns-config",
+        "max-stale": "it belongs in dns-config",
+        "bootstrap-expect": "the cluster is assumed to be complete; leave it out",
+        "retry-join": "the cluster is assumed to be complete; leave it out",
         "leave-on-terminate": "the default is assumed (since 0.7, a client leaves); leave it out",
-        "performance": "write raft-multiplier without it",
+        "performance": "put raft-multiplier directly in the consul block",
     }
     services: dict[Name, ConsulServiceSpec] = Field(default={})
-    """What is registered and checked."""
+    """The registered services and their checks."""
     restart: SupervisorDelay = None
 
     @model_validator(mode="after")
-    def _version_and_era(self) -> ConsulSpec:
+    def _derive_version_and_era(self) -> ConsulSpec:
         """Derive each from the other. Old studies store only ``era``, which is 2015 before 1.0."""
-        given = self.model_fields_set
-        if "version" not in given and self.era == "2015":
+        fields_set = self.model_fields_set
+        if "version" not in fields_set and self.era == "2015":
             object.__setattr__(self, "version", RELEASES.oldest)
         era = "2015" if self.version.startswith("0.") else "new"
-        if "era" in given and self.era != era:
+        if "era" in fields_set and self.era != era:
             raise FieldError(("era",), f"version {self.version} says otherwise; leave era out")
         object.__setattr__(self, "era", era)
         return self
@@ -271,7 +277,7 @@ class ConsulSpec(StrictModel):
 
     @property
     def multiplier(self) -> int:
-        """The factor on all raft timers."""
+        """The multiplier of all Raft timers."""
         if self.raft_multiplier is not None:
             return self.raft_multiplier
         return 1 if self.simulated_era == "2015" else 5
@@ -283,18 +289,18 @@ class ConsulSpec(StrictModel):
         Source: ``dns_config`` in ``command/agent/config.go`` (0.5.2) and
         ``agent/config/default.go`` (1.19.2).
         """
-        given = self.dns_config.allow_stale
-        return self.simulated_era == "new" if given is None else given
+        configured = self.dns_config.allow_stale
+        return self.simulated_era == "new" if configured is None else configured
 
     @property
     def max_stale_ns(self) -> int:
-        """The maximum age of such an answer (same source)."""
+        """The maximum age of a stale answer (same source)."""
         default_s = 87600 * 3600 if _TEN_YEARS_MAX_STALE.holds(self.version) else 5
         return self.dns_config.max_stale or from_seconds(default_s)
 
     @property
     def suspicion_multiplier(self) -> int:
-        """The factor on the time for which a member is suspected: 5 in 2015, 4 since 0.9."""
+        """The multiplier of the suspicion timeout: 5, and since 0.9 4."""
         if self.gossip.suspicion_mult is not None:
             return self.gossip.suspicion_mult
         return 4 if _SUSPICION_MULT_4.holds(self.version) else 5
@@ -305,7 +311,7 @@ class ConsulSpec(StrictModel):
         return ".".join((*tags, service, "service", self.datacenter, "consul"))
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """The servers, and the agents on the other hosts of the design."""
+        """Yield the servers, and a client agent for each other host."""
         for number, host in enumerate(self.servers):
             yield PlacedProgram(CONSUL, ("servers", number), "consul", host, "Consul server")
         for host in hosts:
@@ -313,23 +319,25 @@ class ConsulSpec(StrictModel):
                 yield PlacedProgram(CONSUL, (), "consul", host)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless what it publishes is there, and once."""
+        """Raise FieldError if a published target is unknown, or is published twice."""
         for node, host in self.external_nodes.items():
             if host not in design.hosts:
-                known = listed(design.hosts)
-                here = (*place, "external-nodes", node)
-                raise FieldError(here, f"unknown host '{host}'; the hosts are {known}")
+                choices = listed(design.hosts)
+                node_place = (*place, "external-nodes", node)
+                raise FieldError(node_place, f"unknown host '{host}'; the hosts are {choices}")
         checked = design.groups_of(lambda system: system.has_role_check)
-        seen: dict[str, str] = {}
+        service_of: dict[str, str] = {}
         for name, service in self.services.items():
             of = (*place, "services", name, "of")
             if service.of not in checked and service.of not in design.applications:
-                known = listed([*checked, *design.applications])
-                told = f"'{service.of}' is no redis and no application; there is {known}"
-                raise FieldError(of, told)
+                choices = listed([*checked, *design.applications])
+                problem = f"'{service.of}' is neither a redis group nor an application"
+                raise FieldError(of, f"{problem}; choose from {choices}")
             if (service.check is not None) != (service.of in checked):
-                right = "check (its script)" if service.of in checked else "http-check"
-                raise FieldError(of, f"a service of '{service.of}' needs {right}")
-            if service.of in seen:
-                raise FieldError(of, f"'{service.of}' is the service {seen[service.of]} already")
-            seen[service.of] = name
+                expected = "check (its script)" if service.of in checked else "http-check"
+                raise FieldError(of, f"a service of '{service.of}' needs {expected}")
+            if service.of in service_of:
+                raise FieldError(
+                    of, f"'{service.of}' already has the service {service_of[service.of]}"
+                )
+            service_of[service.of] = name

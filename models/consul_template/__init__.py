@@ -1,1 +1,1 @@
-"""consul-template: keeps a file in step with Consul, and runs a command when it has changed."""
+"""consul-template: renders a file from Consul's catalogue, and runs a command when it changes."""

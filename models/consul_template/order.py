@@ -1,7 +1,8 @@
-"""The order of a service's lines in a hosts file, which decides who gets the requests.
+"""The order of a service's lines in a hosts file, which determines who receives the requests.
 
-consul-template sorts instances by node name (``dependency/health_service.go``, v0.10.0), so every
-host has the same first line. The other orders are what-ifs: a template would have to sort itself.
+consul-template sorts instances by node name (``dependency/health_service.go``, v0.10.0), so all
+hosts have the same first line. The other orders are what-ifs for a template that does its own
+sorting.
 """
 
 from __future__ import annotations
@@ -17,9 +18,9 @@ Ranking = Mapping[str, Sequence[str]]
 
 
 def rank_nodes(order: Order, listed: Ranking, kernel: Kernel, host: str) -> Ranking:
-    """Return the ranking of one host; ``listed`` has the nodes in the design's order.
+    """Return the ranking for one host; ``listed`` has the nodes in the design's order.
 
-    A shuffled order is fixed for the run, or each rendering would rewrite the file.
+    A shuffled order is fixed for the run; otherwise each render would change the file.
     """
     if order == "by-name":
         return {}
@@ -33,7 +34,7 @@ def rank_nodes(order: Order, listed: Ranking, kernel: Kernel, host: str) -> Rank
 
 
 def reorder(services: Services, ranking: Ranking) -> Services:
-    """Return the services with their instances by rank; those without one stay sorted by name."""
+    """Sort each service's instances by rank. Services without a ranking stay sorted by name."""
     if not ranking:
         return services
     return tuple(

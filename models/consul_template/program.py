@@ -1,10 +1,9 @@
-"""consul-template on one host: blocking queries, rendering, and a command that blocks the loop.
+"""consul-template on one host: blocking queries, rendering, and a command that blocks its loop.
 
 Model card: ``docs/models/consul_template.md``. Source: hashicorp/consul-template, v0.10.0 and
-v0.39.1. Each dependency of the template (the nodes, the services, the instances of each service) is
-a query of its own. That is why the failure of a host makes it write the file twice: the first
-answer starts the command, and the other answers, which come at the same time, wait until it has
-ended.
+v0.39.1. Each dependency of the template (nodes, services, and the instances of each service) is a
+separate query. So the failure of a host renders the file twice: the first answer starts the
+command, and the other answers, which arrive at the same time, wait until it has ended.
 """
 
 from __future__ import annotations
@@ -35,11 +34,11 @@ from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 COMMAND_TIMEOUT_NS: Final = 30 * NS_PER_S
-# v0.39.1 waits so long from one answer to a query to the next.
+# The minimum time between two fetches of a query in v0.39.1.
 _REFETCH_NS: Final = 100 * NS_PER_MS
 _REFETCH_SPREAD_NS: Final = 20 * NS_PER_MS
-# With what it ends after any error of its runner: a command that fails or takes too long, or in
-# v0.39.1 the last retry (``ExitCodeRunnerError`` in ``cli.go``).
+# The exit code after a runner error: a command that fails or times out, or in v0.39.1 the last
+# retry (``ExitCodeRunnerError`` in ``cli.go``).
 _RUNNER_ERROR: Final = {"0.10": 15, "0.39": 14}
 
 Phase = Literal["asking", "retrying"]
@@ -48,7 +47,7 @@ Phase = Literal["asking", "retrying"]
 class Queries(NamedTuple):
     """The blocking queries of a running process, and the current result of each."""
 
-    standing: Literal["off", "answered", "error", "silent", "stale"]
+    query_state: Literal["off", "answered", "error", "silent", "stale"]
     incarnation: int = 0
     current: Mapping[str, Entries] = MappingProxyType({})
 
@@ -58,27 +57,34 @@ SERVICES: Final = "services"
 _NOTHING_FETCHED: Final[Mapping[str, int]] = MappingProxyType({})
 
 
-# All hosts of a world ask the same, at nearly the same time.
+# All hosts of a world make the same queries at nearly the same time.
 @lru_cache(maxsize=256)
 def _answers(nodes: Entries, services: Services) -> Mapping[str, Entries]:
-    """Return what each query brings, by its name."""
-    found: dict[str, Entries] = {NODES: nodes, SERVICES: tuple((name, "") for name, _ in services)}
-    found |= {f"service/{name}": instances for name, instances in services}
-    return MappingProxyType(found)
+    """Return the result of each query, by its name."""
+    results: dict[str, Entries] = {
+        NODES: nodes,
+        SERVICES: tuple((name, "") for name, _ in services),
+    }
+    results |= {f"service/{name}": instances for name, instances in services}
+    return MappingProxyType(results)
 
 
 @lru_cache(maxsize=256)
 def _queries_of(services: Entries) -> tuple[tuple[str, str], ...]:
-    """Return the name of each listed service, and of the query for its instances."""
+    """Return (service name, query name) for each listed service."""
     return tuple((name, f"service/{name}") for name, _ in services)
 
 
 class ConsulTemplate(Entity):
-    """The program of one process.
+    """The consul-template program.
 
-    ``seen``: the last answer of each query, by the query's name. ``coming``: the queries whose
-    answer is under way. ``asked``: when its queries were asked. ``busy``: the command runs.
-    ``rewrites`` counts the files written since the run began.
+    Attributes:
+        results: The last result of each query, by its name.
+        in_flight: The queries whose answer is on its way.
+        token: The token of its open queries (``CatalogueView.start_query``).
+        command_running: Whether the command is running.
+        render_pending: Whether new data arrived while the command was running.
+        rewrites: The number of file writes since the start of the run.
     """
 
     process: Final[Process]
@@ -93,16 +99,16 @@ class ConsulTemplate(Entity):
     rendering: Final[Timer]
     timeout: Final[Timer]
     phase: Phase = state("asking")
-    seen: dict[str, Entries] = hidden({})
-    asked: int = state(0)
-    coming: frozenset[str] = hidden(frozenset())
+    results: dict[str, Entries] = hidden({})
+    token: int = state(0)
+    in_flight: frozenset[str] = hidden(frozenset())
     rewrites: int = hidden(0)
-    busy: bool = hidden(False)
-    stale: bool = hidden(False)
+    command_running: bool = hidden(False)
+    render_pending: bool = hidden(False)
     attempts: int = hidden(0)
-    round_of_queries: int = hidden(0)
+    query_round: int = hidden(0)
     fetched_ns: Mapping[str, int] = hidden(_NOTHING_FETCHED)
-    missed: tuple[Callable[[], object], ...] = hidden(())
+    deferred: tuple[Callable[[], object], ...] = hidden(())
 
     def __init__(
         self,
@@ -120,7 +126,7 @@ class ConsulTemplate(Entity):
         self.spec = spec
         self.datacenter = datacenter
         self.view = view
-        self.seen = {}
+        self.results = {}
         self.write = write
         self.command = command
         self.ranking = ranking or {}
@@ -128,19 +134,23 @@ class ConsulTemplate(Entity):
         self.rendering = Timer(kernel, self.path)
         self.timeout = Timer(kernel, self.path)
         process.program = self
-        self.asked = view.ask()
+        self.token = view.start_query()
         self.retry = Ticker(
-            kernel, f"{self.path}/retry", Regular(0, RETRY_NS), self._retry_matters, self._ask_again
+            kernel,
+            f"{self.path}/retry",
+            Regular(0, RETRY_NS),
+            self._should_retry,
+            self._restart_queries,
         )
         Watch(
             kernel,
             f"{self.path}/queries",
             self._queries,
-            self._queries_changed,
+            self._on_queries_change,
             initial=Queries("off"),
         )
 
-    # The queries -----------------------------------------------------------------------------
+    # Queries ---------------------------------------------------------------------------------
 
     @computed
     def _current(self) -> Mapping[str, Entries]:
@@ -150,76 +160,76 @@ class ConsulTemplate(Entity):
     def _queries(self) -> Queries:
         if not self.process.running or self.phase != "asking":
             return Queries("off")
-        standing = self.view.standing(self.asked)
-        if standing != "answered":
-            return Queries(standing)
-        return Queries(standing, self.process.incarnation, self._current)
+        query_state = self.view.query_state(self.token)
+        if query_state != "answered":
+            return Queries(query_state)
+        return Queries(query_state, self.process.incarnation, self._current)
 
-    def _queries_changed(self, queries: Queries) -> None:
-        if queries.standing == "answered":
-            self.attempts, self.asked = 0, self.view.ask()
-            seen, coming = self.seen, self.coming
-            news = [
+    def _on_queries_change(self, queries: Queries) -> None:
+        if queries.query_state == "answered":
+            self.attempts, self.token = 0, self.view.start_query()
+            results, in_flight = self.results, self.in_flight
+            changed = [
                 name
                 for name, value in queries.current.items()
-                if name not in coming and seen.get(name) != value
+                if name not in in_flight and results.get(name) != value
             ]
-            if news:
-                self._fetch(news)
-        elif queries.standing == "stale":
+            if changed:
+                self._fetch(changed)
+        elif queries.query_state == "stale":
             # Any response resets the retry counter, even one that is too old to use (``successCh``
             # in ``watch/view.go``). So the backoff does not grow while Consul has no leader.
             self.attempts = 0
-        elif queries.standing == "error":
-            # At once. Really a query that is open when Consul loses its leader may last a minute
-            # more.
+        elif queries.query_state == "error":
+            # In reality, a query that is open when Consul loses its leader may take up to a minute
+            # to fail.
             self.process.record("query-failed")
-            self.coming = frozenset()
-            self.round_of_queries += 1
+            self.in_flight = frozenset()
+            self.query_round += 1
             self._retry_later()
 
     def _fetch(self, names: list[str]) -> None:
-        """Have the answers of some queries come in, one after the other, after one delay."""
-        self.coming = self.coming.union(names)
-        asked_in = self.round_of_queries
+        """Schedule the answers of some queries, which arrive in sequence after a common delay."""
+        self.in_flight = self.in_flight.union(names)
+        query_round = self.query_round
         stream = self.kernel.stream(self.path, "fetch")
         drawn_ns = self.spec.fetch_delay.sample_ns(stream)
-        come_ns = self.kernel.now + round(drawn_ns * self.process.host.slow_factor)
+        arrival_ns = self.kernel.now + round(drawn_ns * self.process.host.slow_factor)
         last_ns = self.fetched_ns
-        together: dict[int, list[str]] = {}
+        by_arrival: dict[int, list[str]] = {}
         for name in names:
-            at_ns = come_ns
+            at_ns = arrival_ns
             if self.spec.version != "0.10" and name in last_ns:
                 gap_ns = _REFETCH_NS + stream.between(0, _REFETCH_SPREAD_NS)
                 at_ns = max(at_ns, last_ns[name] + gap_ns)
-            together.setdefault(at_ns, []).append(name)
-        for at_ns, group in together.items():
-            receive = partial(self._receive_all, tuple(group), asked_in)
-            self._set(Timer(self.kernel, self.path), at_ns, receive)
+            by_arrival.setdefault(at_ns, []).append(name)
+        for at_ns, group in by_arrival.items():
+            receive = partial(self._receive_all, tuple(group), query_round)
+            self._schedule(Timer(self.kernel, self.path), at_ns, receive)
 
-    def _receive_all(self, names: tuple[str, ...], asked_in: int) -> None:
+    def _receive_all(self, names: tuple[str, ...], query_round: int) -> None:
         for name in names:
-            # An answer may start a command that ends the program.
+            # An answer may start a command that makes the program exit.
             if self.process.alive:
-                self._receive(name, asked_in)
+                self._receive(name, query_round)
 
-    def _receive(self, name: str, asked_in: int) -> None:
-        if asked_in != self.round_of_queries:
+    def _receive(self, name: str, query_round: int) -> None:
+        if query_round != self.query_round:
             return
-        self.coming = self.coming.difference((name,))
-        if self.view.standing(self.asked) != "answered":
+        self.in_flight = self.in_flight.difference((name,))
+        if self.view.query_state(self.token) != "answered":
             return
-        # It asks again as soon as it has the answer.
-        self.asked = self.view.ask()
+        # The next query starts as soon as the answer arrives.
+        self.token = self.view.start_query()
         current = self._current
         if self.spec.version != "0.10":
             self.fetched_ns = {**self.fetched_ns, name: self.kernel.now}
-        seen = self.seen
-        if name in current and seen.get(name) != current[name]:
-            for gone in seen.keys() - current.keys():
-                del seen[gone]
-            seen[name] = current[name]
-            self._data_came()
+        results = self.results
+        if name in current and results.get(name) != current[name]:
+            for gone in results.keys() - current.keys():
+                del results[gone]
+            results[name] = current[name]
+            self._on_data()
 
     # Errors ----------------------------------------------------------------------------------
 
@@ -232,44 +242,44 @@ class ConsulTemplate(Entity):
             self._exit("consul")
         else:
             retry = Timer(self.kernel, self.path)
-            self._set(retry, now + backoff_ns(self.attempts), self._back_off)
+            self._schedule(retry, now + backoff_ns(self.attempts), self._back_off)
             self.attempts += 1
 
-    def _retry_matters(self) -> bool:
+    def _should_retry(self) -> bool:
         return (
             self.spec.version == "0.10"
             and self.phase == "retrying"
             and self.process.running
-            and self._asking_now_brings() != "error"
+            and self._new_query_state() != "error"
         )
 
-    def _asking_now_brings(self) -> str:
-        return self.view.standing(self.view.ask())
+    def _new_query_state(self) -> str:
+        return self.view.query_state(self.view.start_query())
 
-    def _ask_again(self) -> None:
-        self.phase, self.asked = "asking", self.view.ask()
+    def _restart_queries(self) -> None:
+        self.phase, self.token = "asking", self.view.start_query()
 
     def _back_off(self) -> None:
         if self.phase != "retrying":
             return
-        if self._asking_now_brings() == "error":
+        if self._new_query_state() == "error":
             self._retry_later()
         else:
-            self._ask_again()
+            self._restart_queries()
 
     # Rendering -------------------------------------------------------------------------------
 
-    def _data_came(self) -> None:
+    def _on_data(self) -> None:
         if self.quiescence is None:
             self._render()
             return
-        self._set(self.rendering, self.quiescence.due_ns(self.kernel.now), self._render)
+        self._schedule(self.rendering, self.quiescence.due_ns(self.kernel.now), self._render)
 
     def _render(self) -> None:
-        """Write the file if it differs, and run the command; wait while the command runs."""
+        """Write the file if it has changed, and run the command. Defer while a command runs."""
         self.rendering.clear()
-        if self.busy:
-            self.stale = True
+        if self.command_running:
+            self.render_pending = True
             return
         lines = self._lines()
         if lines is None:
@@ -282,102 +292,102 @@ class ConsulTemplate(Entity):
             self._run_command()
 
     def _lines(self) -> tuple[Line, ...] | None:
-        """Return the file as the last answers make it; None until every query has had one."""
-        seen = self.seen
-        nodes, listed = seen.get(NODES), seen.get(SERVICES)
+        """Render the last results; return None until every query has one."""
+        results = self.results
+        nodes, listed = results.get(NODES), results.get(SERVICES)
         if nodes is None or listed is None:
             return None
         services = []
         for name, query in _queries_of(listed):
-            instances = seen.get(query)
+            instances = results.get(query)
             if instances is None:
                 return None
             services.append((name, instances))
         return render(nodes, reorder(tuple(services), self.ranking), self.datacenter)
 
     def current_lines(self) -> tuple[Line, ...]:
-        """Return the file as the catalogue would make it now."""
+        """Render the current catalogue."""
         services = reorder(self.view.services(), self.ranking)
         return render(self.view.nodes(), services, self.datacenter)
 
     def _run_command(self) -> None:
-        self.busy = True
-        life, number = self.process.incarnation, self.rewrites
+        self.command_running = True
+        incarnation, number = self.process.incarnation, self.rewrites
 
-        def ended(code: int) -> None:
-            if self._is_same_run(life, number):
-                self._do(lambda: self._command_ended(code))
+        def on_exit(code: int) -> None:
+            if self._is_same_run(incarnation, number):
+                self._run_or_defer(lambda: self._on_command_exit(code))
 
-        def timed_out() -> None:
-            if self._is_same_run(life, number):
+        def on_timeout() -> None:
+            if self._is_same_run(incarnation, number):
                 self._exit("command-timeout")
 
-        self._set(self.timeout, self.kernel.now + COMMAND_TIMEOUT_NS, timed_out)
-        self.command(ended)
+        self._schedule(self.timeout, self.kernel.now + COMMAND_TIMEOUT_NS, on_timeout)
+        self.command(on_exit)
 
-    def _is_same_run(self, life: int, number: int) -> bool:
-        """Whether the command that was started then is still the one that is waited for."""
-        alive = self.process.alive and self.process.incarnation == life
-        return alive and self.busy and self.rewrites == number
+    def _is_same_run(self, incarnation: int, number: int) -> bool:
+        """Return whether the program still waits for the command of that incarnation and render."""
+        alive = self.process.alive and self.process.incarnation == incarnation
+        return alive and self.command_running and self.rewrites == number
 
-    def _command_ended(self, code: int) -> None:
-        self.busy = False
+    def _on_command_exit(self, code: int) -> None:
+        self.command_running = False
         self.timeout.clear()
         if code:
             self._exit("command-failed")
-        elif self.stale:
-            self.stale = False
+        elif self.render_pending:
+            self.render_pending = False
             self._render()
 
     def _exit(self, reason: str) -> None:
-        """End, as after a fatal error; a supervisor, if there is one, starts it again."""
+        """Exit after a fatal error. A supervisor, if any, restarts the program."""
         self.process.record("exit", reason=reason, code=_RUNNER_ERROR[self.spec.version])
         self.process.kill()
 
-    # The life of the process -----------------------------------------------------------------
+    # Process lifecycle -----------------------------------------------------------------------
 
     def settle(self) -> None:
-        """Start in the steady state: all answers seen, the file written, no command run."""
-        self._forget()
-        self.seen = dict(self._current)
+        """Enter the steady state: store all results and write the file, without the command."""
+        self._reset()
+        self.results = dict(self._current)
         self.write(self.current_lines())
 
     def started(self) -> None:
-        """Ask everything; nothing is rendered before every query has been answered once."""
-        self._forget()
+        """Start all queries. Nothing is rendered until each has been answered."""
+        self._reset()
         if self.quiescence is not None:
             self.quiescence.rendered(self.kernel.now)
 
     def stopped(self) -> None:
-        """Forget all but the file, which stays."""
-        self._forget()
+        """Drop all state. The file remains."""
+        self._reset()
 
     def resumed(self, paused_ns: int) -> None:
-        """After a pause, do what fell due meanwhile."""
-        missed, self.missed = self.missed, ()
-        for call in missed:
+        """Run the calls that were deferred during a pause."""
+        deferred, self.deferred = self.deferred, ()
+        for call in deferred:
             call()
 
-    def _forget(self) -> None:
+    def _reset(self) -> None:
         self.rendering.clear()
         self.timeout.clear()
-        self._ask_again()
-        self.seen, self.coming = {}, frozenset()
-        self.busy, self.stale, self.attempts = False, False, 0
-        self.fetched_ns, self.missed = _NOTHING_FETCHED, ()
+        self._restart_queries()
+        self.results, self.in_flight = {}, frozenset()
+        self.command_running, self.render_pending, self.attempts = False, False, 0
+        self.fetched_ns, self.deferred = _NOTHING_FETCHED, ()
 
-    def _set(self, timer: Timer, at_ns: int, call: Callable[[], Any]) -> None:
-        """Do something at a moment, or after the pause; not if the process has died since."""
-        life = self.process.incarnation
+    def _schedule(self, timer: Timer, at_ns: int, call: Callable[[], Any]) -> None:
+        """Schedule a call, which is deferred by a pause and cancelled by the end of the process."""
+        incarnation = self.process.incarnation
 
         def due() -> None:
-            if self.process.alive and self.process.incarnation == life:
-                self._do(call)
+            if self.process.alive and self.process.incarnation == incarnation:
+                self._run_or_defer(call)
 
         timer.set(at_ns, due)
 
-    def _do(self, call: Callable[[], Any]) -> None:
+    def _run_or_defer(self, call: Callable[[], Any]) -> None:
         if self.process.running:
             call()
         else:
-            self.missed = (*self.missed, call)
+            self.deferred = (*self.deferred, call)

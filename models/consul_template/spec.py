@@ -24,31 +24,34 @@ class WaitSpec(StrictModel):
 
     kind: ClassVar[str] = "wait"
     min: PositiveDuration
-    """How long nothing must have changed."""
+    """The quiet period required before rendering."""
     max: PositiveDuration | None = None
-    """How long it waits at most. Default: 4 times `min`"""
+    """The maximum delay. Default: 4 times `min`"""
 
     @property
     def max_ns(self) -> int:
-        """The longest wait."""
+        """The maximum delay."""
         return self.max if self.max is not None else _MAX_FACTOR * self.min
 
 
 class ConsulTemplateSpec(StrictModel):
-    """consul-template, which writes what Consul says into the hosts file."""
+    """consul-template, which renders Consul's catalogue into the hosts file."""
 
     kind: ClassVar[str] = "consul-template"
     version: Version = "0.39"
-    """Decides what it does about errors, and how `wait` works: 0.10.0 of the talk's time, or
-    0.39.1."""
+    """The version, 0.10.0 (as in the talk) or 0.39.1. It determines error handling, stale reads and
+    how `wait` works.
+    """
     wait: WaitSpec | None = None
     """Wait for changes to settle. Without it, as on slide 83 of the talk, each change is written at
-    once."""
+    once.
+    """
     order: Order = "by-name"
-    """The order of a service's lines in the hosts file; the first line gets all requests of a host.
-    consul-template sorts by node name (`by-name`). What-if, for a template that sorts itself:
-    `as-listed` follows the application's `instances`; `shuffled` gives each host its own random
-    order, drawn once for each run."""
+    """The order of a service's lines in the hosts file; a host sends all its requests to the first.
+    consul-template sorts by node name (`by-name`). The other values are what-ifs for a template
+    that does its own sorting: `as-listed` follows the application's `instances`, and `shuffled`
+    gives each host a random order that is fixed for a run.
+    """
     fetch_delay: DistributionField = Uniform(0.005, 0.05)
     """Time from a change in Consul to the file on disk, drawn once for each change. The default is
     an estimate."""

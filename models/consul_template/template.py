@@ -1,9 +1,9 @@
-"""The template of /etc/hosts: what it needs from Consul, and the lines that it makes.
+"""The /etc/hosts template: its inputs from Consul, and the lines that it renders.
 
-It is the template of the talk (slide 84; ``docs/models/consul_template.md``): two lines a node, its
-short name and its name under ``.node``, then for each service a line an instance. Tags are not in
-it, so a tagged name such as ``master.foo-redis.service.dc1.consul`` is never in the file. The fixed
-lines at its top (localhost) are left out.
+This is the talk's template (slide 84; ``docs/models/consul_template.md``). Each node gets two
+lines, for its short name and its name under ``.node``. Then each service gets one line for each
+instance. Tags are not rendered, so a name such as ``master.foo-redis.service.dc1.consul`` is never
+in the file. The fixed lines at the top (localhost) are left out.
 """
 
 from __future__ import annotations
@@ -22,26 +22,26 @@ Line = tuple[str, tuple[str, ...]]
 """A line of the hosts file: an address and its names."""
 
 Write = Callable[[tuple[Line, ...]], bool]
-"""Replaces the file; returns whether it differs from what was there."""
+"""A function that replaces the file, and returns whether its content changed."""
 
 Command = Callable[[Callable[[int], None]], None]
-"""Starts the command of the template; calls back with its exit code when it has ended."""
+"""A function that starts the template's command, and calls back with its exit code."""
 
 
 class CatalogueView(Protocol):
-    """The catalogue through the agent on the same host. Pure, and readable in guards."""
+    """The catalogue as seen through the local agent. Guards may call all methods."""
 
-    def ask(self) -> int:
-        """Return a number that distinguishes queries asked now from those asked at other times."""
+    def start_query(self) -> int:
+        """Return the token of queries that start now."""
 
-    def standing(self, asked: int) -> Literal["answered", "error", "silent", "stale"]:
-        """Return how queries that were asked then fare at this moment; an error stays theirs."""
+    def query_state(self, token: int) -> Literal["answered", "error", "silent", "stale"]:
+        """Return the current state of the queries with this token. An error is final."""
 
     def nodes(self) -> Entries:
-        """Return all nodes, dead ones included, sorted by name then address."""
+        """Return all nodes, including dead ones, sorted by name and address."""
 
     def services(self) -> Services:
-        """Return all services by name, each with its passing instances by node then id."""
+        """Return all services by name, each with its passing instances sorted by node and ID."""
 
 
 @lru_cache(maxsize=256)
@@ -57,7 +57,7 @@ def render(nodes: Entries, services: Services, datacenter: str) -> tuple[Line, .
     return tuple(lines)
 
 
-# The same object for the same line: so a file is soon compared with the one before.
+# Interning the lines makes it fast to compare a file with its predecessor.
 @lru_cache(maxsize=4096)
 def _line(address: str, name: str) -> Line:
     return address, (name,)

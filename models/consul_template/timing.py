@@ -11,25 +11,25 @@ from sengu.models.consul_template.spec import Version, WaitSpec
 from sengu.sim.clock import NS_PER_S
 
 RETRY_NS: Final = 5 * NS_PER_S
-"""v0.10.0 asks again every 5 s, for ever."""
+"""v0.10.0 retries every 5 s, forever."""
 
 ATTEMPTS: Final = 12
-"""v0.39.1 ends when so many tries in a row have failed."""
+"""v0.39.1 exits after this many consecutive failed retries."""
 
 _FIRST_NS: Final = NS_PER_S // 4
 _LONGEST_NS: Final = 60 * NS_PER_S
 
 
 def backoff_ns(attempts: int) -> int:
-    """Return how long v0.39.1 waits after ``attempts`` tries have failed: it doubles."""
+    """Return the exponential backoff of v0.39.1 after ``attempts`` failed retries."""
     return min(_FIRST_NS << attempts, _LONGEST_NS)
 
 
 class Quiescence:
-    """The two timers of the option ``wait``: ``min`` after the last change, ``max`` at the latest.
+    """The two timers of the ``wait`` option: ``min`` after the last change, ``max`` at the latest.
 
     v0.10.0 counts ``max`` from the previous render, so it renders an isolated change at once if
-    that was longer ago. v0.39.1 counts it from the first change. Times in ns.
+    that render is older. v0.39.1 counts it from the first change. Times are in nanoseconds.
     """
 
     def __init__(self, spec: WaitSpec, version: Version) -> None:
@@ -39,12 +39,12 @@ class Quiescence:
         self.first_ns = -1
 
     def due_ns(self, now_ns: int) -> int:
-        """Return when to render, given that data has come now (and maybe before)."""
+        """Return when to render, given that new data has just arrived."""
         if self.first_ns < 0:
             self.first_ns = now_ns
         since_ns = self.rendered_ns if self.version == "0.10" else self.first_ns
         return max(now_ns, min(now_ns + self.spec.min, since_ns + self.spec.max_ns))
 
     def rendered(self, now_ns: int) -> None:
-        """Start anew: all that had come has been rendered now (or the program has started)."""
+        """Reset the timers after a render, or at the start of the program."""
         self.rendered_ns, self.first_ns = now_ns, -1

@@ -1,1 +1,1 @@
-"""dnsmasq: answers from the hosts file as it was when it started, forwards what is Consul's."""
+"""dnsmasq: serves the hosts file as read at its start, and forwards Consul's domain."""

@@ -1,10 +1,10 @@
-"""dnsmasq on one host: what it answers, and for how long it does not while it restarts.
+"""dnsmasq on one host: its answers, and the outage during a restart.
 
-Model card: ``docs/models/dnsmasq.md``. Source: dnsmasq 2.66 (source code) and 2.90 (tried out). The
-hosts file is read at start and at SIGHUP only. Several lines of one name are answered together,
-rotated by one from query to query. Names under ``.consul`` go to the agent on the same host, whose
-answers have TTL 0 and are passed on as they are. All other names go to the cloud's own servers,
-which know none of the names of a design.
+Model card: ``docs/models/dnsmasq.md``. Source: the code of dnsmasq 2.66, and experiments with 2.90.
+The hosts file is read only at the start and on SIGHUP. All lines of a name are returned together,
+rotated by one for each query. Names under ``.consul`` are forwarded to the local agent, whose
+answers have TTL 0 and pass through unchanged. Other names go to the cloud's name servers, which
+know none of a design's names.
 """
 
 from __future__ import annotations
@@ -30,18 +30,18 @@ class UpstreamAnswer(Protocol):
 
     @property
     def status(self) -> Status:
-        """The DNS status; ``refused`` and ``timeout``: no answer, at once and never."""
+        """The DNS status; ``refused`` is an immediate failure, and ``timeout`` is no answer."""
 
     @property
     def addresses(self) -> tuple[str, ...]:
-        """The addresses: names of hosts."""
+        """The addresses, as host names."""
 
 
 class Reply(NamedTuple):
-    """A DNS reply of dnsmasq.
+    """A DNS reply from dnsmasq.
 
-    ``addresses`` are all that there are. An answer has them ``rotated`` from query to query, or
-    ``shuffled`` by the agent and at most ``limit`` of them.
+    ``addresses`` is the complete set. In each answer they are ``rotated`` by dnsmasq, or
+    ``shuffled`` by the agent and cut to ``limit``.
     """
 
     status: Status
@@ -51,10 +51,10 @@ class Reply(NamedTuple):
 
 
 class Dnsmasq(Entity):
-    """The program of one process. ``loaded`` is the hosts file as it has read it.
+    """The dnsmasq program. ``loaded`` is its copy of the hosts file.
 
-    ``upstream(name)`` is what the agent answers, ``limit`` how many addresses it puts into an
-    answer (0: all). ``restarts`` counts the restarts that were asked for.
+    ``upstream(name)`` returns the agent's answer, and ``limit`` is the maximum number of addresses
+    in it (0 for no limit). ``restarts`` counts the requested restarts.
     """
 
     process: Final[Process]
@@ -65,7 +65,7 @@ class Dnsmasq(Entity):
     next_step: Final[Timer]
     loaded: Mapping[str, tuple[str, ...]] | None = state(None)
     restarts: int = hidden(0)
-    ended: Callable[[int], None] | None = hidden(None)
+    on_exit: Callable[[int], None] | None = hidden(None)
     stopping: bool = hidden(False)
 
     def __init__(
@@ -85,98 +85,98 @@ class Dnsmasq(Entity):
         self.limit = limit
         self.next_step = Timer(kernel, self.path)
         process.program = self
-        process.host.power_listeners = (*process.host.power_listeners, self._power)
+        process.host.power_listeners = (*process.host.power_listeners, self._on_power)
 
     # Queries ---------------------------------------------------------------------------------
 
     def answer(self, name: str) -> Reply:
-        """Return what a query from this host brings now. Pure, and readable in guards."""
+        """Return the reply to a local query. Guards may call this."""
         if not self.process.running:
             return Reply("refused" if self.process.refuses else "timeout")
-        plain = name.lower().rstrip(".")
-        known = (self.loaded or {}).get(plain)
-        if known:
-            return Reply("noerror", known)
-        if not plain.endswith(".consul"):
+        normalised = name.lower().rstrip(".")
+        addresses = (self.loaded or {}).get(normalised)
+        if addresses:
+            return Reply("noerror", addresses)
+        if not normalised.endswith(".consul"):
             return Reply("nxdomain")
-        found = self.upstream(plain)
-        # dnsmasq does not learn of a closed port, as its socket is not connected. So its client
-        # waits as for silence.
-        status: Status = "timeout" if found.status == "refused" else found.status
-        return Reply(status, found.addresses, "shuffled", self.limit)
+        answer = self.upstream(normalised)
+        # dnsmasq's socket is not connected, so it does not notice a closed port, and its client
+        # times out.
+        status: Status = "timeout" if answer.status == "refused" else answer.status
+        return Reply(status, answer.addresses, "shuffled", self.limit)
 
     # Restarts --------------------------------------------------------------------------------
 
     def reload(self) -> None:
-        """SIGHUP: read the file again; no query is lost (no effect if it does not run)."""
+        """Handle SIGHUP: reread the file without losing a query."""
         if self.process.running:
             self.loaded = self.hosts.by_name
 
-    def restart(self, ended: Callable[[int], None]) -> None:
-        """``service dnsmasq restart``; ``ended`` gets its exit code, unless the host dies.
+    def restart(self, on_exit: Callable[[int], None]) -> None:
+        """Run ``service dnsmasq restart``, and pass ``on_exit`` its exit code unless the host dies.
 
-        A restart that is asked for while another one is under way replaces it.
+        A new restart replaces one that is in progress.
         """
-        self._forget()
+        self._cancel_restart()
         self.restarts += 1
-        self.ended = ended
+        self.on_exit = on_exit
         if self.process.alive and not self.process.running:
             self.stopping = True
-            self._after(STOP_TIMEOUT_NS[self.spec.init], self._stop)
+            self._call_after(STOP_TIMEOUT_NS[self.spec.init], self._stop)
         else:
             self._stop()
 
     def _stop(self) -> None:
-        """The old process ends, by itself or killed; the port is closed from here on."""
+        """End the old process, which closes the port."""
         self.stopping = False
         if self.process.alive:
             self.process.stop()
-            # Stopped by hand, but to be started at the next boot.
+            # Stopped manually, but still enabled for the next boot.
             self.process.enabled = True
         if self.spec.init == "systemd" and not self.process.may_start:
             self.process.record("start-limit-hit")
-            self._end(1)
+            self._finish_restart(1)
             return
         gap = GAPS[self.spec.init]
         drawn_ns = gap.sample_ns(self.kernel.stream(self.path, "restart"))
-        self._after(round(drawn_ns * self.process.host.slow_factor), self._start)
+        self._call_after(round(drawn_ns * self.process.host.slow_factor), self._start)
 
     def _start(self) -> None:
         self.process.start()
-        self._end(0)
+        self._finish_restart(0)
 
-    def _end(self, code: int) -> None:
-        ended, self.ended = self.ended, None
-        if ended is not None:
-            ended(code)
+    def _finish_restart(self, code: int) -> None:
+        on_exit, self.on_exit = self.on_exit, None
+        if on_exit is not None:
+            on_exit(code)
 
-    def _after(self, wait_ns: int, call: Callable[[], object]) -> None:
+    def _call_after(self, wait_ns: int, call: Callable[[], object]) -> None:
         self.next_step.set(self.kernel.now + wait_ns, call)
 
-    def _forget(self) -> None:
-        self.ended, self.stopping = None, False
+    def _cancel_restart(self) -> None:
+        self.on_exit, self.stopping = None, False
         self.next_step.clear()
 
-    def _power(self, on: bool) -> None:
-        """A machine that goes down ends a restart under way."""
+    def _on_power(self, on: bool) -> None:
+        """Cancel a restart in progress when the host goes down."""
         if not on:
-            self._forget()
+            self._cancel_restart()
 
-    # The life of the process -----------------------------------------------------------------
+    # Process lifecycle -----------------------------------------------------------------------
 
     def started(self) -> None:
         """Read the hosts file."""
         self.loaded = self.hosts.by_name
 
     def stopped(self) -> None:
-        """The process has ended; a restart that waited for that goes on."""
+        """Drop the loaded file, and continue a restart that waited for the process to end."""
         self.loaded = None
         if self.stopping and not self.process.host.down:
             self.next_step.clear()
             self._stop()
 
     def resumed(self, paused_ns: int) -> None:
-        """After a pause it obeys a TERM that arrived meanwhile."""
+        """Handle a SIGTERM that arrived during the pause."""
         if self.stopping:
             self.next_step.clear()
             self._stop()

@@ -1,9 +1,9 @@
-"""Name distribution on the hosts of a world: consul-template, dnsmasq, hosts file, resolver.
+"""Name distribution on each host: consul-template, dnsmasq, the hosts file and the resolver.
 
-None of these models knows another, nor Consul: what couples them is wired here. consul-template
-asks the Consul agent of its host, writes the hosts file and restarts dnsmasq; dnsmasq reads that
-file and passes ``.consul`` on to the agent; the resolver reads the file and asks dnsmasq, which is
-also asked by ``host`` in the script of a check.
+These models do not import each other or Consul; they are wired together here. consul-template
+queries the local agent, writes the hosts file and restarts dnsmasq. dnsmasq reads that file, and
+forwards ``.consul`` to the agent. The resolver reads the file and queries dnsmasq, as does ``host``
+in a check script.
 """
 
 from __future__ import annotations
@@ -28,13 +28,13 @@ from sengu.sim.engine import Kernel
 if TYPE_CHECKING:
     from sengu.models.base.hosts.ground import ProcessTable
 
-# glibc asks without EDNS, and both eras put at most 3 addresses into such a UDP answer
-# (consul.md section 3).
+# glibc queries without EDNS, and both eras limit such a UDP answer to 3 addresses
+# (``udp_answer_limit``).
 _UDP_ANSWER_LIMIT: Final = 3
 
 
 class Names:
-    """The parts by host; ``templates`` and ``dnsmasqs`` only where they run."""
+    """The name components of each host; ``templates`` and ``dnsmasqs`` only where they run."""
 
     def __init__(self) -> None:
         self.files: dict[str, HostsFile] = {}
@@ -45,12 +45,12 @@ class Names:
 
     @property
     def rewrites(self) -> int:
-        """How often hosts files were written, over all hosts."""
+        """The number of hosts-file writes on all hosts."""
         return sum(template.rewrites for template in self.templates.values())
 
     @property
     def dnsmasq_restarts(self) -> int:
-        """How often a dnsmasq was restarted, over all hosts."""
+        """The number of dnsmasq restarts on all hosts."""
         return sum(dnsmasq.restarts for dnsmasq in self.dnsmasqs.values())
 
     def resolver(self, host: str) -> SystemResolver:
@@ -58,7 +58,7 @@ class Names:
         return self.resolvers[host]
 
     def cached(self, process: Process, name: str, runtime: Runtime) -> CachedName:
-        """Return ``name`` as a process knows it by its runtime; called while the world is built."""
+        """Return ``name`` as cached by a process's runtime. Call this while the world is built."""
         key = process.path, name, runtime
         if key not in self._cached:
             resolver = self.resolvers[process.host.name]
@@ -66,9 +66,9 @@ class Names:
         return self._cached[key]
 
     def settle(self) -> None:
-        """Put everything into the steady state of the present instant: rendered and loaded.
+        """Render and load all files at once, as in the steady state.
 
-        Called when built, and again if the catalogue has been changed by hand since then.
+        Called after building, and again after a direct change to the catalogue.
         """
         for template in self.templates.values():
             template.settle()
@@ -85,21 +85,21 @@ def build_names(
     address_of: Callable[[str], IPv4Interface | None],
     listed: Ranking | None = None,
 ) -> Names:
-    """Return the parts on all hosts, started and settled; call it after ``consul.bootstrap()``.
+    """Return the components of all hosts in their steady state. Call ``consul.bootstrap()`` first.
 
-    ``listed``: the hosts of each service, in the design's order. Raises ValueError for a host of
-    the spec that is not there or has no Consul agent.
+    ``listed`` has the hosts of each service, in the design's order. Raises ValueError if a host of
+    the spec is unknown or has no Consul agent.
     """
-    chosen = set(hosts) if spec.hosts is None else set(spec.hosts)
-    unknown = sorted(chosen - set(hosts) | chosen - set(consul.agents))
+    selected = set(hosts) if spec.hosts is None else set(spec.hosts)
+    unknown = sorted(selected - set(hosts) | selected - set(consul.agents))
     if unknown:
         raise ValueError(f"names on hosts without a Consul agent: {', '.join(unknown)}")
     names = Names()
     for host in sorted(hosts):
         file = names.files[host] = HostsFile(kernel, host)
-        if host in chosen:
+        if host in selected:
             ranking = rank_nodes(spec.consul_template.order, listed or {}, kernel, host)
-            _put_on(host, names, spec, table, consul, ranking)
+            _install(host, names, spec, table, consul, ranking)
         dnsmasq = names.dnsmasqs.get(host)
         dns = None if dnsmasq is None else dnsmasq.answer
         names.resolvers[host] = SystemResolver(
@@ -114,11 +114,13 @@ def build_names(
 
 
 def _name_server(host: Host, dnsmasq: Dnsmasq | None) -> Callable[[str], DnsAnswer]:
-    """Return what ``host`` and ``dig`` get: the answer of whom resolv.conf names, and no file's."""
+    """Return the lookup of ``host`` and ``dig``, which query the name server and skip the hosts
+    file.
+    """
 
     def ask(name: str) -> DnsAnswer:
         if dnsmasq is None or host.resolv_conf_lost:
-            # The cloud's own servers, which know no name of a world.
+            # The cloud's name servers know none of the design's names.
             return DnsAnswer("nxdomain")
         reply = dnsmasq.answer(name)
         return DnsAnswer(reply.status, reply.addresses)
@@ -126,7 +128,7 @@ def _name_server(host: Host, dnsmasq: Dnsmasq | None) -> Callable[[str], DnsAnsw
     return ask
 
 
-def _put_on(
+def _install(
     host: str,
     names: Names,
     spec: NamesSpec,
@@ -134,7 +136,7 @@ def _put_on(
     consul: ConsulCluster,
     ranking: Ranking,
 ) -> None:
-    """Make dnsmasq and consul-template of one host."""
+    """Create dnsmasq and consul-template on one host."""
     file = names.files[host]
 
     def ask_agent(name: str) -> DnsAnswer:

@@ -1,4 +1,4 @@
-"""The block of a design that says how names get from Consul to the programs."""
+"""The ``names`` block of a design: distribution of names from Consul to programs."""
 
 from __future__ import annotations
 
@@ -23,18 +23,19 @@ if TYPE_CHECKING:
 
 
 class NamesSpec(StrictModel):
-    """How names get from Consul to the programs on the hosts."""
+    """The distribution of names from Consul to the programs on each host."""
 
     kind: ClassVar[str] = "names"
     hosts: tuple[Name, ...] | None = None
-    """Hosts with consul-template and dnsmasq. Programs on other hosts ask name servers that know no
-    name of the design. Default: all hosts"""
+    """Hosts with consul-template and dnsmasq. Other hosts use name servers that know none of the
+    design's names. Default: all hosts
+    """
     consul_template: ConsulTemplateSpec = ConsulTemplateSpec()
-    """Writes the hosts file."""
+    """The program that renders the hosts file."""
     dnsmasq: DnsmasqSpec
-    """Answers look-ups on each host."""
+    """The local name server."""
     resolver: ResolverSpec = ResolverSpec()
-    """The C library's look-ups."""
+    """The C library's resolver."""
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield its programs, each with its host."""
@@ -44,6 +45,6 @@ class NamesSpec(StrictModel):
             yield PlacedProgram(DNSMASQ, place, "dnsmasq", host)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError if there is nobody to get names from."""
+        """Raise FieldError if the design has no Consul."""
         if design.consul is None:
-            raise FieldError(place, "names come from Consul, and there is no consul block")
+            raise FieldError(place, "names needs a consul block")

@@ -125,12 +125,12 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("CloudNativePG needs Kubernetes", ("kubernetes=null",)),
     # Consul, its services and names.
     (
-        "names come from Consul",
+        "names needs a consul block",
         (*("consul=null", "mysqlfailover={}", "mysql.shop-db.published=null"),),
     ),
     ("unknown host 'y'", ("consul.external-nodes={shop-db-master: y}",)),
     (
-        "'x' is no redis and no application",
+        "'x' is neither a redis group nor an application",
         ("consul.services.x={of: x, http-check: {latency: 1ms}}",),
     ),
     (
@@ -138,7 +138,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
         ("consul.services.api={of: api, check: {name: a, interval: 1s, script: role-only}}",),
     ),
     (
-        "'api' is the service api already",
+        "'api' already has the service api",
         ("consul.services.z={of: api, http-check: {name: b, interval: 1s, latency: 1ms}}",),
     ),
     # HAProxy.

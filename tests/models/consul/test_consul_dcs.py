@@ -1,4 +1,4 @@
-"""Consul as Patroni's store: when the leader's key goes, and what a call costs."""
+"""Consul as Patroni's DCS: expiry of the leader key, and the latency of calls."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.support.etcd_worlds import Caller
 
 
 class PatroniWorld(ConsulWorld):
-    """Consul servers on a, b and c, an agent on d, and on each a process with Patroni's client."""
+    """Consul servers on a, b and c, a client agent on d, and Patroni's client on each host."""
 
     def __init__(self, *, ttl_s: float = 30.0, seed: int = 1) -> None:
         super().__init__("abcd", 3, era="new", multiplier=1, seed=seed)
@@ -40,14 +40,14 @@ class PatroniWorld(ConsulWorld):
         self.run(2.0)
 
     def ended_s(self, since_ns: int) -> float:
-        """Return when the session of the leader's key ended, s after ``since_ns``."""
+        """Return the seconds from ``since_ns`` until the session of the leader key ended."""
         ended = [r for r in self.events("lease-expired") if "leader" in str(dict(r.fields)["keys"])]
         return (ended[0].time_ns - since_ns) / 1e9
 
 
-@pytest.mark.parametrize(("ttl_s", "lives_s"), [(30.0, 30.0), (12.0, 20.0)])
-def test_a_key_goes_after_the_ttl_or_20_s(ttl_s: float, lives_s: float) -> None:
-    """If this fails, Consul ends a session at half or at twice the ttl, or knows no lower limit."""
+@pytest.mark.parametrize(("ttl_s", "lifetime_s"), [(30.0, 30.0), (12.0, 20.0)])
+def test_a_key_expires_after_the_ttl_but_not_before_20_s(ttl_s: float, lifetime_s: float) -> None:
+    """If this fails, a session expires at half or twice the TTL, or has no minimum TTL."""
     world = PatroniWorld(ttl_s=ttl_s)
     leads = next(name for name in "abc" if world.cluster.servers[name] is not world.cluster.leader)
     client, caller = world.clients[leads], world.callers[leads]
@@ -57,11 +57,11 @@ def test_a_key_goes_after_the_ttl_or_20_s(ttl_s: float, lives_s: float) -> None:
     assert caller.call(client.update_leader)[1] is True
     caller.process.kill()
     world.run(60.0)
-    assert world.ended_s(since_ns) == pytest.approx(lives_s, abs=0.2)
+    assert world.ended_s(since_ns) == pytest.approx(lifetime_s, abs=0.2)
 
 
-def test_a_new_leader_begins_every_session_anew() -> None:
-    """If this fails, a dead host's key goes too early when Consul's leader has died with it."""
+def test_a_new_leader_resets_all_session_timers() -> None:
+    """If this fails, a dead host's key expires too early when the Consul leader died with it."""
     world = PatroniWorld()
     assert world.cluster.leader is not None
     assert world.callers["d"].call(world.clients["d"].attempt_to_acquire_leader)[1] is True
@@ -73,8 +73,8 @@ def test_a_new_leader_begins_every_session_anew() -> None:
     assert 31.0 < world.ended_s(since_ns) < 36.0
 
 
-def test_one_takes_the_key_and_may_release_it() -> None:
-    """If this fails, two become the leader, or a switchover waits for the ttl."""
+def test_only_one_member_acquires_the_key_and_can_release_it() -> None:
+    """If this fails, two members become leader, or a switchover waits for the TTL."""
     world = PatroniWorld()
     a, b = world.clients["a"], world.clients["b"]
     assert world.callers["a"].call(a.attempt_to_acquire_leader)[1] is True
@@ -85,7 +85,7 @@ def test_one_takes_the_key_and_may_release_it() -> None:
     assert world.callers["b"].call(b.attempt_to_acquire_leader)[1] is True
 
 
-def test_a_host_that_is_cut_off_learns_it_after_retry_timeout() -> None:
+def test_an_isolated_host_notices_after_retry_timeout() -> None:
     """If this fails, an old leader demotes itself too early or too late."""
     world = PatroniWorld()
     world.callers["a"].call(world.clients["a"].attempt_to_acquire_leader)

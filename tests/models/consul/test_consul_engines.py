@@ -1,4 +1,4 @@
-"""Naive, fast and audit give the same trace of a Consul world under a storm of faults."""
+"""The naive, fast and audit engines give the same Consul trace under many random faults."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ FAULTS_PER_RUN = 60
 RUN_S = 600.0
 
 
-def _fault(world: ConsulWorld, draw: Stream, at_s: float) -> None:
-    """Script one fault and its end."""
+def _schedule_fault(world: ConsulWorld, draw: Stream, at_s: float) -> None:
+    """Schedule one fault and its end."""
     host = draw.choice(HOSTS)
     length_s = draw.choice((0.3, 2.0, 8.0, 25.0, 60.0)) * (0.5 + draw.uniform())
     kind = draw.choice(("kill", "power", "hang", "pause", "isolate", "cut", "role", "reload"))
@@ -56,12 +56,12 @@ def _fault(world: ConsulWorld, draw: Stream, at_s: float) -> None:
         kernel.call_at(from_seconds(at_s + length_s), rank, ends[kind])
 
 
-def storm(seed: int, engine: Engine, era: Era, servers: int) -> list[Record]:
-    """Return the trace of ten minutes with a fault each ten seconds."""
+def trace_random_faults(seed: int, engine: Engine, era: Era, servers: int) -> list[Record]:
+    """Return the trace of ten minutes with a fault every ten seconds."""
     world = ConsulWorld(HOSTS, servers, era=era, engine=engine, seed=seed, redis="cde", boot_s=5.0)
     draw = Streams(seed, 0).stream("faults")
     for _ in range(FAULTS_PER_RUN):
-        _fault(world, draw, RUN_S * draw.uniform())
+        _schedule_fault(world, draw, RUN_S * draw.uniform())
     if seed % 3 == 0:
         slow = world.hosts[draw.choice(HOSTS[:3])]
         slow.added_fsync_ns = from_seconds(2.0)
@@ -72,15 +72,15 @@ def storm(seed: int, engine: Engine, era: Era, servers: int) -> list[Record]:
 @pytest.mark.parametrize(("era", "servers"), [("2015", 3), ("new", 3), ("new", 5)])
 @pytest.mark.parametrize("seed", slow_unless(lambda seed: seed < 2, range(7)))
 def test_engines_agree(seed: int, era: Era, servers: int) -> None:
-    """If this fails, a guard of the Consul model reads what is no observable state."""
-    fast = storm(seed, "fast", era, servers)
-    assert storm(seed, "naive", era, servers) == fast
-    assert storm(seed, "audit", era, servers) == fast
+    """If this fails, a guard in the Consul model reads unobservable state."""
+    fast = trace_random_faults(seed, "fast", era, servers)
+    assert trace_random_faults(seed, "naive", era, servers) == fast
+    assert trace_random_faults(seed, "audit", era, servers) == fast
     assert len(fast) > 2 * FAULTS_PER_RUN
 
 
-def test_quiet_costs_nothing() -> None:
-    """If this fails, something of the Consul model ticks in a world where nothing happens."""
+def test_an_idle_world_has_no_events() -> None:
+    """If this fails, the Consul model generates events in an idle world."""
     world = ConsulWorld(HOSTS, 3, redis="cd")
     world.run(200.0)
     so_far = world.kernel.events
@@ -88,8 +88,8 @@ def test_quiet_costs_nothing() -> None:
     assert world.kernel.events == so_far
 
 
-def test_lasting_damage_costs_nothing() -> None:
-    """If this fails, something ticks for as long as something stays broken."""
+def test_a_permanent_failure_causes_no_further_events() -> None:
+    """If this fails, the model keeps generating events during a permanent failure."""
     world = ConsulWorld(HOSTS, 3, redis="cd")
     for process in (world.processes["a"], world.processes["b"]):
         process.stop()

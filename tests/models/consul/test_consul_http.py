@@ -14,8 +14,8 @@ from tests.support.names_worlds import NamesWorld
 NODE = "foo-db-master.node.dc1.consul"
 
 
-class Script:
-    """Notes when a call or a script has ended, and with what."""
+class CallResult:
+    """Records the end time and the outcome of a call or a script."""
 
     def __init__(self, world: NamesWorld) -> None:
         self.world = world
@@ -38,8 +38,8 @@ def _at(world: NamesWorld, seconds: float, call: Callable[[], object]) -> None:
 # External nodes ------------------------------------------------------------------------------
 
 
-def test_external_nodes_are_there_at_the_start() -> None:
-    """If this fails, a design's external-nodes do not resolve from the first second on."""
+def test_external_nodes_exist_from_the_start() -> None:
+    """If this fails, a design's external-nodes do not resolve from the start."""
     world = NamesWorld()
     assert world.consul.dns.answer(NODE, "a").addresses == ("db01",)
     assert world.consul.dns.answer("foo-db-slave.node.consul", "b").addresses == ("db02",)
@@ -47,7 +47,7 @@ def test_external_nodes_are_there_at_the_start() -> None:
 
 
 def test_an_external_node_has_no_health() -> None:
-    """If this fails, the death of the database's host takes its name away, as nothing does."""
+    """If this fails, an external node stops resolving when its host dies."""
     world = NamesWorld()
     world.hosts["db01"].power_off()
     world.run(3600.0)
@@ -55,10 +55,10 @@ def test_an_external_node_has_no_health() -> None:
 
 
 def test_registering_again_replaces_the_address_in_one_commit() -> None:
-    """If this fails, an upsert leaves a hole or two addresses."""
+    """If this fails, an upsert briefly leaves no address, or two."""
     world = NamesWorld()
     history = world.follow(lambda: world.consul.dns.answer(NODE, "b").addresses, "node")
-    script = Script(world)
+    script = CallResult(world)
     world.consul.http("a").register_node("foo-db-master", "db02", script.done)
     world.run(1.0)
     assert script.outcome == 200
@@ -67,10 +67,10 @@ def test_registering_again_replaces_the_address_in_one_commit() -> None:
 
 
 def test_keys_are_put_and_deleted() -> None:
-    """If this fails, the KV entry of the hooks is not kept."""
+    """If this fails, the hooks' KV entry is not stored."""
     world = NamesWorld()
     api = world.consul.http("b")
-    script = Script(world)
+    script = CallResult(world)
     api.put_kv("foo-db-master", "db01", script.done)
     world.run(1.0)
     assert world.consul.catalogue.kv == (("foo-db-master", "db01"),)
@@ -82,7 +82,7 @@ def test_keys_are_put_and_deleted() -> None:
 
 
 def test_the_name_of_an_agent_is_refused() -> None:
-    """If this fails, an external node hides an agent's node, which is not modelled."""
+    """If this fails, an external node can shadow an agent's node, which is not modelled."""
     with pytest.raises(ValueError, match="node of an agent"):
         NamesWorld().consul.catalogue.register_node("a", "b")
     assert ConsulSpec(servers=("a",)).external_nodes == {}
@@ -92,12 +92,12 @@ def test_the_name_of_an_agent_is_refused() -> None:
 
 
 def test_no_leader_is_500_in_2015_at_once() -> None:
-    """If this fails, a hook waits for a leader, which v0.5.2 does not do."""
+    """If this fails, a hook waits for a leader, unlike in v0.5.2."""
     world = NamesWorld("abcd")
     for host in "ab":
         world.process(f"consul@{host}").stop()
     world.run(60.0)
-    script = Script(world)
+    script = CallResult(world)
     world.consul.http("d").register_node("foo-db-master", "db02", script.done)
     world.run(1.0)
     assert script.outcome == 500
@@ -111,16 +111,16 @@ def test_no_leader_is_held_for_7_s_by_new_versions() -> None:
     for host in "ab":
         world.process(f"consul@{host}").stop()
     world.run(60.0)
-    script = Script(world)
+    script = CallResult(world)
     world.consul.http("d").register_node("foo-db-master", "db02", script.done)
     world.run(20.0)
     assert script.ended == [(pytest.approx(67.0), 500)]
 
 
-def test_a_refused_connection_is_no_status() -> None:
-    """If this fails, curl's exit code 7 cannot be told from an HTTP error."""
+def test_a_refused_connection_has_no_status() -> None:
+    """If this fails, curl's exit code 7 is indistinguishable from an HTTP error."""
     world = NamesWorld("abcd")
-    script = Script(world)
+    script = CallResult(world)
     world.process("consul@d").stop()
     world.consul.http("d").register_node("foo-db-master", "db02", script.done)
     world.run(1.0)
@@ -131,14 +131,14 @@ def test_a_refused_connection_is_no_status() -> None:
 def test_a_call_into_a_silent_server_hangs_until_its_connection_ends(
     era: Era, shortest_s: float
 ) -> None:
-    """If this fails, a hook fails fast where it really blocks the failover.
+    """If this fails, a hook fails fast although it really blocks the failover.
 
-    That takes a keepalive, which comes each 30 s, and the time for which it waits.
+    The call ends after the next keepalive, sent every 30 s, has timed out.
     """
     waits = []
     for seed in range(20):
         world = NamesWorld("abcd", era=era, seed=seed)
-        script, server = Script(world), world.consul.agents["d"].server
+        script, server = CallResult(world), world.consul.agents["d"].server
         assert server is not None
         world.isolate(server.host)
         world.run(0.01)
@@ -151,10 +151,10 @@ def test_a_call_into_a_silent_server_hangs_until_its_connection_ends(
     assert max(waits) <= 30.1
 
 
-def test_a_call_goes_on_when_the_silence_ends_in_time() -> None:
-    """If this fails, TCP's retransmission is missing: a short cut would fail a hook."""
+def test_a_call_completes_if_the_server_returns_in_time() -> None:
+    """If this fails, a short partition fails a hook, despite TCP's retransmission."""
     world = NamesWorld("abcd", seed=1)
-    script, server = Script(world), world.consul.agents["d"].server
+    script, server = CallResult(world), world.consul.agents["d"].server
     path = world.network.path("d", server.host)
     path.dropping += 1
     world.run(0.01)
@@ -169,11 +169,11 @@ def test_a_call_goes_on_when_the_silence_ends_in_time() -> None:
     assert 0.5 < script.ended[0][0] < 1.0
 
 
-def test_a_hung_agent_holds_a_call_and_a_dying_one_breaks_it() -> None:
-    """If this fails, a call to an agent that stands still fails, or one to a dead one hangs."""
+def test_a_hung_agent_blocks_a_call_and_its_death_fails_it() -> None:
+    """If this fails, a call to a paused agent fails, or a call to a dead agent hangs."""
     world = NamesWorld("abcd", supervisor_s=100.0)
     agent, api = world.process("consul@d"), world.consul.http("d")
-    first, second = Script(world), Script(world)
+    first, second = CallResult(world), CallResult(world)
     agent.hang()
     api.put_kv("one", "1", first.done)
     world.run(3.0)
@@ -192,10 +192,10 @@ def test_a_hung_agent_holds_a_call_and_a_dying_one_breaks_it() -> None:
 # Hook scripts --------------------------------------------------------------------------------
 
 
-def test_scripts_make_their_calls_one_commit_after_the_other() -> None:
-    """If this fails, the hooks are one transaction, which curl calls are not."""
+def test_scripts_commit_their_calls_in_sequence() -> None:
+    """If this fails, a hook's curl calls act as a single transaction."""
     world = NamesWorld("abcd")
-    script = Script(world)
+    script = CallResult(world)
     deregister_master_db(world.consul.http("d"), HooksSpec(), script.done)
     world.run(1.0)
     register_master_db(world.consul.http("d"), HooksSpec(), "db02", script.done)
@@ -220,7 +220,7 @@ def test_scripts_make_their_calls_one_commit_after_the_other() -> None:
 def test_scripts_exit_0_without_a_leader() -> None:
     """If this fails, mysqlfailover notices a failed hook, which curl without -f hides."""
     world = NamesWorld("abcd")
-    script = Script(world)
+    script = CallResult(world)
     for host in "ab":
         world.process(f"consul@{host}").stop()
     world.run(60.0)
@@ -234,14 +234,14 @@ def test_scripts_exit_0_without_a_leader() -> None:
 def test_a_script_returns_the_exit_code_of_its_last_command() -> None:
     """If this fails, the exit code is not that of a shell script without set -e."""
     world = NamesWorld("abcd")
-    script = Script(world)
+    script = CallResult(world)
     agent = world.process("consul@d")
     agent.stop()
     deregister_master_db(world.consul.http("d"), HooksSpec(), script.done)
     world.run(1.0)
     assert script.outcome == 7
-    # Only the first two of the three calls find nobody: the script is content.
-    script, api = Script(world), world.consul.http("d")
+    # Only the first two of the three calls are refused, so the script succeeds.
+    script, api = CallResult(world), world.consul.http("d")
     steps: list[object] = []
     put = api.put_kv
 
@@ -262,9 +262,9 @@ def test_a_script_returns_the_exit_code_of_its_last_command() -> None:
 
 
 def test_the_typo_registers_another_node() -> None:
-    """If this fails, slide 70's misprint publishes the name, which it cannot."""
+    """If this fails, the name is published despite the typo on slide 70."""
     world = NamesWorld("abcd")
-    script = Script(world)
+    script = CallResult(world)
     hooks = HooksSpec(typo=True)
     deregister_master_db(world.consul.http("d"), hooks, script.done)
     world.run(1.0)
@@ -277,23 +277,23 @@ def test_the_typo_registers_another_node() -> None:
 # HTTP checks ---------------------------------------------------------------------------------
 
 
-def _http(**given: object) -> HttpCheckSpec:
-    return HttpCheckSpec(name="web", latency=0, **given)  # type: ignore[arg-type]
+def _http_check(**options: object) -> HttpCheckSpec:
+    return HttpCheckSpec(name="web", latency=0, **options)  # type: ignore[arg-type]
 
 
 def test_http_timeouts_by_era() -> None:
-    """If this fails, a check of a slow application ends at another time than the real one."""
+    """If this fails, the check of a slow application times out at the wrong time."""
     s = from_seconds
-    assert _http().timeout_ns("2015") == s(10)
-    assert _http(interval=s(5)).timeout_ns("2015") == s(5)
-    assert _http(interval=s(30), timeout=s(3)).timeout_ns("2015") == s(3)
-    assert _http(interval=s(5), timeout=s(7)).timeout_ns("2015") == s(5)
-    assert _http(interval=s(5), timeout=s(7)).timeout_ns("new") == s(7)
-    assert _http(interval=s(5)).timeout_ns("new") == s(10)
+    assert _http_check().timeout_ns("2015") == s(10)
+    assert _http_check(interval=s(5)).timeout_ns("2015") == s(5)
+    assert _http_check(interval=s(30), timeout=s(3)).timeout_ns("2015") == s(3)
+    assert _http_check(interval=s(5), timeout=s(7)).timeout_ns("2015") == s(5)
+    assert _http_check(interval=s(5), timeout=s(7)).timeout_ns("new") == s(7)
+    assert _http_check(interval=s(5)).timeout_ns("new") == s(10)
 
 
 def test_a_warning_is_healthy_and_not_passing() -> None:
-    """If this fails, DNS drops a warning, or consul-template keeps it."""
+    """If this fails, DNS drops an instance with a warning, or consul-template lists it."""
     world = NamesWorld("abc", {"foo-app": "abc"})
     world.applications["foo-app", "b"].health = "warning"
     world.run(11.0)

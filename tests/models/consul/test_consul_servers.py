@@ -1,4 +1,4 @@
-"""The servers: how long an election takes, and what a minority may and may not do."""
+"""Consul servers: election times, and the behaviour of a minority."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from sengu.models.consul.raft import Server
 from sengu.sim.clock import from_seconds, to_seconds
 from tests.support.consul_worlds import ConsulWorld
 
-# From a leader's crash to the next leader: servers, multiplier, mean and 95th percentile (s), as a
-# simulation of the timers in raft's source gives them.
+# Time from a leader's crash to the next leader, from a simulation of raft's timers: servers,
+# multiplier, mean and 95th percentile in seconds.
 ELECTIONS = [
     (3, 1, 2.9, 3.8),
     pytest.param(5, 1, 2.7, 3.3, marks=pytest.mark.slow),
@@ -30,7 +30,7 @@ def _leader(world: ConsulWorld) -> Server:
 
 
 def election_times_s(servers: int, multiplier: int) -> list[float]:
-    """Return crash-to-election times; the crashed server stays away until another leads."""
+    """Return crash-to-election times. The crashed server stays down until another one leads."""
     world = ConsulWorld("abcde"[:servers], servers, multiplier=multiplier, supervisor_s=60.0)
     jitter = world.kernel.stream("test", "jitter")
     times = []
@@ -46,7 +46,7 @@ def election_times_s(servers: int, multiplier: int) -> list[float]:
 
 @pytest.mark.parametrize(("servers", "multiplier", "mean_s", "p95_s"), ELECTIONS)
 def test_election_time(servers: int, multiplier: int, mean_s: float, p95_s: float) -> None:
-    """If this fails, a Consul without a leader lasts too long or too short."""
+    """If this fails, elections take too long or too little time."""
     times = election_times_s(servers, multiplier)
     assert min(times) > 0
     assert statistics.mean(times) == pytest.approx(mean_s, rel=0.10)
@@ -55,7 +55,7 @@ def test_election_time(servers: int, multiplier: int, mean_s: float, p95_s: floa
 
 @pytest.mark.parametrize("multiplier", [1, 5])
 def test_isolated_leader_steps_down_within_its_lease(multiplier: int) -> None:
-    """If this fails, a cut-off leader goes on serving for too long."""
+    """If this fails, an isolated leader keeps serving for too long."""
     world = ConsulWorld("abc", 3, multiplier=multiplier)
     for _ in range(30):
         world.run(200.0)
@@ -72,7 +72,7 @@ def test_isolated_leader_steps_down_within_its_lease(multiplier: int) -> None:
 
 
 def test_isolated_minority_neither_leads_nor_serves_2015() -> None:
-    """If this fails, the smaller side of a partition answers though it has no leader."""
+    """If this fails, the minority side of a partition answers without a leader."""
     world = ConsulWorld("abcde", 3, redis="de")
     world.run(100.0)
     world.isolate("a")
@@ -83,7 +83,7 @@ def test_isolated_minority_neither_leads_nor_serves_2015() -> None:
 
 
 def test_isolated_minority_serves_its_frozen_view_new() -> None:
-    """If this fails, a new version's minority forgets its view, or sees through the cut."""
+    """If this fails, the minority loses its stale view, or sees changes across the partition."""
     world = ConsulWorld("abcde", 3, era="new", redis="de")
     world.run(100.0)
     world.isolate("a")
@@ -110,7 +110,7 @@ def test_two_of_three_lost_is_leaderless_until_one_returns() -> None:
     assert _leader(world).host in ("a", "c")
 
 
-def test_slow_fsync_costs_the_leadership() -> None:
+def test_a_slow_fsync_deposes_the_leader() -> None:
     """If this fails, a stalled disk under a server goes unnoticed at the next commit."""
     world = ConsulWorld("abcde", 3, redis="de")
     world.run(10.0)
@@ -131,15 +131,15 @@ def test_slow_fsync_costs_the_leadership() -> None:
         (("consul.era='2015'",), "0.5.2", "2015"),
     ],
 )
-def test_version_and_era_say_the_same(settings: tuple[str, ...], version: str, era: str) -> None:
-    """A design with the older key would be refused, or simulated with another Consul."""
+def test_version_and_era_are_consistent(settings: tuple[str, ...], version: str, era: str) -> None:
+    """If this fails, a design with the deprecated key is refused, or gets another version."""
     consul = load_design("deck-names", settings)[1].consul
     assert consul is not None
     assert (consul.version, consul.era) == (version, era)
 
 
-def test_a_new_version_ends_the_era_of_a_file() -> None:
-    """Who has a file with the older key could not try another Consul."""
+def test_setting_the_version_overrides_the_era() -> None:
+    """If this fails, `--set consul.version` does not work on a file with the deprecated key."""
     text = find("design", "deck-names").text.replace("version: 0.5.2", 'era: "2015"')
     older = sengu.parse_design(text)
     assert older.spec == load_design("deck-names")[1]
@@ -147,6 +147,6 @@ def test_a_new_version_ends_the_era_of_a_file() -> None:
 
 
 def test_an_era_that_contradicts_the_version_is_refused() -> None:
-    """One of the two would be dropped in silence."""
+    """If this fails, one of the two keys is silently ignored."""
     with pytest.raises(sengu.SpecError, match="leave era out"):
         load_design("deck-names", ["consul={era: new, version: 0.5.2, servers: [consul01]}"])

@@ -1,4 +1,4 @@
-"""consul-template against a catalogue whose answers the test sets."""
+"""consul-template against a fake catalogue."""
 
 from __future__ import annotations
 
@@ -19,21 +19,21 @@ from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, state
 from sengu.sim.trace import Trace
 
-Standing = Literal["answered", "error", "silent"]
+QueryState = Literal["answered", "error", "silent"]
 
 
-class Catalogue(Entity):
-    """A catalogue that a test turns by hand."""
+class FakeCatalogue(Entity):
+    """A catalogue that the test controls."""
 
-    word: Standing = state("answered")
+    outcome: QueryState = state("answered")
     listed: Entries = state((("a", "a"),))
     offered: tuple[tuple[str, Entries], ...] = state(())
 
-    def ask(self) -> int:
+    def start_query(self) -> int:
         return 0
 
-    def standing(self, asked: int) -> Standing:
-        return self.word
+    def query_state(self, token: int) -> QueryState:
+        return self.outcome
 
     def nodes(self) -> Entries:
         return self.listed
@@ -59,7 +59,7 @@ class TemplateWorld:
         self.kernel = Kernel(seed=seed)
         self.trace = Trace()
         self.host = Host(self.kernel, "a", self.trace, 250_000)
-        self.catalogue = Catalogue(self.kernel, "catalogue")
+        self.catalogue = FakeCatalogue(self.kernel, "catalogue")
         self.file = HostsFile(self.kernel, "a")
         self.process = Process(
             self.kernel, "consul-template@a", self.host, supervisor=supervisor, boot=Fixed(20.0)
@@ -102,8 +102,8 @@ class TemplateWorld:
     def nodes_at(self, seconds: float, *names: str) -> None:
         self.at(seconds, lambda: self.nodes(*names))
 
-    def says(self, word: Standing) -> None:
-        self.catalogue.word = word
+    def set_query_state(self, outcome: QueryState) -> None:
+        self.catalogue.outcome = outcome
 
     def exits(self) -> list[tuple[float, dict[str, object]]]:
         return [
@@ -114,7 +114,7 @@ class TemplateWorld:
 
 
 def test_a_change_is_rendered_after_the_fetch() -> None:
-    """If this fails, a commit is not on disk 5 to 50 ms later, or the command does not run."""
+    """If this fails, a commit is not on disk after 5 to 50 ms, or the command does not run."""
     world = TemplateWorld(fetch_s=0.03)
     world.nodes_at(5.0, "a", "b")
     world.run(10.0)
@@ -122,8 +122,8 @@ def test_a_change_is_rendered_after_the_fetch() -> None:
     assert world.program.rewrites == 1
 
 
-def test_the_template_is_that_of_slide_84() -> None:
-    """If this fails, the file has other names, or another order, than the talk's."""
+def test_the_template_matches_slide_84() -> None:
+    """If this fails, the file's names or their order differ from the talk's."""
     lines = render(
         (("a01", "a01"), ("foo-db-master", "db01")),
         (("bar-app", ()), ("foo-app", (("a01", "a01"), ("a02", "a02")))),
@@ -140,7 +140,7 @@ def test_the_template_is_that_of_slide_84() -> None:
 
 
 def test_equal_contents_are_not_rendered() -> None:
-    """If this fails, a change that changes nothing restarts dnsmasq."""
+    """If this fails, a change that leaves the file the same restarts dnsmasq."""
     world = TemplateWorld()
     world.catalogue.offered = (("foo-app", ()),)
     world.run(1.0)
@@ -150,39 +150,37 @@ def test_equal_contents_are_not_rendered() -> None:
     assert world.written == []
 
 
-def test_errors_are_retried_each_5_s_for_ever_in_2015() -> None:
+def test_2015_retries_errors_every_5_s_forever() -> None:
     """If this fails, 0.10 gives up, retries faster, or touches the file meanwhile."""
     world = TemplateWorld()
     world.run(1.0)
-    world.says("error")
+    world.set_query_state("error")
     world.nodes("a", "b")
     world.run(86402.0)
     assert world.written == []
     assert world.process.alive
-    # The grid of retries is at 1 s + k * 5 s.
-    world.says("answered")
+    # Retries occur at 1 s + k * 5 s.
+    world.set_query_state("answered")
     world.run(10.0)
     assert world.written == [pytest.approx(86406.01)]
 
 
-def test_silence_is_waited_out_without_a_retry() -> None:
-    """If this fails, a query that hangs is taken for one that fails."""
+def test_a_hanging_query_is_not_retried() -> None:
+    """If this fails, a hanging query is treated as a failed one."""
     world = TemplateWorld()
-    world.says("silent")
+    world.set_query_state("silent")
     world.nodes("a", "b")
     world.run(7.3)
-    world.says("answered")
+    world.set_query_state("answered")
     world.run(1.0)
     assert world.written == [pytest.approx(7.31)]
 
 
-def test_new_versions_back_off_and_end_after_12_attempts() -> None:
-    """If this fails, a leaderless Consul does not end 0.39 after about 304 s, or with a code that
-    tells a supervisor something else.
-    """
+def test_new_versions_back_off_and_exit_after_12_attempts() -> None:
+    """If this fails, 0.39 does not exit after about 304 s of errors, or has the wrong exit code."""
     world = TemplateWorld("0.39")
     world.run(1.0)
-    world.says("error")
+    world.set_query_state("error")
     world.run(1000.0)
     ((at_s, fields),) = world.exits()
     assert at_s == pytest.approx(1.0 + 303.75)
@@ -191,27 +189,27 @@ def test_new_versions_back_off_and_end_after_12_attempts() -> None:
     assert not world.process.alive
 
 
-def test_new_versions_count_anew_after_a_success() -> None:
-    """If this fails, attempts add up over outages that have nothing to do with each other."""
+def test_new_versions_reset_the_retries_after_a_success() -> None:
+    """If this fails, the retry counter accumulates over unrelated outages."""
     world = TemplateWorld("0.39")
-    world.says("error")
+    world.set_query_state("error")
     world.run(300.0)
-    world.says("answered")
+    world.set_query_state("answered")
     world.run(100.0)
-    world.says("error")
+    world.set_query_state("error")
     world.run(300.0)
     assert world.exits() == []
 
 
 def test_a_start_without_consul_renders_nothing() -> None:
-    """If this fails, a booting host wipes its hosts file when Consul is not there."""
+    """If this fails, a booting host wipes its hosts file while Consul is unavailable."""
     world = TemplateWorld(settled=False)
     world.file.write((("old", ("old",)),))
-    world.says("error")
+    world.set_query_state("error")
     world.process.start()
     world.run(100.0)
     assert world.file.lines == (("old", ("old",)),)
-    world.says("answered")
+    world.set_query_state("answered")
     world.run(5.1)
     assert world.file.lines[0] == ("a", ("a",))
 
@@ -236,7 +234,7 @@ def test_a_restart_on_an_unchanged_catalogue_runs_no_command() -> None:
 
 
 def test_changes_pile_up_behind_the_command() -> None:
-    """If this fails, a burst makes a restart for each change, or loses the last of them."""
+    """If this fails, a burst causes a restart for each change, or loses the last change."""
     world = TemplateWorld(command_s=2.0)
     for place in range(8):
         world.nodes_at(5.0 + 0.1 * place, "a", *(f"n{i}" for i in range(place + 1)))
@@ -247,7 +245,7 @@ def test_changes_pile_up_behind_the_command() -> None:
 
 @pytest.mark.parametrize(("version", "code"), [("0.10", 15), ("0.39", 14)])
 def test_a_failed_command_ends_the_program(version: Version, code: int) -> None:
-    """If this fails, consul-template survives a command that fails, which no version does."""
+    """If this fails, consul-template survives a failed command, unlike any real version."""
     world = TemplateWorld(version, supervisor=Fixed(3.0))
     world.code = 1
     world.nodes_at(5.0, "a", "b")
@@ -255,21 +253,21 @@ def test_a_failed_command_ends_the_program(version: Version, code: int) -> None:
     assert world.exits() == [(pytest.approx(5.11), {"reason": "command-failed", "code": code})]
     assert not world.process.alive
     world.run(10.0)
-    # Started again it finds the file as it should be, and runs nothing.
+    # After the restart the file is up to date, so no command runs.
     assert world.process.alive
     assert len(world.started) == 1
 
 
 def test_a_command_of_30_s_ends_the_program() -> None:
-    """If this fails, a restart that hangs holds consul-template up for ever."""
+    """If this fails, a hanging restart blocks consul-template forever."""
     world = TemplateWorld(command_s=45.0)
     world.nodes_at(5.0, "a", "b")
     world.run(100.0)
     assert world.exits() == [(pytest.approx(35.01), {"reason": "command-timeout", "code": 15})]
 
 
-def test_a_hung_program_renders_when_it_goes_on() -> None:
-    """If this fails, a program that stands still works, or forgets what it missed."""
+def test_a_hung_program_renders_when_it_resumes() -> None:
+    """If this fails, a paused program renders, or misses the change afterwards."""
     world = TemplateWorld()
     world.nodes_at(5.0, "a", "b")
     world.at(5.005, world.process.hang)
@@ -289,7 +287,7 @@ def _wait(low_s: float, high_s: float | None = None) -> WaitSpec:
 
 
 def test_2015_renders_an_isolated_change_at_once() -> None:
-    """If this fails, the quirk of 0.10 is gone: its longest wait runs from the last render."""
+    """If this fails, 0.10 no longer counts its maximum wait from the last render."""
     world = TemplateWorld(wait=_wait(2.0, 8.0))
     world.nodes_at(100.0, "a", "b")
     world.nodes_at(103.0, "a", "b", "c")
@@ -305,8 +303,8 @@ def test_new_versions_wait_min_for_the_first_change() -> None:
     assert world.written == [pytest.approx(102.01)]
 
 
-def test_new_versions_wait_4_min_at_most() -> None:
-    """If this fails, changes without end put a render off for ever, or max is not 4 min."""
+def test_new_versions_wait_at_most_four_times_min() -> None:
+    """If this fails, constant changes delay a render forever, or `max` is not 4 times `min`."""
     world = TemplateWorld("0.39", wait=_wait(2.0))
     for place in range(10):
         world.nodes_at(100.0 + place, "a", *(f"n{i}" for i in range(place + 1)))
@@ -315,7 +313,7 @@ def test_new_versions_wait_4_min_at_most() -> None:
 
 
 def test_there_is_no_quiescence_by_default() -> None:
-    """If this fails, changes some seconds apart are merged, which neither version does."""
+    """If this fails, changes a few seconds apart are merged, unlike in either version."""
     for version in ("0.10", "0.39"):
         world = TemplateWorld(version, command_s=0.01)
         for place in range(5):

@@ -1,4 +1,4 @@
-"""dnsmasq: its answers, and the restarts that consul-template makes."""
+"""dnsmasq: its answers, and its restarts by consul-template."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from tests.support.names_worlds import NamesWorld
 APP = "foo-app.service.dc1.consul"
 
 
-def _world(init: str = "bare", **given: object) -> NamesWorld:
+def _world(init: str = "bare", **options: object) -> NamesWorld:
     return NamesWorld(
-        "abc", {"foo-app": "abc"}, names={"dnsmasq": {"init": init}, **given}, supervisor_s=1000.0
+        "abc", {"foo-app": "abc"}, names={"dnsmasq": {"init": init}, **options}, supervisor_s=1000.0
     )
 
 
-def _hole_s(world: NamesWorld, host: str = "a") -> list[float]:
-    """Return the lengths of the times in which dnsmasq did not run, since the last clearing."""
+def _outages_s(world: NamesWorld, host: str = "a") -> list[float]:
+    """Return the lengths of dnsmasq's outages since the trace was last cleared."""
     ends = {"stopped": [], "started": []}
     for record in world.trace.records:
         if record.entity == f"dnsmasq@{host}":
@@ -26,7 +26,7 @@ def _hole_s(world: NamesWorld, host: str = "a") -> list[float]:
 
 
 def test_the_file_is_read_at_start_and_at_sighup_only() -> None:
-    """If this fails, dnsmasq sees a new hosts file without being told."""
+    """If this fails, dnsmasq sees a new hosts file without a restart or SIGHUP."""
     world = _world()
     world.process("consul-template@a").stop()
     world.names.files["a"].write((("b", ("new",)),))
@@ -43,8 +43,8 @@ def test_the_file_is_read_at_start_and_at_sighup_only() -> None:
     assert dnsmasq.answer("new").addresses == ("c",)
 
 
-def test_consul_s_names_are_forwarded() -> None:
-    """If this fails, a tagged name, which is not in the file, cannot be found."""
+def test_the_consul_domain_is_forwarded() -> None:
+    """If this fails, a tagged name, which is not in the file, does not resolve."""
     world = _world()
     world.process("consul-template@a").stop()
     world.names.files["a"].write(())
@@ -64,8 +64,8 @@ def test_consul_s_names_are_forwarded() -> None:
         ("systemd", 0.05, 0.3),
     ],
 )
-def test_the_hole_of_a_restart(init: str, low_s: float, high_s: float) -> None:
-    """If this fails, a restart is longer or shorter than under that init system."""
+def test_the_outage_of_a_restart(init: str, low_s: float, high_s: float) -> None:
+    """If this fails, a restart takes the wrong time for its init system."""
     world = _world(init)
     codes: list[int] = []
     for _ in range(10):
@@ -74,7 +74,7 @@ def test_the_hole_of_a_restart(init: str, low_s: float, high_s: float) -> None:
         answer = world.names.resolver("a").answer("nobody")
         assert (answer.status, answer.addresses, answer.wait_ns) == ("try-again", (), 0)
         world.run(30.0)
-    holes = _hole_s(world)
+    holes = _outages_s(world)
     assert len(holes) == 10
     assert low_s <= min(holes) <= max(holes) <= high_s
     assert codes == [0] * 10
@@ -82,7 +82,7 @@ def test_the_hole_of_a_restart(init: str, low_s: float, high_s: float) -> None:
 
 
 def test_systemd_refuses_the_sixth_start_in_10_s() -> None:
-    """If this fails, a flapping catalogue cannot take dnsmasq down for good."""
+    """If this fails, a flapping catalogue cannot stop dnsmasq permanently."""
     world = _world("systemd")
     world.run(60.0)
     for place in range(8):
@@ -94,7 +94,7 @@ def test_systemd_refuses_the_sixth_start_in_10_s() -> None:
     assert dict(exited.fields) == {"reason": "command-failed", "code": 15}
     assert exited.time_ns == limit.time_ns
     world.run(3600.0)
-    # Nobody starts either again.
+    # Neither program is restarted.
     assert not world.process("dnsmasq@a").alive
     assert not world.process("consul-template@a").alive
     assert world.names.resolver("a").answer("master.x.service.dc1.consul").status == "try-again"
@@ -102,7 +102,7 @@ def test_systemd_refuses_the_sixth_start_in_10_s() -> None:
 
 
 @pytest.mark.parametrize("init", ["bare", "sysv-debian", "rhel"])
-def test_other_inits_know_no_limit(init: str) -> None:
+def test_other_init_systems_have_no_start_limit(init: str) -> None:
     """If this fails, systemd's limit is applied where there is no systemd."""
     world = _world(init)
     for place in range(8):
@@ -113,7 +113,7 @@ def test_other_inits_know_no_limit(init: str) -> None:
     assert not world.events("exit")
 
 
-def test_a_host_that_goes_down_in_the_hole_comes_back_whole() -> None:
+def test_a_host_that_crashes_during_a_restart_boots_normally() -> None:
     """If this fails, a restart survives its host, or dnsmasq is missing after the boot."""
     world = _world("sysv-debian")
     world.consul.catalogue.register_node("node", "db01")
@@ -128,8 +128,8 @@ def test_a_host_that_goes_down_in_the_hole_comes_back_whole() -> None:
     assert to_seconds(first.time_ns) == pytest.approx(25.1)
 
 
-def test_a_hung_dnsmasq_holds_the_restart_up_and_ends_consul_template() -> None:
-    """If this fails, the 30 s of the stop and the 30 s of the command do not meet."""
+def test_a_hung_dnsmasq_blocks_the_restart_and_ends_consul_template() -> None:
+    """If this fails, the 30 s stop timeout does not trigger the 30 s command timeout."""
     world = _world("systemd")
     world.process("dnsmasq@a").hang()
     world.consul.catalogue.register_node("node", "db01")
@@ -140,8 +140,8 @@ def test_a_hung_dnsmasq_holds_the_restart_up_and_ends_consul_template() -> None:
     assert world.names.dnsmasqs["a"].answer("node").addresses == ("db01",)
 
 
-def test_a_hung_dnsmasq_that_goes_on_obeys_the_stop() -> None:
-    """If this fails, a TERM that has waited for a stopped process is lost."""
+def test_a_hung_dnsmasq_stops_when_it_resumes() -> None:
+    """If this fails, a SIGTERM that is pending on a stopped process is lost."""
     world = _world()
     world.process("dnsmasq@a").hang()
     world.consul.catalogue.register_node("node", "db01")
@@ -153,7 +153,7 @@ def test_a_hung_dnsmasq_that_goes_on_obeys_the_stop() -> None:
 
 
 def test_a_killed_dnsmasq_is_started_by_the_next_render() -> None:
-    """If this fails, `service dnsmasq restart` does nothing about a dead dnsmasq."""
+    """If this fails, `service dnsmasq restart` does not start a dead dnsmasq."""
     world = _world()
     world.process("dnsmasq@a").kill()
     world.run(60.0)

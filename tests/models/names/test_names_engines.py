@@ -1,4 +1,4 @@
-"""Naive, fast and audit give the same trace of a world with names under a storm of faults."""
+"""The naive, fast and audit engines give the same trace of names under many random faults."""
 
 from __future__ import annotations
 
@@ -44,8 +44,8 @@ SPECS: tuple[Mapping[str, object], ...] = (
 )
 
 
-def _fault(world: NamesWorld, draw: Stream, at_s: float) -> None:
-    """Script one fault and its end."""
+def _schedule_fault(world: NamesWorld, draw: Stream, at_s: float) -> None:
+    """Schedule one fault and its end."""
     host = draw.choice(HOSTS)
     length_s = draw.choice((0.02, 0.3, 2.0, 8.0, 40.0)) * (0.5 + draw.uniform())
     kind = draw.choice(
@@ -58,7 +58,7 @@ def _fault(world: NamesWorld, draw: Stream, at_s: float) -> None:
     master = draw.choice(("db01", "db02"))
     api, hooks = world.consul.http(host), HooksSpec(typo=typo)
 
-    def note(code: int) -> None:
+    def record_result(code: int) -> None:
         world.trace.add(world.kernel.now, f"hook@{host}", "ended", code=code)
 
     def resolv(by: int) -> None:
@@ -71,7 +71,7 @@ def _fault(world: NamesWorld, draw: Stream, at_s: float) -> None:
         "pause": machine.pause,
         "isolate": lambda: world.isolate(host),
         "health": lambda: setattr(application, "health", health),
-        "hooks": lambda: deregister_master_db(api, hooks, note),
+        "hooks": lambda: deregister_master_db(api, hooks, record_result),
         "resolv": lambda: resolv(1),
         "reload": world.names.dnsmasqs[host].reload,
     }
@@ -80,7 +80,7 @@ def _fault(world: NamesWorld, draw: Stream, at_s: float) -> None:
         "power": machine.power_on,
         "pause": machine.resume,
         "isolate": lambda: world.isolate(host, -1),
-        "hooks": lambda: register_master_db(api, hooks, master, note),
+        "hooks": lambda: register_master_db(api, hooks, master, record_result),
         "resolv": lambda: resolv(-1),
     }
     kernel = world.kernel
@@ -91,27 +91,27 @@ def _fault(world: NamesWorld, draw: Stream, at_s: float) -> None:
 
 
 def _trace_answers(world: NamesWorld) -> None:
-    """Trace every change of what each name means to each runtime on each host."""
+    """Trace every change of each name, for each runtime on each host."""
     for host in HOSTS:
         process = world.process(f"consul@{host}")
         for name in NAMES:
             for runtime in RUNTIMES:
-                held = world.names.cached(process, name, runtime)
+                cached_name = world.names.cached(process, name, runtime)
 
-                def note(answer: object, path: str = held.path) -> None:
+                def record_result(answer: object, path: str = cached_name.path) -> None:
                     world.trace.add(world.kernel.now, path, "answer", now=answer)
 
                 Watch(
                     world.kernel,
                     f"test/{host}/{name}/{runtime}",
-                    lambda held=held: held.answer,
-                    note,
-                    held.answer,
+                    lambda cached_name=cached_name: cached_name.answer,
+                    record_result,
+                    cached_name.answer,
                 )
 
 
-def storm(seed: int, engine: Engine, era: Era) -> list[Record]:
-    """Return the trace of five minutes with a fault each six seconds."""
+def trace_random_faults(seed: int, engine: Engine, era: Era) -> list[Record]:
+    """Return the trace of five minutes with a fault every six seconds."""
     world = NamesWorld(
         HOSTS,
         {"foo-app": "abcd", "bar-app": "bc"},
@@ -124,7 +124,7 @@ def storm(seed: int, engine: Engine, era: Era) -> list[Record]:
     _trace_answers(world)
     draw = Streams(seed, 0).stream("faults")
     for _ in range(FAULTS_PER_RUN):
-        _fault(world, draw, RUN_S * draw.uniform())
+        _schedule_fault(world, draw, RUN_S * draw.uniform())
     world.run(RUN_S + 200.0)
     return world.trace.records
 
@@ -132,15 +132,15 @@ def storm(seed: int, engine: Engine, era: Era) -> list[Record]:
 @pytest.mark.parametrize("era", ["2015", "new"])
 @pytest.mark.parametrize("seed", slow_unless(lambda seed: seed < 1, range(2)))
 def test_engines_agree(seed: int, era: Era) -> None:
-    """If this fails, a guard of a names model reads what is no observable state."""
-    fast = storm(seed, "fast", era)
-    assert storm(seed, "naive", era) == fast
-    assert storm(seed, "audit", era) == fast
+    """If this fails, a guard in the name models reads unobservable state."""
+    fast = trace_random_faults(seed, "fast", era)
+    assert trace_random_faults(seed, "naive", era) == fast
+    assert trace_random_faults(seed, "audit", era) == fast
     assert len(fast) > 5 * FAULTS_PER_RUN
 
 
-def test_quiet_costs_nothing() -> None:
-    """If this fails, something of the names ticks in a world where nothing happens."""
+def test_an_idle_world_has_no_events() -> None:
+    """If this fails, the name models generate events in an idle world."""
     world = NamesWorld(HOSTS, {"foo-app": "abc"}, names=SPECS[1])
     _trace_answers(world)
     world.run(200.0)
@@ -149,8 +149,8 @@ def test_quiet_costs_nothing() -> None:
     assert world.kernel.events == so_far
 
 
-def test_lasting_damage_costs_nothing() -> None:
-    """If this fails, something of the names ticks for as long as Consul has no leader."""
+def test_a_permanent_failure_causes_no_further_events() -> None:
+    """If this fails, the name models keep generating events while Consul has no leader."""
     world = NamesWorld(HOSTS, {"foo-app": "abc"}, names=SPECS[1])
     _trace_answers(world)
     for host in "ab":

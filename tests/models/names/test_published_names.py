@@ -1,4 +1,4 @@
-"""What the published names of the masters say, second by second."""
+"""The state of the published master names over time."""
 
 from __future__ import annotations
 
@@ -20,35 +20,35 @@ from tests.support.people_worlds import PeopleWorld
 # ------------------------------------------------------------------ the four states
 
 
-class Told(Entity):
-    """What a host is told, whether it runs, and who accepts writes."""
+class HostView(Entity):
+    """A host's answer for the name, whether the host runs, and which servers accept writes."""
 
     hosts: tuple[str, ...] = state(("a01",))
     running: bool = state(True)
     accepting: tuple[str, ...] = state(("a01",))
 
 
-def a_name(*told: Told) -> PublishedName:
-    """A name whose store has the servers a01 and a02, seen by as many users."""
+def make_name(*views: HostView) -> PublishedName:
+    """Return a name for a store with the servers a01 and a02, with one user for each view."""
 
     class FakeStore:
         name = "foo"
 
         @property
         def accepting(self) -> tuple[str, ...]:
-            return told[0].accepting
+            return views[0].accepting
 
         def server_on(self, host: str) -> str | None:
             return host if host in ("a01", "a02") else None
 
     users = tuple(
         (
-            cast("Application", SimpleNamespace(process=each)),
-            lambda each=each: Answer(each.hosts),
+            cast("Application", SimpleNamespace(process=view)),
+            lambda view=view: Answer(view.hosts),
         )
-        for each in told
+        for view in views
     )
-    return PublishedName(told[0].kernel, "foo", cast("Store", FakeStore()), users)
+    return PublishedName(views[0].kernel, "foo", cast("Store", FakeStore()), users)
 
 
 @pytest.mark.parametrize(
@@ -67,17 +67,17 @@ def a_name(*told: Told) -> PublishedName:
 def test_a_name_is_right_empty_wrong_or_double(
     hosts: tuple[str, ...], accepting: tuple[str, ...], expected: str
 ) -> None:
-    """If this fails, a dead or demoted master's name is taken for the master's."""
-    told = Told(Kernel(), "told")
-    told.hosts, told.accepting = hosts, accepting
-    assert a_name(told).state == expected
+    """If this fails, a name that points to a dead or demoted master counts as right."""
+    views = HostView(Kernel(), "told")
+    views.hosts, views.accepting = hosts, accepting
+    assert make_name(views).state == expected
 
 
-def test_a_name_is_seen_by_a_user_that_runs() -> None:
-    """If this fails, a host that is down says what the name is."""
+def test_only_running_users_see_a_name() -> None:
+    """If this fails, a host that is down determines the state of the name."""
     kernel = Kernel()
-    first, second = Told(kernel, "one"), Told(kernel, "two")
-    name = a_name(first, second)
+    first, second = HostView(kernel, "one"), HostView(kernel, "two")
+    name = make_name(first, second)
     second.hosts = ()
     assert name.state == "right"
     first.running = False
@@ -88,16 +88,16 @@ def test_a_name_is_seen_by_a_user_that_runs() -> None:
 # ------------------------------------------------------------------ over a DB failover
 
 TEMPLATE_S = 0.1
-"""From the commit to the renamed hosts file on the slowest host (an estimate)."""
+"""The estimated time from the commit to the new hosts file on the slowest host."""
 
 
 @pytest.fixture(scope="module")
 def failover() -> tuple[PeopleWorld, dict[str, list[tuple[tuple[str, ...], float, float]]]]:
-    """The whole system over one failover, and what each host was told about the master."""
+    """The whole system after one failover, and each host's answers for the master's name."""
     world = PeopleWorld("deck-full", faults=("down mysql@db01 at 100s for 20min",))
     names = world.world.names
     assert names is not None
-    told: dict[str, list[tuple[tuple[str, ...], float, float]]] = {}
+    views: dict[str, list[tuple[tuple[str, ...], float, float]]] = {}
 
     def follow(host: str) -> None:
         assert names is not None
@@ -108,9 +108,9 @@ def failover() -> tuple[PeopleWorld, dict[str, list[tuple[tuple[str, ...], float
             lambda: resolver.answer("foo-db-master").addresses,
             initial=("db01",),
         )
-        told[host] = []
+        views[host] = []
         meter.listen(
-            lambda answer, start_ns, end_ns: told[host].append(
+            lambda answer, start_ns, end_ns: views[host].append(
                 (answer, to_seconds(start_ns), to_seconds(end_ns))
             )
         )
@@ -118,55 +118,59 @@ def failover() -> tuple[PeopleWorld, dict[str, list[tuple[tuple[str, ...], float
     for host in world.world.hosts:
         follow(host)
     world.run_until(600.0)
-    return world, told
+    return world, views
 
 
 def test_the_db_name_is_absent_from_before_exec_to_after_exec_on_every_host(
     failover: tuple[PeopleWorld, dict[str, list[tuple[tuple[str, ...], float, float]]]],
 ) -> None:
-    """If this fails, the database has no name for longer, or shorter, than its failover takes."""
-    world, told = failover
+    """If this fails, the database's name is missing for longer or shorter than its failover."""
+    world, views = failover
     ((before_s, _),) = world.log("exec-before")
     ((after_s, _),) = world.log("exec-after")
     (gone_s, *_) = [
-        at_s for at_s, what in world.log("deregister-node") if what["node"] == "foo-db-master"
+        at_s for at_s, fields in world.log("deregister-node") if fields["node"] == "foo-db-master"
     ]
     ((back_s, back),) = [
-        (at_s, what) for at_s, what in world.log("register-node") if what["node"] == "foo-db-master"
+        (at_s, fields)
+        for at_s, fields in world.log("register-node")
+        if fields["node"] == "foo-db-master"
     ]
     assert back["address"] == "db02"
     assert before_s < gone_s < before_s + 0.2
     assert after_s < back_s < after_s + 0.3
-    assert len(told) == len(world.world.hosts) == 9
-    for host, answers in told.items():
+    assert len(views) == len(world.world.hosts) == 9
+    for host, answers in views.items():
         assert answers[0][0] == ("db01",), host
         until_s = answers[0][2]
         assert gone_s <= until_s <= gone_s + TEMPLATE_S, host
         assert answers[1][0] == ()
         assert back_s <= answers[1][2] <= back_s + TEMPLATE_S, host
-        assert len(answers) == 2 or [one[0] for one in answers[2:]] == [("db02",)]
+        assert len(answers) == 2 or [answer[0] for answer in answers[2:]] == [("db02",)]
     resolvers = world.world.names.resolvers  # type: ignore[union-attr]
-    assert {one.answer("foo-db-master").addresses for one in resolvers.values()} == {("db02",)}
+    assert {resolver.answer("foo-db-master").addresses for resolver in resolvers.values()} == {
+        ("db02",)
+    }
 
 
 def test_every_db_failover_restarts_each_dnsmasq_twice_or_more(
     failover: tuple[PeopleWorld, dict[str, list[tuple[tuple[str, ...], float, float]]]],
 ) -> None:
-    """If this fails, a failover does not rewrite the hosts file of the whole fleet (3.2i)."""
-    world, told = failover
+    """If this fails, a failover does not rewrite the hosts file on every host."""
+    world, views = failover
     started = Counter(
         record.entity.partition("@")[2]
         for record in world.world.trace.records
         if record.event == "started" and record.entity.startswith("dnsmasq@")
     )
-    assert set(started) == set(told)
+    assert set(started) == set(views)
     assert min(started.values()) >= 2 and max(started.values()) <= 4
 
 
 def test_the_name_is_wrong_then_empty_then_right(
     failover: tuple[PeopleWorld, dict[str, list[tuple[tuple[str, ...], float, float]]]],
 ) -> None:
-    """If this fails, the columns name_wrong_s and name_empty_s do not tell the two apart."""
+    """If this fails, the columns name_wrong_s and name_empty_s are confused."""
     world, _ = failover
     recorder = world.close()
     ((before_s, _),) = world.log("exec-before")
@@ -183,8 +187,8 @@ def test_the_name_is_wrong_then_empty_then_right(
     }
 
 
-def test_a_typo_in_the_script_leaves_the_name_empty_until_somebody_is_paged() -> None:
-    """If this fails, the node called "foo-db-master}" of slide 70 is taken for the master."""
+def test_a_typo_in_the_script_leaves_the_name_empty_until_an_operator_acts() -> None:
+    """If this fails, the node "foo-db-master}" of slide 70 is treated as the master."""
     typo = (
         "mysql.foo-db.published={master-name: foo-db-master, slave-name: foo-db-slave, typo: yes}"
     )
@@ -199,7 +203,7 @@ def test_a_typo_in_the_script_leaves_the_name_empty_until_somebody_is_paged() ->
 
 
 def test_two_redis_masters_make_the_name_double() -> None:
-    """If this fails, an answer with two masters is not told apart from a wrong one."""
+    """If this fails, an answer with two masters counts as a wrong one."""
     world = PeopleWorld("deck-redis", faults=("cut a01-a02 at 100s for 30min",))
     world.run_until(1600.0)
     recorder = world.close()
