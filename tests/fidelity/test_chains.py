@@ -33,7 +33,7 @@ def lost(chain: Chain, trials: int = 3) -> list[float]:
 
 
 @pytest.mark.parametrize("name", slow_unless({"redis-h03", "patroni-h1"}.__contains__, MEASURED))
-def test_a_chain_does_the_harm_that_it_really_did(name: str) -> None:
+def test_a_chain_causes_the_measured_harm(name: str) -> None:
     """If this fails, a model invents or misses a harm of overlapping faults."""
     chain, measured = MEASURED[name]
     assert not differences(measured, simulate(chain, 20))
@@ -41,13 +41,13 @@ def test_a_chain_does_the_harm_that_it_really_did(name: str) -> None:
 
 @pytest.mark.parametrize("name", slow_unless({"redis-s05"}.__contains__, FOUND))
 def test_a_chain_from_the_search_happens_as_predicted(name: str) -> None:
-    """If this fails, a model has left a prediction that came true, or now explains redis-s03."""
+    """If this fails, a model departs from a confirmed prediction, or now explains redis-s03."""
     chain, measured = FOUND[name]
     assert bool(differences(measured, simulate(chain, 20))) == (name == "redis-s03")
 
 
 @pytest.mark.parametrize("name", ["redis-x01", "redis-x02", "redis-h04", "redis-h12", "patroni-x4"])
-def test_as_many_writes_are_lost_as_really_were(name: str) -> None:
+def test_lost_writes_match_the_measurement(name: str) -> None:
     """If this fails, a restarted replica reports an offset (x01, x02), a restarted master counts
     its old replicas (h04), a loss is counted late (h12), or a hung replica receives nothing (x4).
     """
@@ -56,7 +56,7 @@ def test_as_many_writes_are_lost_as_really_were(name: str) -> None:
 
 
 def test_strict_synchronous_mode_loses_writes_to_a_resumed_primary() -> None:
-    """If this fails, the model keeps a guarantee that real Patroni does not."""
+    """If this fails, the model provides a guarantee that real Patroni does not."""
     ((chain, measured),) = read_trials(DATA / "strict.csv").values()
     assert lost(chain) == pytest.approx([median(real.lost for real in measured)] * 3, rel=0.2)
 
@@ -76,7 +76,7 @@ def test_a_replica_that_resumes_as_its_primary_is_replaced_loses_nothing() -> No
 
 
 def test_a_crashed_primary_returns_ahead() -> None:
-    """Really 157 and 218 were lost. If this fails, crash recovery skips no WAL segment."""
+    """If this fails, crash recovery skips no WAL segment. Real trials lost 157 and 218 writes."""
     for simulated in simulate(MEASURED["patroni-x5"][0], 3):
         assert simulated.final_master == "db1"
         assert 80 < simulated.lost < 320
@@ -86,12 +86,12 @@ def test_a_crashed_primary_returns_ahead() -> None:
     "fault", ["hang redis@a at 6.9s", "down a at 6.9s", "kill redis@a at 6.9s"]
 )
 def test_a_hung_replica_catches_up_from_its_socket(fault: str) -> None:
-    """If this fails, what arrives during a hang is lost when the master is gone before its end."""
+    """If this fails, data that arrives during a hang is lost when the master dies first."""
     assert max(lost(Chain("redis-durable", (*HUNG_REPLICAS, fault), 40))) < 1
 
 
 def test_a_socket_dies_with_its_process() -> None:
-    """If this fails, a replica that is killed while it hangs keeps what it has never read."""
+    """If this fails, a replica that is killed during a hang keeps data that it never read."""
     kills = ("down a at 6.5s", "kill redis@b at 6.8s", "kill redis@c at 6.8s")
     assert lost(Chain("redis-durable", (*HUNG_REPLICAS, *kills), 60)) == pytest.approx(
         [75] * 3, abs=1
@@ -99,24 +99,24 @@ def test_a_socket_dies_with_its_process() -> None:
 
 
 def test_a_socket_holds_64_kib() -> None:
-    """If this fails, a hung replica receives any amount: here 800 writes of 105 bytes."""
+    """If this fails, a hung replica buffers any amount, such as these 800 writes of 105 bytes."""
     hangs = (f"hang postgresql@{host} at 5s for 41s" for host in ("db2", "db3"))
     chain = Chain("patroni-async", (*hangs, "down db1 at 45s"), 110)
     assert lost(chain, 1) == pytest.approx([800 - 65536 / 105], abs=1)
 
 
 def test_a_busy_connection_backs_off_later() -> None:
-    """Really it got through at 15.7 s. If this fails, the replica stays stale until 26.7 s."""
+    """If this fails, the replica stays stale until 26.7 s; the real one caught up at 15.7 s."""
     resumed_s: list[float] = []
 
     def listen(trial: Trial) -> None:
         link = trial.world.stores["shop"].links["redis@b"]
 
-        def note(flows: bool) -> None:
+        def on_change(flows: bool) -> None:
             if flows:
                 resumed_s.append(to_seconds(link.kernel.now - trial.fault_ns))
 
-        Watch(link.kernel, "test/flows", lambda: link.flows, note, initial=True)
+        Watch(link.kernel, "test/flows", lambda: link.flows, on_change, initial=True)
 
     for replication in range(5):
         run_trial(
@@ -126,9 +126,9 @@ def test_a_busy_connection_backs_off_later() -> None:
 
 
 def test_a_stale_etcd_member_delays_the_election_and_cannot_win() -> None:
-    """51 real elections: median 4.0 s, at most 10.9 s.
+    """If this fails, a rejected candidacy does not reset the voter's timer, or a stale log wins.
 
-    If this fails, a refused candidacy leaves the voter's timer alone, or a stale log wins.
+    In 51 real elections the median was 4.0 s, and the maximum 10.9 s.
     """
     chain, elected_s = MEASURED["patroni-h2"][0]._replace(until_s=36), []
     for replication in range(25):

@@ -1,4 +1,4 @@
-"""Whoever does what ``sengu check`` says of a client has it tried with that very client."""
+"""The client settings that ``sengu check`` recommends were tested with those clients."""
 
 from __future__ import annotations
 
@@ -6,28 +6,36 @@ import pytest
 
 from sengu.models.application.clients import CLIENTS
 from sengu.models.application.connections.drivers import DRIVERS, reader_of
-from tests.validation.real_programs.client_advice import CASES, ONE_ADDRESS, Said, outcome, said
+from tests.validation.real_programs.client_advice import (
+    CASES,
+    ONE_ADDRESS,
+    Advice,
+    advice_for,
+    outcome,
+)
 
 URLS = ("postgresql://", "mysql://", "redis://")
-SAID = {key: said(case.text, case.client, case.file) for key, case in CASES.items()}
+ADVICE_BY_CASE = {key: advice_for(case.text, case.client, case.file) for key, case in CASES.items()}
 
 
-def untried(given: Said, *, tried: tuple[str, ...]) -> list[str]:
-    """The sentences that begin with nothing that was tried."""
-    return [one for one in given.sentences if not one.startswith((*tried, ONE_ADDRESS))]
-
-
-@pytest.mark.parametrize("key", CASES)
-def test_what_is_advised_was_tried_as_it_is_written(key: str) -> None:
-    """A user would write something that nobody has ever seen work."""
-    takes, sentences = CASES[key].takes, SAID[key].sentences
-    assert not untried(SAID[key], tried=takes)
-    assert all(any(one.startswith(text) for one in sentences) for text in takes)
+def untried(advice: Advice, *, tried: tuple[str, ...]) -> list[str]:
+    """Return the recommendations that no trial covers."""
+    return [
+        sentence for sentence in advice.sentences if not sentence.startswith((*tried, ONE_ADDRESS))
+    ]
 
 
 @pytest.mark.parametrize("key", CASES)
-def test_a_client_that_takes_the_advice_is_better_off(key: str) -> None:
-    """The advice would stop the user's program, or do nothing when its server falls silent."""
+def test_each_recommendation_was_tested_verbatim(key: str) -> None:
+    """If this fails, users are advised to use a setting that was never tested."""
+    takes, sentences = CASES[key].takes, ADVICE_BY_CASE[key].sentences
+    assert not untried(ADVICE_BY_CASE[key], tried=takes)
+    assert all(any(sentence.startswith(text) for sentence in sentences) for text in takes)
+
+
+@pytest.mark.parametrize("key", CASES)
+def test_the_advice_improves_recovery(key: str) -> None:
+    """If this fails, the advice breaks a client, or does not help when its server falls silent."""
     fact = outcome(key)
     assert fact.holds, fact.text
 
@@ -42,18 +50,22 @@ def test_a_client_that_takes_the_advice_is_better_off(key: str) -> None:
     ],
 )
 def test_each_client_has_its_own_trial(url: str, client: str) -> None:
-    """``--client`` would tell what helps another one."""
+    """If this fails, ``--client`` prints the advice for another client."""
     # Ruby refuses a URL with several hosts.
     for hosts in ("db1", "db1,db2") if client != "activerecord" else ("db1",):
-        given = said(f"URL={url}app@{hosts}/shop", client)
-        same = {key for key, one in SAID.items() if one.client.lower() == given.client.lower()}
+        advice = advice_for(f"URL={url}app@{hosts}/shop", client)
+        same = {
+            key
+            for key, other in ADVICE_BY_CASE.items()
+            if other.client.lower() == advice.client.lower()
+        }
         tried = tuple(text for key in same for text in CASES[key].takes)
-        assert not untried(given, tried=tried), given
+        assert not untried(advice, tried=tried), advice
 
 
 def test_each_driver_has_a_trial_or_needs_no_advice() -> None:
-    """A new driver would come with advice out of somebody's memory."""
-    tried = {one.driver for one in SAID.values()}
+    """If this fails, a new driver has advice that was never tested."""
+    tried = {advice.driver for advice in ADVICE_BY_CASE.values()}
     silent = {name for name in DRIVERS if name.endswith("://") or not DRIVERS[name].source}
     needless = {"npgsql", "go-redis", "redis-rb", "Jedis", "pgbouncer"}
     assert DRIVERS.keys() - tried - silent == needless

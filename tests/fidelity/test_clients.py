@@ -1,4 +1,4 @@
-"""Pools of well-known clients against measured ones whose server moved."""
+"""Simulated connection pools against real clients whose server moved."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ CASES = measured()
 
 
 def test_every_measured_setting_is_simulated() -> None:
-    """If this fails, a client was measured and nobody looks whether sengu has it right."""
+    """If this fails, a measured client setting is not compared with the model."""
     assert {key_of(case.client, case.setting) for case in CASES} == set(SETTINGS)
 
 
 @pytest.mark.parametrize(
-    "case", [one for one in CASES if one.period_s == 0.5], ids=lambda c: c.name
+    "case", [case for case in CASES if case.period_s == 0.5], ids=lambda c: c.name
 )
-def test_a_client_comes_back_as_measured(case: Case) -> None:
-    """If this fails, sengu says that users are served again when they are not, or the reverse."""
+def test_a_client_recovers_as_measured(case: Case) -> None:
+    """If this fails, sengu predicts recovery where the real client stays down, or the reverse."""
     fact = compare(case, CASES[case])
     assert fact.holds, fact.text

@@ -1,4 +1,4 @@
-"""What a restart of the agent on a healthy Redis master does to the master's name.
+"""The effect of an agent restart on the name of a healthy Redis master.
 
 Source: ``AddCheck`` in ``command/agent/agent.go`` and ``handleReload`` in
 ``command/agent/command.go`` of consul v0.5.2.
@@ -16,9 +16,9 @@ from tests.support.consul_worlds import ConsulWorld
 
 
 def test_restart_removes_the_record_until_the_first_run() -> None:
-    """If this fails, an agent restart costs nothing, or another time than U(0, 30 s)."""
+    """If this fails, an agent restart does not remove the record for U(0, 30 s)."""
     world = ConsulWorld("abcde", 3, redis="d", supervisor_s=1.0)
-    gone = []
+    absences_s = []
     for _ in range(3000):
         world.run(50.0)
         assert world.listed() == ("d",)
@@ -27,14 +27,14 @@ def test_restart_removes_the_record_until_the_first_run() -> None:
         world.run(50.0)
         (_, _), (lost_ns, without), (back_ns, _) = world.history
         assert without == ()
-        gone.append(to_seconds(back_ns - lost_ns))
-    assert statistics.mean(gone) == pytest.approx(15.0, rel=0.03)
-    assert max(gone) <= 30.2
-    assert statistics.quantiles(gone, n=4)[0] == pytest.approx(7.5, rel=0.07)
+        absences_s.append(to_seconds(back_ns - lost_ns))
+    assert statistics.mean(absences_s) == pytest.approx(15.0, rel=0.03)
+    assert max(absences_s) <= 30.2
+    assert statistics.quantiles(absences_s, n=4)[0] == pytest.approx(7.5, rel=0.07)
 
 
 def test_status_passing_keeps_the_record() -> None:
-    """If this fails, the ``status`` of a check definition is not heeded."""
+    """If this fails, the ``status`` of a check definition is ignored."""
     check = CheckSpec(name="redis", status="passing")
     world = ConsulWorld("abcde", 3, redis="d", check=check)
     world.run(50.0)
@@ -44,7 +44,7 @@ def test_status_passing_keeps_the_record() -> None:
 
 
 def test_reload_keeps_the_record_and_redraws_the_phase() -> None:
-    """If this fails, a reload is taken for a restart (``restoreCheckState``)."""
+    """If this fails, a reload acts like a restart (``restoreCheckState``)."""
     world = ConsulWorld("abcde", 3, redis="d")
     world.run(50.0)
     before = world.checks["d"].ticker.grid.after(world.kernel.now)

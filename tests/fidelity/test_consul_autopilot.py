@@ -1,4 +1,4 @@
-"""Which Consul servers count for the quorum once some have failed, returned or left.
+"""The Consul quorum after servers have failed, returned or left.
 
 Source: ``pruneDeadServers`` and ``AddServer`` of raft-autopilot v0.1.6 with the defaults of consul
 v1.19.2; ``requestVote`` in ``raft.go`` of hashicorp/raft v1.5.0; ``handleDeregisterMember`` in
@@ -14,7 +14,7 @@ from sengu.sim.clock import to_seconds
 from tests.support.consul_worlds import ConsulWorld
 
 
-def _down(world: ConsulWorld, *hosts: str) -> None:
+def _power_off(world: ConsulWorld, *hosts: str) -> None:
     for host in hosts:
         world.hosts[host].power_off()
     world.run(120.0)
@@ -25,26 +25,26 @@ def test_five_servers_lost_one_by_one(era: Era, survived: int) -> None:
     """If this fails, the quorum does not shrink with dead servers, or it does in 2015."""
     world = ConsulWorld("abcde", 5, era=era)
     for lost, host in enumerate("abcd", 1):
-        _down(world, host)
+        _power_off(world, host)
         assert (world.cluster.leader is not None) == (lost <= survived)
 
 
 def test_five_servers_that_lose_three_at_once_have_no_leader() -> None:
-    """If this fails, autopilot removes servers without a quorum that could agree to it."""
+    """If this fails, autopilot removes servers without a quorum to commit that."""
     world = ConsulWorld("abcde", 5, era="new")
-    _down(world, *"abc")
+    _power_off(world, *"abc")
     assert world.cluster.leader is None
 
 
 @pytest.mark.parametrize("era", ["2015", "new"])
-def test_the_first_to_fail_is_no_help_when_the_second_has(era: Era) -> None:
-    """If this fails, ``new`` has a leader again while one of the two that still vote is away.
+def test_a_removed_server_cannot_restore_the_quorum(era: Era) -> None:
+    """If this fails, ``new`` elects a leader while one of its two remaining voters is down.
 
-    a is out of the quorum, so b and c are needed both. In 2015 any two of the three do.
+    Once a is removed, both b and c are needed. In 2015 any two of the three suffice.
     """
     world = ConsulWorld("abc", 3, era=era)
-    _down(world, "a")
-    _down(world, "b")
+    _power_off(world, "a")
+    _power_off(world, "b")
     assert world.cluster.leader is None
     world.hosts["a"].power_on()
     world.run(600.0)
@@ -54,22 +54,22 @@ def test_the_first_to_fail_is_no_help_when_the_second_has(era: Era) -> None:
     assert world.cluster.leader is not None
 
 
-def test_two_that_fail_before_autopilot_looks_still_count() -> None:
-    """If this fails, a server loses its vote before gossip and the next look of the leader."""
+def test_two_servers_that_fail_before_autopilot_runs_keep_their_votes() -> None:
+    """If this fails, a server loses its vote before gossip and autopilot notice its failure."""
     world = ConsulWorld("abc", 3, era="new")
     world.run(100.0)
     world.hosts["a"].power_off()
     world.run(4.0)
-    _down(world, "b")
+    _power_off(world, "b")
     world.hosts["a"].power_on()
     world.run(60.0)
     assert world.cluster.leader is not None
 
 
 def test_a_dead_server_leaves_within_ten_seconds_of_its_failure() -> None:
-    """If this fails, autopilot looks at other times than each 10 s.
+    """If this fails, autopilot does not run every 10 s.
 
-    The node goes out of the catalogue with its services, as after ``consul force-leave``.
+    The node and its services leave the catalogue, as after ``consul force-leave``.
     """
     waits = []
     for seed in range(20):
@@ -85,36 +85,36 @@ def test_a_dead_server_leaves_within_ten_seconds_of_its_failure() -> None:
 
 
 def test_a_dead_client_stays_registered() -> None:
-    """If this fails, autopilot removes agents that are no servers."""
+    """If this fails, autopilot removes client agents."""
     world = ConsulWorld("abcd", 3, era="new")
-    _down(world, "d")
+    _power_off(world, "d")
     assert world.cluster.dns.answer("d.node.consul", "a").addresses == ("d",)
 
 
-def test_a_server_that_returns_votes_when_it_was_well_for_ten_seconds() -> None:
+def test_a_returning_server_votes_after_ten_healthy_seconds() -> None:
     """If this fails, a returned server counts for the quorum at once, or never again."""
     waits = []
     for seed in range(20):
         world = ConsulWorld("abc", 3, era="new", seed=seed)
-        _down(world, "a")
+        _power_off(world, "a")
         server = world.cluster.servers["a"]
         assert (server.suffrage, server.majority) == ("none", 2)
         world.hosts["a"].power_on()
         while server.suffrage != "voter":
             world.run(0.1)
-        # It boots for 20 s.
+        # The boot takes 20 s.
         waits.append(to_seconds(world.kernel.now) - 140.0)
         assert server.known_leader is world.cluster.leader
     assert min(waits) >= 10.0 and max(waits) <= 22.2
 
 
-def test_a_removed_server_disturbs_when_gossip_finds_it_again() -> None:
-    """If this fails, the end of a long cut costs no leader, or costs it before serf has merged."""
+def test_a_removed_server_deposes_the_leader_when_it_rejoins() -> None:
+    """If this fails, healing a long partition deposes no leader, or does so before serf's merge."""
     world = ConsulWorld("abc", 3, era="new")
     world.run(100.0)
     leader = world.cluster.leader
     assert leader is not None
-    cut_off = next(one for one in world.cluster.servers.values() if one is not leader)
+    cut_off = next(server for server in world.cluster.servers.values() if server is not leader)
     world.isolate(cut_off.host)
     world.run(300.0)
     assert world.cluster.leader is leader and cut_off.suffrage == "none"
@@ -128,8 +128,8 @@ def test_a_removed_server_disturbs_when_gossip_finds_it_again() -> None:
 
 
 @pytest.mark.parametrize("era", ["2015", "new"])
-def test_servers_that_leave_take_their_votes_along(era: Era) -> None:
-    """If this fails, shutting down servers one by one in good order costs Consul its leader."""
+def test_the_quorum_shrinks_when_servers_leave(era: Era) -> None:
+    """If this fails, Consul loses its leader when servers leave gracefully one by one."""
     world = ConsulWorld("abc", 3, era=era, supervisor_s=1e6)
     for _ in range(2):
         world.run(120.0)

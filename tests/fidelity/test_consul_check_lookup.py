@@ -1,8 +1,7 @@
-"""Condition 1 of the talk's check asks DNS as the host does.
+"""Condition 1 of the talk's check uses the host's own name server.
 
-``host`` asks the name server of /etc/resolv.conf, which is dnsmasq on the host itself. No answer
-counts as 0 lines, whatever the reason, and passes. So a master that cannot see the other's record
-stays listed.
+``host`` queries the server in /etc/resolv.conf, the local dnsmasq. Any failure counts as 0
+addresses, which passes. So a master that cannot see the other master's record stays listed.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ PERIOD_S = 30.1
 
 
 def _both_listed_s(world: NamesWorld, cycles: int) -> float:
-    """Return for how long both masters are listed, of so many cycles of three periods."""
+    """Return how long both masters are listed during ``cycles`` cycles of three check periods."""
     history = world.follow(lambda: world.consul.listed("foo-redis"), "listed")
     start_s = world.kernel.now / 1e9
     world.run(3 * PERIOD_S * cycles)
@@ -31,15 +30,15 @@ def _two_masters() -> NamesWorld:
 
 
 def test_two_masters_flap_in_thirds_while_dnsmasq_answers() -> None:
-    """If this fails, dnsmasq does not pass the tagged name on to the agent."""
+    """If this fails, dnsmasq does not forward the tagged name to the agent."""
     world = _two_masters()
     world.run(10 * PERIOD_S)
     assert _both_listed_s(world, 20) == pytest.approx(20 * PERIOD_S, rel=1e-6)
 
 
 @pytest.mark.parametrize("fault", ["dnsmasq stopped", "resolv.conf overwritten"])
-def test_a_check_that_cannot_ask_sees_no_other_master(fault: str) -> None:
-    """If this fails, condition 1 works where the host's name service does not."""
+def test_a_check_without_dns_sees_no_other_master(fault: str) -> None:
+    """If this fails, condition 1 works although the host's name service is down."""
     world = _two_masters()
     for host in "de":
         if fault == "dnsmasq stopped":

@@ -1,7 +1,7 @@
-"""What a failover of Redis looks like to those who use the master's name.
+"""A Redis failover as seen through the master's name.
 
-A test turns the roles: A (on the host d) fails, and F seconds later B (on e) says role:master. The
-expected means follow from the check's rules by formula, or from a simulation of these rules alone.
+The tests set the roles: A (on host d) fails, and F seconds later B (on e) reports role:master. The
+expected means come from formulas for the check's rules, or from a simulation of those rules alone.
 """
 
 from __future__ import annotations
@@ -30,8 +30,8 @@ class Row(NamedTuple):
     longest_s: float
 
 
-# Section 10.3, with the closed forms for its process rows: A is listed for U(0, T) + 0.15 s, and
-# no record for F + (T - F)^3 / (6 T^2).
+# For a killed process there are closed forms: A is listed for U(0, T) + 0.15 s, and there is no
+# record for F + (T - F)^3 / (6 T^2).
 ROWS = [
     Row("process", 5, 2, 15.2, 6.0, 17.3, 32.5),
     Row("process", 5, 7, 15.2, 9.3, 22.3, 37.5),
@@ -52,7 +52,7 @@ class Means(NamedTuple):
 
 
 def failovers(row: Row, era: Era = "2015") -> Means:
-    """Fail over and back again and again, with the phases of both checks drawn anew each time."""
+    """Fail over and back repeatedly, with new phases for both checks each time."""
     hosts = [f"{letter}{n}" for n in range(row.members // 5) for letter in "abcde"]
     world = ConsulWorld(sorted(hosts), 3, era=era, redis=("d0", "e0"), boot_s=5.0, seed=row.members)
     jitter = world.kernel.stream("test", "jitter")
@@ -76,13 +76,13 @@ def _failover(world: ConsulWorld, row: Row, u: float) -> tuple[float, float, flo
     world.run(row.promoted_s)
     new.role = "master"
     world.run(140.0)
-    held = world.listed_s(failed_ns)
-    dead_s = sum(seconds for listed, seconds in held.items() if "d0" in listed)
+    listed_s = world.listed_s(failed_ns)
+    dead_s = sum(seconds for listed, seconds in listed_s.items() if "d0" in listed)
     listed_ns = next(at for at, listed in world.history if "e0" in listed)
     if row.fault == "host":
         world.hosts["d0"].power_on()
     old.role, new.role = "master", "slave"
-    return dead_s, held.get((), 0.0), to_seconds(listed_ns - failed_ns)
+    return dead_s, listed_s.get((), 0.0), to_seconds(listed_ns - failed_ns)
 
 
 @pytest.mark.parametrize(
@@ -91,7 +91,7 @@ def _failover(world: ConsulWorld, row: Row, u: float) -> tuple[float, float, flo
     ids=lambda row: f"{row.fault}-{row.members}-{row.promoted_s}",
 )
 def test_failover_seen_from_the_name(row: Row) -> None:
-    """If this fails, the minutes that a failover costs through Consul are wrong."""
+    """If this fails, the delay that Consul adds to a failover is wrong."""
     means = failovers(row)
     assert means.dead_listed_s == pytest.approx(row.dead_listed_s, rel=0.03)
     assert means.no_record_s == pytest.approx(row.no_record_s, rel=0.03, abs=0.05)
@@ -100,7 +100,7 @@ def test_failover_seen_from_the_name(row: Row) -> None:
 
 
 def test_promotion_with_no_leader_waits_for_one() -> None:
-    """If this fails, the catalogue is written to without a leader."""
+    """If this fails, the catalogue is written without a leader."""
     world = ConsulWorld("abcde", 3, redis="de")
     for host in "ab":
         world.processes[host].stop()

@@ -1,4 +1,4 @@
-"""When an agent does full syncs, and what it sends while one that has failed waits for its retry.
+"""The schedule of an agent's full syncs, and its behaviour after a failed one.
 
 Source: ``antiEntropy`` in ``local.go`` and ``aeScale`` in ``util.go`` of ``command/agent`` in
 consul v0.5.2; ``nextFSMState``, ``retrySyncFullEventFn`` and ``resetNextFullSyncCh`` in
@@ -20,9 +20,9 @@ TRIALS = 15
 
 @pytest.mark.parametrize("era", ["2015", "new"])
 def test_nothing_is_sent_while_a_failed_full_sync_waits(era: Era) -> None:
-    """If this fails, an agent that was cut off publishes a change at once after the heal.
+    """If this fails, an isolated agent publishes a change as soon as the partition heals.
 
-    It waits for the retry, 15 s + U(0, 15 s) after the last try, or for news of the leader.
+    It must wait for a leader event, or for the retry 15 s + U(0, 15 s) after its last attempt.
     """
     late = []
     for seed in range(TRIALS):
@@ -55,7 +55,7 @@ def test_nothing_is_sent_while_a_failed_full_sync_waits(era: Era) -> None:
 def test_full_syncs_are_rarer_in_a_large_cluster(
     era: Era, members: int, shortest_s: float, longest_s: float
 ) -> None:
-    """If this fails, a change that was dropped is mended too early where there are many agents."""
+    """If this fails, a dropped change is repaired too early in a large cluster."""
     world = ConsulWorld([f"h{number}" for number in range(members)], 1, era=era)
     grid = world.cluster.agents["h1"].anti_entropy.full.grid
     ticks = [grid.after(0)]

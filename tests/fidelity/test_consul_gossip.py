@@ -1,7 +1,6 @@
-"""How fast gossip notices that a member has gone, and that it is back.
+"""Gossip's detection of failed and returning members.
 
-The expected means follow from the timers in memberlist's source (``state.go``, ``config.go``) by a
-simulation of its probes.
+The expected means come from a simulation of the probes in memberlist (``state.go``, ``config.go``).
 """
 
 from __future__ import annotations
@@ -16,7 +15,7 @@ from sengu.sim.clock import to_seconds
 from tests.support.consul_worlds import ConsulWorld
 from tests.support.parameters import one_in
 
-# Section 2.2: members, era, mean, p95 in seconds.
+# Members, era, and the mean and 95th percentile in seconds.
 DETECTION: list[tuple[int, Era, float, float]] = [
     (3, "2015", 6.7, 7.8),
     (5, "2015", 6.9, 8.3),
@@ -48,7 +47,7 @@ def _detections_s(world: ConsulWorld, trials: int, fail: Callable[[], object]) -
 
 @pytest.mark.parametrize(("members", "era", "mean_s", "p95_s"), one_in(3, DETECTION))
 def test_detection_time(members: int, era: Era, mean_s: float, p95_s: float) -> None:
-    """If this fails, a dead host stays in the names too long or too short."""
+    """If this fails, a dead host is removed from DNS too early or too late."""
     world = _world(members, era)
     victim = world.processes[sorted(world.processes)[-1]]
     times = _detections_s(world, 1000, victim.kill)
@@ -97,7 +96,7 @@ def test_return_after_a_heal(era: Era, mean_s: float, max_s: float) -> None:
 
 
 def test_restarted_agent_is_back_at_once() -> None:
-    """If this fails, a rebooted host waits for a partition's heal before it is listed."""
+    """If this fails, a rebooted host waits for serf's reconnect before it is listed."""
     world = _world(5, "2015")
     world.hosts["h004"].power_off()
     world.run(60.0)
@@ -108,7 +107,7 @@ def test_restarted_agent_is_back_at_once() -> None:
 
 
 def test_leaving_deregisters_at_once() -> None:
-    """If this fails, an agent that leaves on purpose stays in the catalogue."""
+    """If this fails, an agent that leaves gracefully stays in the catalogue."""
     world = ConsulWorld("abcd", 3, redis="d")
     world.run(100.0)
     assert world.listed() == ("d",)

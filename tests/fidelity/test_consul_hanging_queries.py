@@ -1,7 +1,7 @@
-"""Calls that are under way when a server falls silent, or are made to one that is.
+"""Calls to a server that is silent, or falls silent while they are in flight.
 
-Source: ``keepalive`` and ``Ping`` in ``session.go`` of yamux, as it was in April 2015 (a ping waits
-for ever) and since September 2015. ``RPC`` in ``consul/client.go`` and ``antiEntropy`` in
+Source: ``keepalive`` and ``Ping`` in yamux's ``session.go``, in April 2015 (no ping timeout) and
+since September 2015; ``RPC`` in ``consul/client.go`` and ``antiEntropy`` in
 ``command/agent/local.go`` of consul v0.5.2.
 """
 
@@ -27,8 +27,8 @@ def _world(era: Era, seed: int) -> NamesWorld:
     return world
 
 
-def _cut(world: NamesWorld, here: str, there: str, by: int = 1) -> None:
-    world.network.path(here, there).dropping += by
+def _cut(world: NamesWorld, source: str, target: str, by: int = 1) -> None:
+    world.network.path(source, target).dropping += by
 
 
 def _agents_server(world: NamesWorld) -> str:
@@ -37,8 +37,8 @@ def _agents_server(world: NamesWorld) -> str:
     return server.host
 
 
-def _blind_s(world: NamesWorld, longest_s: float) -> float:
-    """Change the catalogue, and return how long the hosts file of e does not show it."""
+def _stale_s(world: NamesWorld, longest_s: float) -> float:
+    """Change the catalogue, and return how long the hosts file of e stays stale."""
     begun_ns = world.kernel.now
     world.consul.catalogue.register_node(NAME, "db02")
     while world.names.files["e"].addresses(NAME) != ("db02",):
@@ -47,28 +47,28 @@ def _blind_s(world: NamesWorld, longest_s: float) -> float:
     return to_seconds(world.kernel.now - begun_ns)
 
 
-def test_new_queries_fail_with_the_keepalive_and_are_asked_again() -> None:
-    """If this fails, a template is blind for another time than 10 s + U(0, 30 s) and a retry."""
+def test_new_queries_fail_with_the_keepalive_and_are_retried() -> None:
+    """If this fails, the file is not stale for 10 s + U(0, 30 s) and one retry."""
     blind = []
     for seed in range(TRIALS):
         world = _world("new", seed)
         _cut(world, "e", _agents_server(world))
-        blind.append(_blind_s(world, 42.0))
-        assert any(one.event == "query-failed" for one in world.trace.records)
+        blind.append(_stale_s(world, 42.0))
+        assert any(record.event == "query-failed" for record in world.trace.records)
     assert min(blind) >= 10.0
     assert statistics.mean(blind) == pytest.approx(25.5, abs=5.5)
 
 
 def test_queries_of_2015_hang_until_tcp_gives_up() -> None:
-    """If this fails, the hosts files behind a dead server are old for seconds, not 16 minutes."""
+    """If this fails, hosts files behind a dead server are stale for seconds, not 16 minutes."""
     for seed in range(5):
         world = _world("2015", seed)
         _cut(world, "e", _agents_server(world))
-        assert _blind_s(world, 970.0) >= 924.6
+        assert _stale_s(world, 970.0) >= 924.6
 
 
 def test_queries_of_2015_fail_when_the_host_is_back() -> None:
-    """If this fails, a host that reboots does not end the calls that wait for it."""
+    """If this fails, the reboot of a server does not end the calls that wait for it."""
     world = _world("2015", 1)
     server = _agents_server(world)
     world.hosts[server].power_off()
@@ -85,15 +85,15 @@ def test_queries_of_2015_fail_when_the_host_is_back() -> None:
 def test_an_agent_of_2015_sends_nothing_while_a_call_hangs(
     changes_after_s: float, late: bool
 ) -> None:
-    """If this fails, a status that is sent to a dead server is in the catalogue too soon.
+    """If this fails, a status that is sent to a dead server reaches the catalogue too soon.
 
-    Within 30 s the agent still calls the dead server. Afterwards it has another one, if it had
-    nothing to send meanwhile.
+    For up to 30 s the agent still calls the dead server. It then switches, unless a call already
+    hangs.
     """
     check = CheckSpec(name="redis", interval=from_seconds(1.0), script="role-only")
     world = ConsulWorld("abcde", 3, redis="de", check=check)
     agent = world.cluster.agents["e"]
-    # The next full sync is 60 s away at the least.
+    # The next full sync is at least 60 s away.
     world.kernel.run_until(agent.anti_entropy.full.grid.after(from_seconds(100.0)))
     world.run(1.0)
     server = agent.server
@@ -108,12 +108,12 @@ def test_an_agent_of_2015_sends_nothing_while_a_call_hangs(
 
 
 @pytest.mark.parametrize("era", ["2015", "new"])
-def test_queries_go_on_when_the_silence_ends_in_time(era: Era) -> None:
-    """If this fails, a short cut costs an error and its retry, which TCP spares."""
+def test_queries_continue_if_the_server_returns_in_time(era: Era) -> None:
+    """If this fails, a short partition causes an error, although TCP would retransmit."""
     world = _world(era, 1)
     server = _agents_server(world)
     _cut(world, "e", server)
     world.run(9.0)
     _cut(world, "e", server, -1)
-    assert _blind_s(world, 1.0) <= 0.5
+    assert _stale_s(world, 1.0) <= 0.5
     assert not world.events("query-failed", "@e")

@@ -1,4 +1,4 @@
-"""Consul without a leader: what DNS answers, and which changes of status are lost.
+"""Consul without a leader: DNS answers, and lost status changes.
 
 Source: ``serviceLookup`` in ``command/agent/dns.go`` and ``antiEntropy`` in
 ``command/agent/local.go`` of consul v0.5.2.
@@ -28,31 +28,31 @@ def _without_leader(era: Era) -> ConsulWorld:
 
 
 def test_2015_dns_fails_and_checks_pass_condition_1() -> None:
-    """If this fails, the deck's check is not fail-open, or 2015 DNS answers without a leader."""
+    """If this fails, the talk's check does not fail open, or 2015 DNS answers without a leader."""
     world = _without_leader("2015")
     for host in "cde":
         assert world.cluster.dns.answer(NAME, host).status == "servfail"
     world.redis["e"].role = "master"
     world.run(60.0)
-    # Two masters, and each agent says passing: condition 1 counts no lines.
+    # Both masters pass, because condition 1 counts no addresses.
     assert world.checks["d"].status == "passing"
     assert world.checks["e"].status == "passing"
     assert world.listed() == ("d",)
     assert world.cluster.agents["e"].anti_entropy.failing
 
 
-def test_new_dns_answers_from_any_server_for_ever() -> None:
-    """If this fails, stale answers of new versions are missing."""
+def test_new_dns_answers_from_any_server_indefinitely() -> None:
+    """If this fails, new versions give no stale answers."""
     world = _without_leader("new")
     world.run(3600.0)
     assert world.cluster.dns.answer(NAME, "e").addresses == ("d",)
 
 
 def test_new_dns_fails_on_a_server_that_has_started_without_a_leader() -> None:
-    """If this fails, a restarted server answers from what it knew before.
+    """If this fails, a restarted server answers from its old state.
 
-    It may not before it has heard from a leader (``canServeReadRequest`` in ``agent/consul/rpc.go``
-    of v1.19.2). A client asks a server that may.
+    It must first hear from a leader (``canServeReadRequest`` in ``agent/consul/rpc.go`` of
+    v1.19.2). A client uses another server meanwhile.
     """
     world = ConsulWorld("abcde", 3, era="new", redis="de")
     world.run(50.0)
@@ -94,7 +94,7 @@ def test_new_clients_wait_for_7_s_on_a_server_that_may_not_answer() -> None:
 
 
 def test_dead_agent_refuses_and_dead_host_is_silent() -> None:
-    """If this fails, a resolver cannot tell a closed port from a lost packet."""
+    """If this fails, a resolver cannot distinguish a closed port from a lost packet."""
     world = ConsulWorld("abcde", 3, redis="de")
     world.processes["d"].stop()
     assert world.cluster.dns.answer(NAME, "d").status == "refused"
@@ -103,7 +103,7 @@ def test_dead_agent_refuses_and_dead_host_is_silent() -> None:
 
 
 def test_isolated_client_is_served_again_after_the_heal() -> None:
-    """If this fails, an agent never finds its way back to a server."""
+    """If this fails, an agent never reconnects to a server."""
     world = ConsulWorld("abcde", 3, redis="de")
     world.isolate("e")
     world.run(1.0)
@@ -116,7 +116,7 @@ def test_isolated_client_is_served_again_after_the_heal() -> None:
 
 
 def publication_delays_s(era: Era, trials: int) -> list[float]:
-    """Return how late a change is published whose push falls into an election."""
+    """Return the publication delays of changes that are pushed during an election."""
     world = ConsulWorld("abcde", 3, era=era, multiplier=1, redis="de", supervisor_s=60.0)
     jitter = world.kernel.stream("test", "jitter")
     late = []
@@ -138,20 +138,20 @@ def publication_delays_s(era: Era, trials: int) -> list[float]:
 
 @pytest.mark.slow
 def test_2015_dropped_push_waits_for_the_next_full_sync() -> None:
-    """If this fails, a push lost in an election is retried, which 2015 did not do (1.2)."""
+    """If this fails, a push that is lost in an election is retried, unlike in 2015."""
     late = publication_delays_s("2015", 1500)
     assert statistics.mean(late) == pytest.approx(46.7, rel=0.05)
     assert 60.0 < max(late) <= 125.0
 
 
 def test_new_dropped_push_waits_for_the_leader_only() -> None:
-    """If this fails, new versions lose a push for longer than the election and 3 s."""
+    """If this fails, new versions delay a push by more than the election plus 3 s."""
     late = publication_delays_s("new", 300)
     assert max(late) < 9.0
 
 
 def test_cut_during_a_change_is_retried_after_a_failed_full_sync() -> None:
-    """If this fails, an agent cut off for long never sends what it missed."""
+    """If this fails, an agent never sends the changes from a long partition."""
     world = ConsulWorld("abcde", 3, redis="de")
     world.run(100.0)
     world.isolate("e")

@@ -1,4 +1,4 @@
-"""Names as hosts see them: the hosts file, dnsmasq, and the name of the database master.
+"""Names as hosts see them: the hosts file, dnsmasq, and the database master's name.
 
 The expected behaviour is that of consul-template v0.10.0, dnsmasq and glibc.
 """
@@ -18,11 +18,11 @@ MASTER = "foo-db-master"
 NODE = f"{MASTER}.node.dc1.consul"
 
 
-# Check 4 -------------------------------------------------------------------------------------
+# Rendering -----------------------------------------------------------------------------------
 
 
 def test_a_crashed_host_keeps_its_node_lines_and_loses_its_service_lines() -> None:
-    """If this fails, the hosts file does not tell a dead host as consul-template does."""
+    """If this fails, the hosts file shows a dead host differently from consul-template."""
     world = NamesWorld("abcde", {"foo-app": "abc", "bar-app": "bc"}, servers=2)
     world.run(60.0)
     world.hosts["c"].power_off()
@@ -35,8 +35,8 @@ def test_a_crashed_host_keeps_its_node_lines_and_loses_its_service_lines() -> No
 
 
 @pytest.mark.parametrize("init", ["bare", "sysv-debian"])
-def test_a_crash_makes_two_renders(init: str) -> None:
-    """If this fails, a burst of changed views makes one restart, or one for each view (6)."""
+def test_a_crash_causes_two_renders(init: str) -> None:
+    """If this fails, a burst of changed queries causes one restart, or one for each query."""
     services = {f"app{place}": "bc" for place in range(6)}
     world = NamesWorld("abcde", services, servers=2, names={"dnsmasq": {"init": init}})
     world.hosts["c"].power_off()
@@ -45,8 +45,8 @@ def test_a_crash_makes_two_renders(init: str) -> None:
         assert world.names.templates[host].rewrites == world.names.dnsmasqs[host].restarts == 2
 
 
-def test_a_clean_stop_takes_the_node_lines_too() -> None:
-    """If this fails, slide 88 is not reproduced: an agent that leaves takes all its lines."""
+def test_a_graceful_stop_also_removes_the_node_lines() -> None:
+    """If this fails, slide 88 is not reproduced: all lines of an agent that leaves are removed."""
     world = NamesWorld("abcde", {"foo-app": "abc"})
     world.consul.agents["b"].leave()
     world.run(5.0)
@@ -54,12 +54,12 @@ def test_a_clean_stop_takes_the_node_lines_too() -> None:
     assert world.names.files["a"].addresses(APP) == ("a", "c")
 
 
-# Check 5 -------------------------------------------------------------------------------------
+# Load distribution ---------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("host", "de")
 def test_the_hosts_path_sends_everything_to_entry_1(host: str) -> None:
-    """If this fails, slide 101 is not reproduced: the first line takes all."""
+    """If this fails, slide 101 is not reproduced: the first line receives all requests."""
     world = NamesWorld("abcde", {"foo-app": "abc"})
     answer = world.names.resolver(host).answer(APP)
     assert (answer.addresses[0], answer.shares[0]) == ("a", 1.0)
@@ -71,7 +71,7 @@ def test_the_hosts_path_sends_everything_to_entry_1(host: str) -> None:
 
 @pytest.mark.parametrize("instances", ["ab", "abc", "abcd"])
 def test_the_dnsmasq_path_spreads_evenly(instances: str) -> None:
-    """If this fails, dnsmasq does not rotate the lines of a name, as the real one does."""
+    """If this fails, dnsmasq does not rotate the lines of a name."""
     resolver = {"hosts": "dns", "call": "gethostbyname"}
     world = NamesWorld("abcde", {"foo-app": instances}, names={"resolver": resolver})
     answer = world.names.resolver("e").answer(APP)
@@ -79,18 +79,18 @@ def test_the_dnsmasq_path_spreads_evenly(instances: str) -> None:
 
 
 def test_rule_9_defeats_the_rotation_in_one_subnet() -> None:
-    """If this fails, getaddrinfo leaves round robin alone for neighbours (glibc's rule 9)."""
+    """If this fails, getaddrinfo does not prefer near addresses (rule 9 in glibc)."""
     world = NamesWorld("abcd", {"foo-app": "abc"}, names={"resolver": {"hosts": "dns"}})
-    # From .14, .12 and .13 have a longer prefix than .11, which is never first.
+    # Seen from .14, both .12 and .13 share a longer prefix than .11, which is never first.
     assert world.names.resolver("d").answer(APP).shares == pytest.approx((0.0, 2 / 3, 1 / 3))
 
 
-# Check 6 -------------------------------------------------------------------------------------
+# The database's name -------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("init", ["bare", "sysv-debian"])
-def test_the_master_s_name_is_gone_from_before_to_after_the_failover(init: str) -> None:
-    """If this fails, the hole of the database's name is not that of the two hooks."""
+def test_the_master_name_is_absent_during_the_failover(init: str) -> None:
+    """If this fails, the database's name is not absent exactly between the two hooks."""
     world = NamesWorld("abcde", {"foo-app": "ab"}, names={"dnsmasq": {"init": init}})
     record = world.follow(lambda: world.consul.dns.answer(NODE, "d").addresses, "consul")
     seen = {
@@ -105,21 +105,21 @@ def test_the_master_s_name_is_gone_from_before_to_after_the_failover(init: str) 
     world.run(8.0)
     register_master_db(world.consul.http("e"), HooksSpec(), "db02", codes.append)
     world.run(30.0)
-    # One commit after before_exec has begun, and the second one after after_exec has.
+    # One commit after before_exec starts, and two commits after after_exec starts.
     assert [addresses for _, addresses in record] == [("db01",), (), ("db02",)]
     assert [at for at, _ in record[1:]] == pytest.approx([100.05, 108.1])
     for host, history in seen.items():
         assert [addresses for _, addresses in history] == [("db01",), (), ("db02",)]
-        gone, back = (at for at, _ in history[1:])
-        assert 100.055 <= gone <= 100.1
-        # Behind a restart of 2 s that the slave's removal has begun, or 5 to 50 ms later.
-        assert 108.105 <= back <= (108.15 if init == "bare" else 110.2)
+        removed_s, restored_s = (at_s for at_s, _ in history[1:])
+        assert 100.055 <= removed_s <= 100.1
+        # After 5 to 50 ms, or after the 2 s restart that the replica's removal has triggered.
+        assert 108.105 <= restored_s <= (108.15 if init == "bare" else 110.2)
         assert world.names.dnsmasqs[host].restarts >= 2
         assert world.in_file(host) & {MASTER, "foo-db-slave"} == {MASTER}
     assert codes == [0, 0]
 
 
-def test_hooks_without_a_leader_leave_the_name_wrong_for_ever() -> None:
+def test_hooks_without_a_leader_leave_the_name_wrong() -> None:
     """If this fails, an external node repairs itself, or the hooks wait for a leader."""
     world = NamesWorld("abcde", {"foo-app": "ab"}, supervisor_s=1000.0)
     codes: list[int] = []
@@ -135,11 +135,11 @@ def test_hooks_without_a_leader_leave_the_name_wrong_for_ever() -> None:
     assert codes == [0, 0]
 
 
-# Check 7 -------------------------------------------------------------------------------------
+# Without a leader ----------------------------------------------------------------------------
 
 
 def test_hosts_files_stay_as_they_are_without_a_leader() -> None:
-    """If this fails, the hosts file is not the last known good that the talk made it for."""
+    """If this fails, the hosts file does not keep the last known state, which is its purpose."""
     world = NamesWorld("abcde", {"foo-app": "abd"}, supervisor_s=1000.0)
     world.run(60.0)
     for host in "ab":
@@ -170,7 +170,7 @@ def test_new_versions_exit_only_if_no_server_answers(stopped: str, survives: boo
 
 
 def test_an_isolated_host_keeps_its_file_and_catches_up() -> None:
-    """If this fails, the losing side of a partition changes its file, or never hears again."""
+    """If this fails, the minority side of a partition changes its file, or never catches up."""
     world = NamesWorld("abcde", {"foo-app": "ab"})
     world.run(10.0)
     world.isolate("e")
@@ -183,7 +183,7 @@ def test_an_isolated_host_keeps_its_file_and_catches_up() -> None:
     assert world.names.files["e"].addresses(MASTER) == ("db02",)
 
 
-# The application's death ------------------------------------------------------------------------
+# Application failure -------------------------------------------------------------------------
 
 
 def test_removal_after_the_death_of_an_application() -> None:

@@ -1,4 +1,4 @@
-"""What an agent does when gossip tells it of a leader: it tries full syncs again.
+"""A leader event makes an agent retry its full sync.
 
 Source: ``antiEntropy`` in ``command/agent/local.go`` and ``leaderLoop`` in ``consul/leader.go`` of
 consul v0.5.2; ``StateSyncer`` in ``agent/ae/ae.go`` of v1.19.2.
@@ -23,8 +23,8 @@ def _established_s(world: ConsulWorld) -> float:
 
 
 @pytest.mark.parametrize("era", ["2015", "new"])
-def test_a_leader_that_is_elected_again_is_news(era: Era) -> None:
-    """If this fails, a dropped change waits for 15 to 120 s where 0 to 3 s are right."""
+def test_a_reelection_triggers_a_sync(era: Era) -> None:
+    """If this fails, a dropped change waits for 15 to 120 s instead of 0 to 3 s."""
     world = ConsulWorld("abc", 1, era=era, multiplier=1, redis="bc", supervisor_s=200.0)
     late = []
     for new, old in ("cb", "bc") * (TRIALS // 2):
@@ -40,8 +40,8 @@ def test_a_leader_that_is_elected_again_is_news(era: Era) -> None:
     assert max(late) - min(late) > 2.0
 
 
-def _sync_fails(world: ConsulWorld, sync: AntiEntropy) -> float:
-    """Cut the agent on e off for its next full sync alone; return when it has one that works."""
+def _fail_one_sync(world: ConsulWorld, sync: AntiEntropy) -> float:
+    """Isolate the agent on e for one full sync, and return the time until a sync succeeds."""
     due_ns = sync.full.grid.after(world.kernel.now + from_seconds(1.0))
     world.kernel.run_until(due_ns - from_seconds(0.01))
     world.refuse("e")
@@ -53,17 +53,17 @@ def _sync_fails(world: ConsulWorld, sync: AntiEntropy) -> float:
     return to_seconds(world.kernel.now - due_ns)
 
 
-def test_word_that_came_early_is_used_once_in_2015() -> None:
-    """If this fails, the wait after a failed sync ignores what lies in ``consulCh``."""
+def test_a_buffered_event_is_used_once_in_2015() -> None:
+    """If this fails, the retry after a failed sync ignores the event buffered in ``consulCh``."""
     world = ConsulWorld("abcde", 3, redis="de")
     sync = world.cluster.agents["e"].anti_entropy
     world.run(100.0)
-    assert _sync_fails(world, sync) <= SOON_S + 0.1
-    assert 15.0 <= _sync_fails(world, sync) <= 30.1
+    assert _fail_one_sync(world, sync) <= SOON_S + 0.1
+    assert 15.0 <= _fail_one_sync(world, sync) <= 30.1
 
 
 def test_a_client_that_returns_is_in_sync_soon() -> None:
-    """If this fails, a client waits out its 15 s + U(0, 15 s) though it sees servers again."""
+    """If this fails, a client waits 15 s + U(0, 15 s) although its servers have rejoined."""
     late = []
     for seed in range(TRIALS):
         world = ConsulWorld("abcde", 3, redis="de", seed=seed)

@@ -1,9 +1,8 @@
-"""The service ``consul``: ``handleAliveMember`` in ``consul/leader.go`` of consul v0.5.2.
+"""The service ``consul`` (``handleAliveMember`` in ``consul/leader.go`` of consul v0.5.2).
 
-The leader registers under it each server that it sees alive. The servers have no check of their own
-there, so only the serfHealth of their node decides whether they are listed.
-``/v1/catalog/services`` has this service too, and so has a template that goes over all services
-(slide 84 of the talk).
+The leader registers each live server under it. It has no check, so only a node's serfHealth decides
+whether the server is listed. The service appears in ``/v1/catalog/services``, and therefore in a
+template that iterates over all services (slide 84 of the talk).
 """
 
 from __future__ import annotations
@@ -27,7 +26,7 @@ def test_servers_are_listed_while_their_nodes_pass() -> None:
 
 
 def test_a_server_that_is_lost_and_returns_rewrites_every_hosts_file() -> None:
-    """If this fails, hosts files are silent about the servers, and dnsmasq restarts too rarely."""
+    """If this fails, hosts files omit the servers, and dnsmasq restarts too rarely."""
     world = NamesWorld("abcde")
     world.run(100.0)
     assert world.names.files["a"].addresses(SERVICE) == ("a", "b", "c")
@@ -35,7 +34,7 @@ def test_a_server_that_is_lost_and_returns_rewrites_every_hosts_file() -> None:
     world.hosts["c"].power_off()
     world.run(60.0)
     assert world.names.files["a"].addresses(SERVICE) == ("a", "b")
-    # The lines of a crashed node itself stay.
+    # The node lines of a crashed host remain.
     assert world.names.files["a"].addresses("c") == ("c",)
     world.hosts["c"].power_on()
     world.run(60.0)
@@ -45,7 +44,7 @@ def test_a_server_that_is_lost_and_returns_rewrites_every_hosts_file() -> None:
 
 
 def test_a_client_that_is_lost_rewrites_nothing() -> None:
-    """If this fails, a host without any service is in the template besides its node lines."""
+    """If this fails, a host without services has more than its node lines in the file."""
     world = NamesWorld("abcde")
     world.run(100.0)
     world.hosts["d"].power_off()

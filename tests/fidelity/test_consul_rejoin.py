@@ -1,8 +1,8 @@
-"""The old master comes back into the names when a partition heals.
+"""The old master returns to DNS when a partition heals.
 
-A (on d) is cut off as master, and B (on e) is promoted. After the heal A is listed again at once,
-with the status that its agent sent last. It says role:master for D seconds more. The expected
-figures come from a simulation of the check's rules alone.
+A (on d) is isolated as master, and B (on e) is promoted. After the heal, A is listed at once with
+the status that its agent last sent, and reports role:master for another D seconds. The expected
+values come from a simulation of the check's rules alone.
 """
 
 from __future__ import annotations
@@ -23,7 +23,8 @@ class Rejoin(NamedTuple):
     p_new_removed: float
 
 
-# D: A listed, only A, none (means, s), probability that B is removed; and trials.
+# By D: the mean seconds with A listed, with only A and with no address; the probability that B is
+# removed; and the number of trials.
 ROWS = [
     pytest.param(5, Rejoin(15.5, 5.4, 9.8, 0.50), 3000, marks=pytest.mark.slow),
     (10, Rejoin(17.0, 6.6, 8.7, 0.51), 600),
@@ -48,13 +49,13 @@ def _rejoin(world: ConsulWorld, demoted_after_s: float, u: float) -> Rejoin:
     world.kernel.run_until(since_ns + round(demoted_after_s * NS_PER_S))
     world.redis["d"].role = "slave"
     world.run(200.0)
-    held = world.listed_s(since_ns)
+    listed_s = world.listed_s(since_ns)
     removed = any("e" not in listed for at, listed in world.history if at >= since_ns)
     world.redis["d"].role, world.redis["e"].role = "master", "slave"
     return Rejoin(
-        sum(seconds for listed, seconds in held.items() if "d" in listed),
-        held.get(("d",), 0.0),
-        held.get((), 0.0),
+        sum(seconds for listed, seconds in listed_s.items() if "d" in listed),
+        listed_s.get(("d",), 0.0),
+        listed_s.get((), 0.0),
         float(removed),
     )
 
@@ -63,10 +64,11 @@ def _rejoin(world: ConsulWorld, demoted_after_s: float, u: float) -> Rejoin:
 def test_old_master_is_listed_again_at_once(
     demoted_after_s: float, expected: Rejoin, trials: int
 ) -> None:
-    """If this fails, split brain by name after a heal lasts too long or too short."""
+    """If this fails, the name points to the old master for the wrong time after a heal."""
     world = ConsulWorld("abcde", 3, redis="de", seed=3)
     jitter = world.kernel.stream("test", "jitter")
-    found = [_rejoin(world, demoted_after_s, jitter.uniform()) for _ in range(trials)]
-    means = Rejoin(*(statistics.mean(column) for column in zip(*found, strict=True)))
-    # The table is a Monte Carlo of 4,000 runs: its rarer figures are good to some per cent.
+    trials_run = [_rejoin(world, demoted_after_s, jitter.uniform()) for _ in range(trials)]
+    means = Rejoin(*(statistics.mean(column) for column in zip(*trials_run, strict=True)))
+    # The table is a Monte Carlo estimate from 4,000 runs; its rare events are accurate to a few
+    # percent.
     assert tuple(means) == pytest.approx(tuple(expected), rel=4.4 / trials**0.5)

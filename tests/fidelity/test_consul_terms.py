@@ -1,4 +1,4 @@
-"""Terms of servers that are cut off: raft without pre-vote.
+"""The terms of isolated servers in Raft without pre-vote.
 
 Source: ``runCandidate``, ``electSelf``, ``requestVote`` and ``appendEntries`` in ``raft.go``, and
 ``handleStaleTerm`` in ``replication.go`` of hashicorp/raft as pinned by consul v0.5.2.
@@ -13,7 +13,7 @@ from sengu.sim.clock import to_seconds
 from tests.support.consul_worlds import ConsulWorld
 
 TRIALS = 30
-# A try each U(1, 2) election timeouts.
+# One attempt every U(1, 2) election timeouts.
 TRY_S = 1.5
 
 
@@ -24,8 +24,8 @@ def _leader(world: ConsulWorld) -> Server:
 
 
 @pytest.mark.parametrize("multiplier", [1, 5])
-def test_a_healed_leader_of_old_costs_an_election(multiplier: int) -> None:
-    """If this fails, the end of a cut is as good as if the cut-off leader had never tried."""
+def test_a_returning_old_leader_forces_an_election(multiplier: int) -> None:
+    """If this fails, the failed elections of an isolated leader have no effect after the heal."""
     world = ConsulWorld("abc", 3, multiplier=multiplier)
     for _ in range(TRIALS):
         world.run(200.0)
@@ -44,13 +44,13 @@ def test_a_healed_leader_of_old_costs_an_election(multiplier: int) -> None:
 
 
 def test_a_log_that_is_behind_does_not_win() -> None:
-    """If this fails, a cut-off server comes back as leader with an old catalogue."""
+    """If this fails, an isolated server returns as leader with an old catalogue."""
     world = ConsulWorld("abc", 3)
     for _ in range(TRIALS):
         world.run(200.0)
         old = _leader(world)
         world.isolate(old.host)
-        # Too short for gossip to notice: the new leader's own entry is all that is written.
+        # Too short for gossip to notice, so the new leader's first entry is the only write.
         world.run(5.0)
         assert _leader(world) is not old
         world.isolate(old.host, -1)
@@ -60,8 +60,8 @@ def test_a_log_that_is_behind_does_not_win() -> None:
         assert _leader(world) is not old
 
 
-def test_a_cut_off_server_raises_its_term_at_each_try() -> None:
-    """If this fails, tries are not counted, or at another pace than election timeouts."""
+def test_an_isolated_server_raises_its_term_at_each_attempt() -> None:
+    """If this fails, failed elections are not counted, or not once for each election timeout."""
     world = ConsulWorld("abc", 3)
     world.run(100.0)
     cut_off = _leader(world)
@@ -73,8 +73,8 @@ def test_a_cut_off_server_raises_its_term_at_each_try() -> None:
     assert _leader(world).term - term == pytest.approx(3000.0 / TRY_S, rel=0.02)
 
 
-def test_tries_in_vain_cost_nothing() -> None:
-    """If this fails, each election timeout of a cut-off server is an event."""
+def test_hopeless_elections_generate_no_events() -> None:
+    """If this fails, each election timeout of an isolated server generates an event."""
     world = ConsulWorld("abc", 3)
     world.run(100.0)
     world.isolate("a")

@@ -1,6 +1,6 @@
-"""Two masters at once under the talk's check of three conditions.
+"""Two simultaneous masters under the talk's three-condition check.
 
-The expected shares of time follow from the rules of the script by reasoning.
+The expected shares of time are derived from the script's rules.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ CYCLES = 40
 def two_masters(
     seed: int, *, lockstep: bool = False, script: Script = "three-conditions"
 ) -> tuple[ConsulWorld, float]:
-    """Return a world in which d and e have been masters for a while, and their gap in seconds."""
+    """Return a world in which d and e have long been masters, and the offset of their checks."""
     spec = CheckSpec(name="redis", script=script)
     world = ConsulWorld("abcde", 3, seed=seed, redis="de", check=spec)
     first, second = world.checks["d"].ticker, world.checks["e"].ticker
@@ -39,13 +39,13 @@ def shares(world: ConsulWorld, period_s: float) -> dict[tuple[str, ...], float]:
     """Return the share of time of each set of listed hosts over whole cycles."""
     start_ns = world.kernel.now
     world.run(CYCLES * period_s)
-    held = world.listed_s(start_ns)
-    return {listed: held_s / (CYCLES * period_s) for listed, held_s in held.items()}
+    listed_s = world.listed_s(start_ns)
+    return {listed: held_s / (CYCLES * period_s) for listed, held_s in listed_s.items()}
 
 
 @pytest.mark.parametrize("seed", range(8))
 def test_phases_apart_give_exact_thirds(seed: int) -> None:
-    """If this fails, the deck's check is not as printed: two masters must flap in thirds."""
+    """If this fails, the check differs from the talk's, under which two masters flap in thirds."""
     world, gap_s = two_masters(seed)
     assert gap_s > WINDOW_S
     start_ns = world.kernel.now
@@ -60,7 +60,7 @@ def test_phases_apart_give_exact_thirds(seed: int) -> None:
 
 
 def test_lockstep_gives_none_and_both_in_halves() -> None:
-    """If this fails, the vulnerable window is missing: checks in step must fail together."""
+    """If this fails, checks that run in lockstep do not fail together."""
     world, gap_s = two_masters(1, lockstep=True)
     assert gap_s == 0
     share = shares(world, 2 * PERIOD_S)
@@ -69,7 +69,7 @@ def test_lockstep_gives_none_and_both_in_halves() -> None:
 
 
 def test_without_condition_1_both_stay_listed() -> None:
-    """If this fails, the variant ``role-only`` does something besides asking the role."""
+    """If this fails, the variant ``role-only`` tests more than the role."""
     world, _ = two_masters(1, script="role-only")
     assert shares(world, 3 * PERIOD_S)["d", "e"] == pytest.approx(1.0)
 

@@ -1,7 +1,7 @@
-"""What follows from the design of the talk.
+"""Emergent behaviour of the talk's design.
 
-No model contains any of this. The models contain checks every 30 s, two Sentinels against one, and
-a catalogue; the rest has to come out.
+None of it is coded in a model. It must follow from checks every 30 s, the 2:1 placement of the
+Sentinels, and the catalogue.
 """
 
 from __future__ import annotations
@@ -28,8 +28,8 @@ def trial(
     return run_trial(TrialConfig(spec, script, until_s * NS_PER_S, replication=replication))
 
 
-def log_of(done: Trial) -> EventLog:
-    return EventLog(done.world.trace.records, done.fault_ns)
+def log_of(finished: Trial) -> EventLog:
+    return EventLog(finished.world.trace.records, finished.fault_ns)
 
 
 # ------------------------------------------------------------------ (a) publication delay
@@ -39,13 +39,15 @@ PUBLICATIONS = 400
 
 @pytest.fixture(scope="module")
 def crashes() -> list[tuple[float, float, float]]:
-    """Promotion, publication of the new master, removal of the old name; s since the crash."""
+    """The seconds from a crash to the promotion, the new master's listing and the old one's
+    removal.
+    """
     rows = []
     for replication in range(PUBLICATIONS):
-        done = trial(
+        finished = trial(
             "kill redis@a01 at 1s", until_s=50, replication=replication, sets=(NO_SUPERVISOR,)
         )
-        log = log_of(done)
+        log = log_of(finished)
         promoted = log.first("role", entity="redis@a02", role="master")
         published = log.first("synced", entity="consul@a02", status="passing")
         removed = log.first("synced", entity="consul@a01", status="critical")
@@ -58,24 +60,24 @@ def crashes() -> list[tuple[float, float, float]]:
 def test_the_name_follows_up_to_one_check_interval_after_the_promotion(
     crashes: list[tuple[float, float, float]],
 ) -> None:
-    """If this fails, a 30 s check does not cost U(0, 30) s of a wrong or empty name."""
+    """If this fails, a 30 s check does not leave the name wrong or empty for U(0, 30 s)."""
     waits = [published - promoted for promoted, published, _ in crashes]
     assert mean(waits) == pytest.approx(15, abs=3 * 30 / (12 * PUBLICATIONS) ** 0.5 + 0.3)
     assert 0 <= min(waits) < 1
     assert 29 < max(waits) < 31
-    # Stated for a promotion at 6 s: mean publication at 21.0 s; here it comes somewhat sooner.
+    # A promotion at 6 s gives a mean publication at 21.0 s; here the promotion is slightly earlier.
     promoted_s = mean(row[0] for row in crashes)
     assert mean(row[1] for row in crashes) == pytest.approx(21 + promoted_s - 6, abs=1.6)
 
 
 @pytest.mark.slow
-def test_the_name_is_empty_in_two_crashes_of_three(
+def test_the_name_is_empty_in_two_of_three_crashes(
     crashes: list[tuple[float, float, float]],
 ) -> None:
-    """If this fails, the order in which two unsynchronised checks tick is not random."""
+    """If this fails, two unsynchronised checks do not run in random order."""
     empty = mean(removed < published for _, published, removed in crashes)
     promoted_s = mean(row[0] for row in crashes)
-    # 0.68 for 6 s: 1 - (30 - 6)^2 / (2 x 30^2); both names are out in the other cases, 0.32.
+    # For 6 s, 1 - (30 - 6)^2 / (2 x 30^2) = 0.68. In the other 0.32, both addresses are listed.
     expected = 1 - (30 - promoted_s) ** 2 / 1800
     three_sigma = 3 * (0.68 * 0.32 / PUBLICATIONS) ** 0.5
     assert empty == pytest.approx(expected, abs=three_sigma)
@@ -86,39 +88,39 @@ def test_the_name_is_empty_in_two_crashes_of_three(
 
 
 def _answers(replication: int) -> Counter[tuple[str, ...]]:
-    """Seconds that each answer stood, with two masters in sight of one catalogue."""
+    """Return the duration of each answer while one catalogue sees two masters."""
     spec = design_of("deck-redis")
     script = parse_script(spec, ("cut a01-a02 at 1s",))
-    held: Counter[tuple[str, ...]] = Counter()
+    durations: Counter[tuple[str, ...]] = Counter()
 
-    def attach(begun: Trial) -> None:
-        consul, designed = begun.world.consul, begun.config.design.consul
+    def attach(new_trial: Trial) -> None:
+        consul, designed = new_trial.world.consul, new_trial.config.design.consul
         assert consul is not None and designed is not None
         name = designed.dns_name_of("foo-redis")
         meter = StateMeter(
-            begun.world.kernel,
+            new_trial.world.kernel,
             "test/answers",
             lambda: consul.dns.answer(name, "admin01").addresses,
             initial=(),
         )
-        settled_ns = begun.start_ns + 200 * NS_PER_S
+        settled_ns = new_trial.start_ns + 200 * NS_PER_S
 
-        def heard(answer: tuple[str, ...], start_ns: int, end_ns: int) -> None:
-            held[answer] += max(0, end_ns - max(start_ns, settled_ns))
+        def add_interval(answer: tuple[str, ...], start_ns: int, end_ns: int) -> None:
+            durations[answer] += max(0, end_ns - max(start_ns, settled_ns))
 
-        meter.listen(heard)
+        meter.listen(add_interval)
 
     run_trial(TrialConfig(spec, script, 3800 * NS_PER_S, replication=replication), attach)
-    return held
+    return durations
 
 
 def test_two_masters_make_the_name_flap_in_thirds() -> None:
-    """If this fails, the guard against two masters silences the name, or does nothing."""
+    """If this fails, the check against two masters empties the name, or has no effect."""
     for replication in range(6):
-        held = _answers(replication)
-        total = sum(held.values())
+        durations = _answers(replication)
+        total = sum(durations.values())
         for answer in (("a01",), ("a02",), ("a01", "a02")):
-            assert held[answer] / total == pytest.approx(1 / 3, abs=0.05), held
+            assert durations[answer] / total == pytest.approx(1 / 3, abs=0.05), durations
 
 
 # ------------------------------------------------------------------ (c) two hosts
@@ -133,17 +135,15 @@ def test_two_masters_make_the_name_flap_in_thirds() -> None:
         ("down a01 at 1s", ["redis@a02"]),
     ],
 )
-def test_who_is_master_after_the_loss_of_a_host_or_of_the_link(
-    fault: str, masters: list[str]
-) -> None:
-    """If this fails, one Sentinel to two does not decide as it must: 2 of 3 promote, 1 does not.
+def test_the_master_after_the_loss_of_a_host_or_link(fault: str, masters: list[str]) -> None:
+    """If this fails, the side with two of three Sentinels does not promote, or the other does.
 
-    With Sentinels that notice each silence: those of the talk miss one failover in ten.
+    These Sentinels notice every silent master; those of the talk miss one failover in ten.
     """
     notices = ("sentinel.foo.version=7.0",)
     for replication in range(25):
-        done = trial(fault, until_s=60, replication=replication, sets=notices)
-        accepting = [server.address for server in done.world.service.accepting]
+        finished = trial(fault, until_s=60, replication=replication, sets=notices)
+        accepting = [server.address for server in finished.world.service.accepting]
         assert accepting == masters
 
 
@@ -154,12 +154,12 @@ FIRST_LOSS, SECOND_LOSS = "down redis@a01 at 1s for 60s", "down a02 at 1000s"
 
 
 def _second_loss(replication: int, design: str, reset: str = "") -> tuple[bool, list[str]]:
-    """Lose the master, let it return, move a Sentinel, lose the new master's host.
+    """Lose the master, let it return, move a Sentinel, and lose the new master's host.
 
-    Returns whether there is a master 2 minutes later, and who failed to be elected.
+    Return whether there is a master 2 minutes later, and which Sentinels lost an election.
     """
     move = f"operator.move-sentinels={{after: 30s, reset: {reset}}}"
-    done = trial(
+    finished = trial(
         FIRST_LOSS,
         SECOND_LOSS,
         until_s=1120,
@@ -167,16 +167,16 @@ def _second_loss(replication: int, design: str, reset: str = "") -> tuple[bool, 
         design=design,
         sets=(move,) if reset else (),
     )
-    failed = log_of(done).all("-failover-abort-not-elected")
-    return bool(done.world.service.accepting), [event.entity for event in failed]
+    failed = log_of(finished).all("-failover-abort-not-elected")
+    return bool(finished.world.service.accepting), [event.entity for event in failed]
 
 
 @pytest.mark.slow
 def test_without_reset_the_stopped_sentinel_still_counts() -> None:
-    """If this fails, moving a Sentinel without SENTINEL RESET costs nothing at the next loss.
+    """If this fails, moving a Sentinel without SENTINEL RESET is harmless at the next failure.
 
-    Who remembers the stopped one knows 4 and needs 3 votes of 2 that are left. The moved one has
-    never heard of it, knows 3 and needs 2: whoever of the two tries first decides.
+    A Sentinel that remembers the stopped one counts 4, and needs 3 votes from the 2 that remain.
+    The moved one counts 3 and needs 2. The outcome depends on which of them starts the election.
     """
     outcomes = [_second_loss(n, "deck-redis", "no") for n in range(SECOND_LOSSES)]
     lost = [failed for survived, failed in outcomes if not survived]
@@ -193,6 +193,6 @@ def test_with_reset_the_next_loss_is_survived() -> None:
 
 
 def test_never_moved_the_next_loss_is_not_survived() -> None:
-    """If this fails, one Sentinel on the slave's host promotes alone, against the quorum of 2."""
+    """If this fails, a single Sentinel on the replica's host promotes despite a quorum of 2."""
     outcomes = [_second_loss(n, "deck-redis-never-moved") for n in range(SECOND_LOSSES // 4)]
     assert all(not survived and not failed for survived, failed in outcomes)

@@ -1,6 +1,6 @@
-"""Patroni's client and etcd against the real ones: how long a call takes after a fault.
+"""Patroni's etcd client against the real one: the duration of a call after a fault.
 
-The data are described in ``data/own/README.md``.
+``data/own/README.md`` describes the data.
 """
 
 from __future__ import annotations
@@ -19,10 +19,10 @@ from tests.validation.real_programs.redis_measurements import OWN, read_measured
 
 
 class Fault(NamedTuple):
-    """Where etcd's leader is, which host is struck, and where the client runs."""
+    """The hosts of etcd's leader, of the fault and of the client."""
 
     leader: str
-    struck: str
+    affected: str
     client: str
 
 
@@ -36,66 +36,72 @@ FAULTS = {
 TRIALS = 60
 
 Call = tuple[float, str]
-"""Seconds that it took, and the answer."""
+"""The duration of a call in seconds, and its result."""
 
 
 def simulate(name: str, seed: int) -> tuple[bool, list[Call]]:
-    """Return whether the member that was asked before is struck, and the first two calls."""
+    """Return whether the fault hits the client's current member, and the first two calls."""
     fault, version = FAULTS[name], ("3.0", "4.1")[seed % 2]
     world = EtcdWorld(seed=seed, leader=fault.leader, version="3.0" if version == "3.0" else "4.1")
-    client, here = world[fault.client], fault.client
+    client, host = world[fault.client], fault.client
     for call in (client.attempt_to_acquire_leader, client.get_cluster, client.update_leader):
-        assert world.call(here, call)[1]
-    world.call(here, client.get_cluster)
+        assert world.call(host, call)[1]
+    world.call(host, client.get_cluster)
     world.run(1.0)
-    struck = client.client.endpoint.process.host.name == fault.struck
+    affected = client.client.endpoint.process.host.name == fault.affected
     if name == "leader-killed":
-        world.etcd[fault.struck].kill()
+        world.etcd[fault.affected].kill()
     else:
-        world.isolate(fault.struck)
+        world.isolate(fault.affected)
     world.run(4.0 * Streams(seed, 0).stream("begins").uniform())
-    world.call(here, client.get_cluster)
-    update_s, updated = world.call(here, client.update_leader)
-    touch_s, touched = world.call(here, lambda: client.touch_member(seed))
+    world.call(host, client.get_cluster)
+    update_s, updated = world.call(host, client.update_leader)
+    touch_s, touched = world.call(host, lambda: client.touch_member(seed))
     words = {True: "yes", False: "no", "DcsError": "error"}
-    return struck, [(update_s, words[updated]), (touch_s, words[touched])]
+    return affected, [(update_s, words[updated]), (touch_s, words[touched])]
 
 
 @cache
 def simulated(name: str) -> dict[bool, list[list[Call]]]:
-    """Return the trials by whether the member that was asked before is struck."""
-    found: dict[bool, list[list[Call]]] = {True: [], False: []}
+    """Return the trials, by whether the fault hits the client's current member."""
+    trials: dict[bool, list[list[Call]]] = {True: [], False: []}
     for seed in range(TRIALS):
-        struck, calls = simulate(name, seed)
-        found[struck].append(calls)
-    return found
+        affected, calls = simulate(name, seed)
+        trials[affected].append(calls)
+    return trials
 
 
-def measured(name: str, struck: bool, number: str) -> list[Call]:
-    """Return the measured calls of one place in the sequence."""
+def measured(name: str, affected: bool, number: str) -> list[Call]:
+    """Return the measured calls at one position in the sequence."""
     return [
         (float(row["took_s"]), row["answer"])
         for row in read_measured(OWN, "etcd_client")
-        if (row["fault"], row["asked_struck"], row["number"]) == (name, str(int(struck)), number)
+        if (row["fault"], row["asked_struck"], row["number"]) == (name, str(int(affected)), number)
     ]
 
 
 def _shares(calls: list[Call]) -> dict[tuple[int, str], float]:
-    """Return how often a call took about so many seconds, with which answer."""
+    """Return the share of the calls for each rounded duration and result."""
     counted = Counter((round(took_s - 0.05), answer) for took_s, answer in calls)
     return {key: count / len(calls) for key, count in counted.items()}
 
 
 @pytest.mark.parametrize("place", [0, 1])
-@pytest.mark.parametrize("struck", [True, False])
+@pytest.mark.parametrize("affected", [True, False])
 @pytest.mark.parametrize("name", sorted(FAULTS))
-def test_a_call_takes_as_long_as_measured(name: str, struck: bool, place: int) -> None:
+def test_a_call_takes_as_long_as_measured(name: str, affected: bool, place: int) -> None:
     """If this fails, Patroni gives up its leadership too early or too late."""
-    real = measured(name, struck, ("1", "2")[place])
-    model = [calls[place] for calls in simulated(name)[struck]]
+    real = measured(name, affected, ("1", "2")[place])
+    model = [calls[place] for calls in simulated(name)[affected]]
     assert len(real) > 15 and len(model) > 10
-    here, there = _shares(real), _shares(model)
-    apart = sum(abs(here.get(key, 0.0) - there.get(key, 0.0)) for key in {*here, *there}) / 2
+    measured_shares, simulated_shares = _shares(real), _shares(model)
+    apart = (
+        sum(
+            abs(measured_shares.get(key, 0.0) - simulated_shares.get(key, 0.0))
+            for key in {*measured_shares, *simulated_shares}
+        )
+        / 2
+    )
     assert apart < 0.4
     real_s, model_s = ([took_s for took_s, _ in calls] for calls in (real, model))
     error_s = sqrt(variance(real_s) / len(real) + variance(model_s) / len(model))

@@ -1,4 +1,4 @@
-"""Failures of real Galera clusters, as they were measured (``data/galera``)."""
+"""Galera against measured failures of real clusters (``data/galera``)."""
 
 from __future__ import annotations
 
@@ -34,23 +34,23 @@ FAULTS: Final = {
     "two-silent": "isolate b at 10s for 30s; isolate c at 10s for 30s",
     "all-killed": "; ".join(map(_RESTART.format, "abc")),
 }
-"""The clients had ended when a node that was killed or stopped was started again."""
+"""The lab's clients had stopped before a killed or stopped node was restarted."""
 STEPS: Final = ("unreachable_1", "removed", "gap_2", "down_2", "gap_local", "gap_proxy")
 NOT_COMPARED: Final = {
-    # The lab's agent gives a node that hangs up after 1 s, and HAProxy's own time-out is 2 s.
+    # The lab's agent gives up on a hung node after 1 s; HAProxy's own timeout is 2 s.
     ("hung-20s", "gap_proxy"),
-    # Nobody was on the node that was gone.
+    # No client was connected to the failed node.
     *((fault, "gap_local") for fault in ("killed", "stopped")),
 }
 
 
 def design() -> DesignSpec:
-    """The measured clusters, with a client behind HAProxy."""
+    """Return the design of the measured clusters, with a client behind HAProxy."""
     listen = {"check": "httpchk", "uri": "/", "on-marked-down": "shutdown-sessions"}
     return sengu.design(
         {
             "title": "measured",
-            "hosts": {one: {"site": "lan", "boot": "0s"} for one in "abck"},
+            "hosts": {host: {"site": "lan", "boot": "0s"} for host in "abck"},
             "network": {"within-site": "25us"},
             "galera": {"db": {"members": ["a", "b", "c"], "restart": None}},
             "haproxy": {
@@ -91,7 +91,7 @@ def measured(fault: str) -> list[dict[str, str]]:
 
 @cache
 def simulated(fault: str) -> list[dict[str, float]]:
-    """The same in the model."""
+    """Return the simulated trials."""
     spec = design()
     script = parse_script(spec, tuple(FAULTS.get(fault, fault).split("; ")))
     rows = []
@@ -99,17 +99,17 @@ def simulated(fault: str) -> list[dict[str, float]]:
         waits: dict[str, list[float]] = {"2": [], "local": [], "proxy": []}
 
         def meter(trial: Trial, waits: dict[str, list[float]] = waits) -> None:
-            _note_waits(trial, waits)
+            _record_gaps(trial, waits)
 
         trial = run_trial(TrialConfig(spec, script, from_seconds(90), replication=number), meter)
-        longest = {f"gap_{name}": max(found, default=0.0) for name, found in waits.items()}
-        in_all = {f"down_{name}": sum(found) for name, found in waits.items()}
+        longest = {f"gap_{name}": max(gaps_s, default=0.0) for name, gaps_s in waits.items()}
+        in_all = {f"down_{name}": sum(gaps_s) for name, gaps_s in waits.items()}
         rows.append(_steps(trial) | longest | in_all)
     return rows
 
 
-def _note_waits(trial: Trial, waits: dict[str, list[float]]) -> None:
-    """Note each time of more than half a second without writes, at two nodes and for the client."""
+def _record_gaps(trial: Trial, waits: dict[str, list[float]]) -> None:
+    """Record each write gap of over 0.5 s, at two nodes and at the client."""
     (pool,) = trial.world.applications["proxy"][0].pools
     nodes = trial.world.stores["db"].servers
     looks = {
@@ -119,41 +119,41 @@ def _note_waits(trial: Trial, waits: dict[str, list[float]]) -> None:
     }
     for name, look in looks.items():
 
-        def note(is_served: bool, begin_ns: int, end_ns: int, name: str = name) -> None:
+        def on_interval(is_served: bool, begin_ns: int, end_ns: int, name: str = name) -> None:
             lasted_s = to_seconds(end_ns - begin_ns)
             if not is_served and lasted_s > 0.5:
                 waits[name].append(lasted_s)
 
-        StateMeter(trial.world.kernel, f"test/{name}", look, initial=True).listen(note)
+        StateMeter(trial.world.kernel, f"test/{name}", look, initial=True).listen(on_interval)
 
 
 def _steps(trial: Trial) -> dict[str, float]:
     log = EventLog(trial.world.trace.records, trial.fault_ns)
-    found = {
+    events = {
         "unreachable_1": log.first("suspects"),
         "removed": log.first("view", members=2, status="primary"),
     }
-    return {column: one.at_s for column, one in found.items() if one}
+    return {column: event.at_s for column, event in events.items() if event}
 
 
-def compared(fault: str, column: str) -> Comparison:
-    """One column of the table, measured and simulated; what never happened took forever."""
+def compare_column(fault: str, column: str) -> Comparison:
+    """Compare one column; an event that never happened counts as infinitely late."""
     real = [float(row[column] or "inf") for row in measured(fault)]
     model = [row.get(column, inf) for row in simulated(fault)]
     return Comparison(column, real, model)
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_each_step_comes_when_it_was_measured(fault: str) -> None:
-    """If this fails, a cluster takes no writes for another time than a real one."""
-    columns = [one for one in STEPS if (fault, one) not in NOT_COMPARED]
-    rows = [compared(fault, column) for column in columns]
-    wrong = [one for one in rows if not is_alike(one)]
-    assert not {one.column: (median(one.real), median(one.simulated)) for one in wrong}
+def test_each_step_matches_the_measurement(fault: str) -> None:
+    """If this fails, a write outage is longer or shorter than on a real cluster."""
+    columns = [step for step in STEPS if (fault, step) not in NOT_COMPARED]
+    rows = [compare_column(fault, column) for column in columns]
+    misses = [row for row in rows if not is_alike(row)]
+    assert not {row.column: (median(row.real), median(row.simulated)) for row in misses}
 
 
-def test_a_node_that_starts_stops_all_as_was_measured() -> None:
-    """If this fails, each restart costs another time than on real servers."""
+def test_a_joining_node_stalls_the_cluster_as_measured() -> None:
+    """If this fails, the cost of a restart differs from that on real servers."""
     file = Path(__file__).parent / "data/mysql-sheets/galera-restarts.csv"
     rows = csv.DictReader(file.read_text(encoding="utf-8").splitlines())
     real = [float(row["start_s"]) for row in rows if row["setting"] == "default"]

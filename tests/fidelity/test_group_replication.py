@@ -1,4 +1,4 @@
-"""Failures of groups of MySQL 8.4, as they were measured (``data/mysql-group``)."""
+"""Group Replication against measured failures of MySQL 8.4 (``data/mysql-group``)."""
 
 from __future__ import annotations
 
@@ -46,14 +46,14 @@ STEPS: Final = ("removed", "old_told", "gap_router", "gap_proxy", "down_router")
 
 
 def design(setting: str) -> DesignSpec:
-    """The measured groups, with a client that asks as MySQL Router does and one behind HAProxy."""
+    """Return the measured design, with a Router-like client and one behind HAProxy."""
     use = {"write-rate": "12.5/s", "connect-timeout": "1s", "read-timeout": "1s"}
     use["retry-interval"] = "100ms"
     proxied = {"resolver": "fixed", "haproxy": "db"}
     return sengu.design(
         {
             "title": "measured",
-            "hosts": {one: {"site": "lan", "boot": "0s"} for one in "abck"},
+            "hosts": {host: {"site": "lan", "boot": "0s"} for host in "abck"},
             "network": {"within-site": "25us"},
             "group-replication": {
                 "db": {
@@ -94,14 +94,14 @@ def design(setting: str) -> DesignSpec:
 
 @contextmanager
 def fixed_order() -> Iterator[None]:
-    """Ask the members in their listed order, as the lab's client did; the real Router does not."""
+    """Query the members in their listed order, like the lab's client and unlike Router."""
     listed = property(lambda router: [*router.store.servers.values()])
     with patch.object(Router, "asking_order", listed):
         yield
 
 
 def table(name: str) -> list[dict[str, str]]:
-    """One table of the trials with real groups."""
+    """Return one table of the measured trials."""
     file = Path(__file__).parent / "data/mysql-group" / name
     with file.open(encoding="utf-8", newline="") as lines:
         return [*csv.DictReader(lines)]
@@ -118,7 +118,7 @@ def measured(setting: str, fault: str) -> list[dict[str, str]]:
 @cache
 @fixed_order()
 def simulated(setting: str, fault: str) -> list[dict[str, float]]:
-    """The same in the model; ``fault`` is a name in `FAULTS`, or a script."""
+    """Return the simulated trials; ``fault`` is a key of `FAULTS`, or a script."""
     spec = design(setting)
     script = parse_script(spec, tuple(FAULTS.get(fault, fault).split("; ")))
     rows = []
@@ -126,49 +126,49 @@ def simulated(setting: str, fault: str) -> list[dict[str, float]]:
         waits: dict[str, list[float]] = {"router": [], "proxy": []}
 
         def meter(trial: Trial, waits: dict[str, list[float]] = waits) -> None:
-            for name, found in waits.items():
-                _note_waits(trial, name, found)
+            for name, gaps_s in waits.items():
+                _record_gaps(trial, name, gaps_s)
 
         trial = run_trial(TrialConfig(spec, script, from_seconds(190), replication=number), meter)
-        longest = {f"gap_{name}": max(found, default=0.0) for name, found in waits.items()}
-        in_all = {f"down_{name}": sum(found) for name, found in waits.items()}
+        longest = {f"gap_{name}": max(gaps_s, default=0.0) for name, gaps_s in waits.items()}
+        in_all = {f"down_{name}": sum(gaps_s) for name, gaps_s in waits.items()}
         rows.append(_steps(trial) | longest | in_all)
     return rows
 
 
-def _note_waits(trial: Trial, name: str, waits: list[float]) -> None:
-    """Note each time of more than half a second in which a client cannot write, as the lab does."""
+def _record_gaps(trial: Trial, name: str, waits: list[float]) -> None:
+    """Record each write gap of over 0.5 s, as the lab does."""
     (pool,) = trial.world.applications[name][0].pools
     served = StateMeter(
         trial.world.kernel, f"test/{name}", lambda: pool.writes_to is not None, initial=True
     )
 
-    def note(is_served: bool, begin_ns: int, end_ns: int) -> None:
+    def on_interval(is_served: bool, begin_ns: int, end_ns: int) -> None:
         if not is_served and to_seconds(end_ns - begin_ns) > 0.5:
             waits.append(to_seconds(end_ns - begin_ns))
 
-    served.listen(note)
+    served.listen(on_interval)
 
 
 def _steps(trial: Trial) -> dict[str, float]:
     log = EventLog(trial.world.trace.records, trial.fault_ns)
     named = {"removed": "expelled", "old_told": "was-expelled", "online": "online"}
-    return {column: one.at_s for column, name in named.items() if (one := log.first(name))}
+    return {column: event.at_s for column, name in named.items() if (event := log.first(name))}
 
 
-def compared(setting: str, fault: str, column: str) -> Comparison:
-    """One column of the table, measured and simulated; what never happened took forever."""
+def compare_column(setting: str, fault: str, column: str) -> Comparison:
+    """Compare one column; an event that never happened counts as infinitely late."""
     real = [float(row[column] or "inf") for row in measured(setting, fault)]
     model = [row.get(column, inf) for row in simulated(setting, fault)]
     return Comparison(column, real, model)
 
 
 @pytest.mark.parametrize(("setting", "fault"), COMPARED)
-def test_each_step_comes_when_it_was_measured(setting: str, fault: str) -> None:
-    """If this fails, a group is without a primary for another time than a real one."""
-    rows = [compared(setting, fault, column) for column in STEPS]
-    wrong = [one for one in rows if not is_alike(one)]
-    assert not {one.column: (median(one.real), median(one.simulated)) for one in wrong}
+def test_each_step_matches_the_measurement(setting: str, fault: str) -> None:
+    """If this fails, a group lacks a primary for longer or shorter than a real one."""
+    rows = [compare_column(setting, fault, column) for column in STEPS]
+    misses = [row for row in rows if not is_alike(row)]
+    assert not {row.column: (median(row.real), median(row.simulated)) for row in misses}
 
 
 @pytest.mark.parametrize(
@@ -183,19 +183,17 @@ def test_each_step_comes_when_it_was_measured(setting: str, fault: str) -> None:
         ("expel-30", "killed", "restart mysql@a at 10s after 42s", 42),
     ],
 )
-def test_a_member_rejoins_when_it_was_measured(
-    setting: str, fault: str, script: str, back_s: float
-) -> None:
-    """If this fails, a group runs without redundancy for another time than a real one."""
+def test_a_member_rejoins_as_measured(setting: str, fault: str, script: str, back_s: float) -> None:
+    """If this fails, a group lacks redundancy for longer or shorter than a real one."""
     real = [float(row["rejoined"]) for row in measured(setting, fault)]
     model = [row["online"] - back_s for row in simulated(setting, script)]
     assert is_alike(Comparison("rejoined", real, model))
 
 
-def test_an_orderly_stop_costs_router_what_was_measured() -> None:
+def test_a_graceful_stop_interrupts_router_as_measured() -> None:
     """If this fails, stopping the primary looks cheaper than it is.
 
-    Router asks the primary first. The lab's client did so in about half of the trials: the slower.
+    Router queries the primary first. The lab's client did so in the slower half of the trials.
     """
     real = sorted(float(row["gap_router"]) for row in measured("default", "stopped"))
     model = [row["gap_router"] for row in simulated("default", "down mysql@a at 10s for 1h")]
@@ -203,7 +201,7 @@ def test_an_orderly_stop_costs_router_what_was_measured() -> None:
 
 
 @fixed_order()
-def test_a_silent_secondary_stops_writes_again_and_again() -> None:
+def test_a_silent_secondary_stalls_writes_repeatedly() -> None:
     """If this fails, the loss of a secondary's host looks harmless."""
     real = [0.0, 0.0]
     for row in table("secondary-gone.csv"):
@@ -213,5 +211,5 @@ def test_a_silent_secondary_stops_writes_again_and_again() -> None:
     waits: list[float] = []
     script = parse_script(spec, (f"isolate b at 10s for {WATCHED_S}s",))
     order = TrialConfig(spec, script, from_seconds(WATCHED_S + 10))
-    run_trial(order, lambda trial: _note_waits(trial, "router", waits))
+    run_trial(order, lambda trial: _record_gaps(trial, "router", waits))
     assert sum(waits) == pytest.approx(sum(real) / 2, rel=0.25)

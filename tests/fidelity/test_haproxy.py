@@ -1,4 +1,4 @@
-"""HAProxy marks servers down and up as late as it was measured to (``data/patroni-real``)."""
+"""HAProxy marks servers down and up at the measured times (``data/patroni-real``)."""
 
 from __future__ import annotations
 
@@ -22,15 +22,15 @@ TRIALS: Final = 100
 HURT_S: Final = 100.0
 EARLY_S: Final = 0.05
 LATE_S: Final = 0.2
-"""The machine's noise, and what a server that has hung must answer first."""
+"""Tolerance for the machine's noise, and for the backlog of a server that was hung."""
 
 Times = tuple[list[float], list[float]]
-"""Seconds until the server is down, and from its return until it is up."""
+"""Seconds until the server is marked down, and from its return until it is marked up."""
 
 
 @cache
 def measured(check: str, fault: str) -> Times:
-    """The trials of one kind; a killed server took its own time to start."""
+    """Return the measured trials of one kind. A killed server's start-up time varied."""
     file = Path(__file__).parent / "data/patroni-real/haproxy.csv"
     with file.open(encoding="utf-8", newline="") as lines:
         rows = [row for row in csv.DictReader(lines) if row["check"] == check]
@@ -43,7 +43,7 @@ def measured(check: str, fault: str) -> Times:
 
 @cache
 def simulated(check: str, fault: str) -> Times:
-    """The same in the model, the return at different times after the fault."""
+    """Return simulated trials, with different times from the fault to the return."""
     downs, ups = [], []
     options = {"timeout-check": "5s"} if "Patroni" in check else {}
     for seed in range(TRIALS):
@@ -73,20 +73,21 @@ CASES = [(check, fault) for check in CHECKS for fault in ("silent", "killed", "h
 
 @pytest.mark.parametrize(("check", "fault"), CASES)
 def test_servers_go_down_when_measured(check: str, fault: str) -> None:
-    """If this fails, clients are sent to a failed server for longer, or for less, than in truth."""
-    (found, _), (model, _) = measured(check, fault), simulated(check, fault)
-    assert bool(found) == bool(model)
-    if found:
-        # Eight trials: all within the range of the model, and the middle where it should be.
-        assert min(model) - EARLY_S <= min(found) <= max(found) <= max(model) + LATE_S
+    """If this fails, clients are routed to a failed server for longer or shorter than measured."""
+    (measured_s, _), (model, _) = measured(check, fault), simulated(check, fault)
+    assert bool(measured_s) == bool(model)
+    if measured_s:
+        # With eight trials, require that all are in the model's range and that the medians are
+        # close.
+        assert min(model) - EARLY_S <= min(measured_s) <= max(measured_s) <= max(model) + LATE_S
         spread_s = max(model) - min(model)
-        assert abs(median(found) - median(model)) < 0.45 * spread_s
+        assert abs(median(measured_s) - median(model)) < 0.45 * spread_s
 
 
 @pytest.mark.parametrize(("check", "fault"), [case for case in CASES if case[1] != "killed"])
 def test_servers_come_up_when_measured(check: str, fault: str) -> None:
-    """If this fails, a server that has come back gets connections too early or too late."""
-    (_, found), (_, model) = measured(check, fault), simulated(check, fault)
-    assert bool(found) == bool(model)
-    if found:
-        assert min(model) - EARLY_S <= min(found) <= max(found) <= max(model) + LATE_S
+    """If this fails, a returning server gets connections too early or too late."""
+    (_, measured_s), (_, model) = measured(check, fault), simulated(check, fault)
+    assert bool(measured_s) == bool(model)
+    if measured_s:
+        assert min(model) - EARLY_S <= min(measured_s) <= max(measured_s) <= max(model) + LATE_S

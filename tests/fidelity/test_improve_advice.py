@@ -1,4 +1,4 @@
-"""What ``sengu improve`` advises was followed on the real program."""
+"""The changes that ``sengu improve`` recommends were tested on the real programs."""
 
 from __future__ import annotations
 
@@ -13,10 +13,12 @@ from sengu.models.application.system import (
     propose_client_timeout,
     propose_master_discovery,
 )
-from tests.validation.real_programs.client_advice import CASES, said
+from tests.validation.real_programs.client_advice import CASES, advice_for
 from tests.validation.real_programs.run_sheets import ADVICE, ADVICE_TABLE
 
-DRIVER = {key: said(one.text, one.client, one.file).driver.lower() for key, one in CASES.items()}
+DRIVER = {
+    key: advice_for(case.text, case.client, case.file).driver.lower() for key, case in CASES.items()
+}
 DESIGN = """
 hosts: {{dc: [a, b, web]}}
 {store}: {{shop: [a, b]}}
@@ -25,12 +27,13 @@ applications: {{app: {{instances: [web], stores: {{shop: {{resolver: fixed, clie
 
 
 @pytest.mark.parametrize(
-    ("store", "client"), [(store, name) for name, one in CLIENTS.items() for store in one.drivers]
+    ("store", "client"),
+    [(store, name) for name, client_spec in CLIENTS.items() for store in client_spec.drivers],
 )
-def test_a_client_is_told_what_was_tried_with_it(store: str, client: str) -> None:
-    """If this fails, the client has no such option, or takes the number in another unit."""
+def test_each_client_is_advised_a_tested_setting(store: str, client: str) -> None:
+    """If this fails, the client has no such option, or expects another unit."""
     design = sengu.parse_design(DESIGN.format(store=store, client=client)).spec
-    driver = said(f"URL={store}://app@db1/shop", client).driver.lower()
+    driver = advice_for(f"URL={store}://app@db1/shop", client).driver.lower()
     tried = [text for key, case in CASES.items() if DRIVER[key] == driver for text in case.takes]
     words = {word for text in tried for word in (text, text.replace(": ", "="), *text.split("&"))}
     for change in (
@@ -41,8 +44,8 @@ def test_a_client_is_told_what_was_tried_with_it(store: str, client: str) -> Non
         assert option.rpartition("all hosts, and ")[2] in words, change.text
 
 
-def test_advice_works_with_all_that_it_names_and_not_without() -> None:
-    """If this fails, somebody has kept a trial in which the advice was in vain."""
+def test_advice_works_only_if_applied_in_full() -> None:
+    """If this fails, the data contain a trial in which the advice did not help."""
     rows = csv.DictReader(ADVICE_TABLE.read_text(encoding="utf-8").splitlines())
-    came = {(row["advice"], row["whole"], row["works"]) for row in rows}
-    assert came == {(one, whole, whole) for one in ADVICE for whole in ("True", "False")}
+    outcomes = {(row["advice"], row["whole"], row["works"]) for row in rows}
+    assert outcomes == {(advice, whole, whole) for advice in ADVICE for whole in ("True", "False")}

@@ -1,4 +1,4 @@
-"""An address of keepalived moves, and comes back, as it was measured to (``data/keepalived``)."""
+"""A keepalived address moves and returns as measured (``data/keepalived``)."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ SETS: Final = (
 
 
 class Moves(NamedTuple):
-    """Seconds until the other host has the address, and without service once that is over."""
+    """Seconds until the other host has the address, and of outage after the fault has ended."""
 
     taken_s: list[float]
     unanswered_s: list[float]
@@ -39,47 +39,47 @@ class Moves(NamedTuple):
 
 @cache
 def measured(fault: str) -> Moves:
-    """The trials with the real program."""
+    """Return the measured trials."""
     file = Path(__file__).parent / "data/keepalived/trials.csv"
     with file.open(encoding="utf-8", newline="") as lines:
         rows = [row for row in csv.DictReader(lines) if row["fault"] == fault]
-    # Twice the process that sends the advertisements outlived the other one, and said goodbye.
+    # In two trials the VRRP process outlived its parent, and sent a final advertisement.
     rows = [row for row in rows if float(row["taken"]) > 1.0]
     return Moves([float(row["taken"]) for row in rows], [float(row["unanswered"]) for row in rows])
 
 
 @cache
 def simulated(fault: str) -> Moves:
-    """The same in the model."""
+    """Return the simulated trials."""
     design = design_of("keepalived-pair", SETS)
-    found = Moves([], [])
+    moves = Moves([], [])
     for number in range(TRIALS):
         script = parse_script(design, (FAULTS[fault],))
         trial = run_trial(TrialConfig(design, script, from_seconds(90), 0, number))
         records = trial.world.trace.records
-        taken = next(one for one in records if one.event == "Entering MASTER STATE")
-        found.taken_s.append(to_seconds(taken.time_ns - trial.fault_ns))
+        takeover = next(record for record in records if record.event == "Entering MASTER STATE")
+        moves.taken_s.append(to_seconds(takeover.time_ns - trial.fault_ns))
         over_ns = trial.fault_ns + from_seconds(LASTS_S)
-        down = [one for one in trial.classes if one[0] == "down" and one[2] > over_ns]
-        found.unanswered_s.append(
+        down = [span for span in trial.classes if span[0] == "down" and span[2] > over_ns]
+        moves.unanswered_s.append(
             sum(to_seconds(end - max(begin, over_ns)) for _, begin, end in down)
         )
-    return found
+    return moves
 
 
 @pytest.mark.parametrize("fault", one_in(3, FAULTS))
 def test_the_address_moves_when_measured(fault: str) -> None:
-    """If this fails, clients are without the address for longer, or less long, than in truth."""
-    found, model = measured(fault).taken_s, simulated(fault).taken_s
-    assert min(model) - 0.05 < min(found)
-    assert max(found) < max(model) + 0.2
+    """If this fails, the address is unavailable for longer or shorter than measured."""
+    measured_s, model = measured(fault).taken_s, simulated(fault).taken_s
+    assert min(model) - 0.05 < min(measured_s)
+    assert max(measured_s) < max(model) + 0.2
 
 
 @pytest.mark.parametrize("fault", ["silent", "adverts-cut"])
-def test_a_healed_path_costs_what_was_measured(fault: str) -> None:
-    """If this fails, the model misses that nobody tells the clients, or tells them never."""
-    found = [one for one in measured(fault).unanswered_s if one > 10.0]
-    model = [one for one in simulated(fault).unanswered_s if one > 10.0]
-    assert min(model) - 1.0 < min(found)
-    assert max(found) < max(model) + 1.0
+def test_the_outage_after_a_heal_matches_the_measurement(fault: str) -> None:
+    """If this fails, clients learn the new MAC address at once after a heal, or never."""
+    measured_s = [gap_s for gap_s in measured(fault).unanswered_s if gap_s > 10.0]
+    model = [gap_s for gap_s in simulated(fault).unanswered_s if gap_s > 10.0]
+    assert min(model) - 1.0 < min(measured_s)
+    assert max(measured_s) < max(model) + 1.0
     assert 0.2 < len(model) / TRIALS < 0.6

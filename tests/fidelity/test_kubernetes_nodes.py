@@ -1,4 +1,4 @@
-"""When Kubernetes calls a node lost and moves its pods, against ``data/kubernetes-nodes-real``."""
+"""Kubernetes' detection of a lost node, and pod eviction (``data/kubernetes-nodes-real``)."""
 
 from __future__ import annotations
 
@@ -22,23 +22,23 @@ def measured(column: str) -> list[float]:
 
 
 def simulated(event: str, *sets: str) -> list[float]:
-    """When that first happens after the primary's node was lost, s."""
+    """Return the seconds from the loss of the primary's node to the first such event."""
     _, design = load_design("cloudnative-pg", sets)
-    script, found = parse_script(design, ("down node-a at 1s for 10min",)), []
+    script, times_s = parse_script(design, ("down node-a at 1s for 10min",)), []
     for replication in range(20):
         trial = run_trial(TrialConfig(design, script, from_seconds(400), 0, replication))
         first = EventLog(trial.world.trace.records, trial.fault_ns).first(event)
         assert first is not None
-        found.append(first.at_s)
-    return found
+        times_s.append(first.at_s)
+    return times_s
 
 
-def test_the_pods_of_a_silent_node_are_called_not_ready_in_time() -> None:
-    """If this fails, each failover after the loss of a node begins too early or too late."""
+def test_the_pods_of_a_silent_node_become_not_ready_in_time() -> None:
+    """If this fails, the failover after a node loss starts too early or too late."""
     assert mean(simulated("not-ready")) == pytest.approx(mean(measured("pod_not_ready")), abs=2)
 
 
 def test_the_operator_works_again_when_its_pod_is_replaced() -> None:
-    """If this fails, the outage in which the operator is lost, too, has another length."""
+    """If this fails, an outage that includes the operator's pod has the wrong length."""
     ours = simulated("failing-over", "cloudnative-pg.orders.operator=[node-a]")
     assert mean(ours) == pytest.approx(mean(measured("deployment_replaced")), abs=4)

@@ -1,4 +1,4 @@
-"""The lab for chains of faults (``tests/validation/chains``), as far as it needs no servers."""
+"""The parts of the fault-chain lab (``tests/validation/chains``) that need no servers."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.validation.chains.truth import Ack, Observations
 
 
 def test_no_server_starts_outside_the_labs_namespaces(tmp_path: Path) -> None:
-    """If this fails, a trial that is started by hand uses the machine's own network."""
+    """If this fails, a trial that is started manually uses the machine's own network."""
     with pytest.raises(SystemExit, match="this starts servers"):
         main(tmp_path)
 
@@ -27,8 +27,8 @@ def test_no_server_starts_outside_the_labs_namespaces(tmp_path: Path) -> None:
         ("galera-haproxy", "down a at 5s", "Redis or PostgreSQL"),
     ],
 )
-def test_what_the_lab_cannot_do_is_refused(design: str, fault: str, message: str) -> None:
-    """If this fails, the lab measures another fault than the one that was simulated."""
+def test_unsupported_faults_are_refused(design: str, fault: str, message: str) -> None:
+    """If this fails, the lab measures a different fault from the simulated one."""
     with pytest.raises(ValueError, match=message):
         LabTrial(Chain(design, (fault,), 60))
 
@@ -44,12 +44,12 @@ def test_what_the_lab_cannot_do_is_refused(design: str, fault: str, message: str
     ],
 )
 def test_a_fault_drops_the_packets_that_it_names(fault: str, dropped: str) -> None:
-    """If this fails, the lab cuts other links than the simulation does."""
+    """If this fails, the lab and the simulation cut different links."""
     (only,) = LabTrial(Chain("redis-durable", (fault,), 60)).faults
     assert sorted(drop.source + drop.target for drop in only.drops) == dropped.split()
 
 
-def test_the_truth_of_a_split_brain() -> None:
+def test_the_outcome_of_a_split_brain() -> None:
     """If this fails, the lab miscounts lost writes, or counts a split brain as downtime."""
     old = [Ack(tenth / 10, tenth, "app", "a") for tenth in range(41)]
     new = [Ack(tenth / 10, tenth, "app", "b") for tenth in range(70, 101)]

@@ -1,6 +1,6 @@
-"""mysqlfailover against the executed table of its detection times and its false failovers.
+"""mysqlfailover against the detection times and false failovers of its real loop.
 
-`sengu validate mysqlfailover` judges the same with twenty times as many phases.
+`sengu validate mysqlfailover` makes the same comparison with twenty times as many phases.
 """
 
 from __future__ import annotations
@@ -22,21 +22,21 @@ PHASES = 200
 
 @pytest.fixture(scope="module")
 def reports() -> list[Report]:
-    """The whole validation, once."""
+    """The reports of the whole validation."""
     return validate_mysqlfailover(PHASES)
 
 
-def test_every_figure_holds(reports: list[Report]) -> None:
+def test_every_figure_agrees(reports: list[Report]) -> None:
     """If this fails, a detection time or a false-failover probability has moved."""
     assert [text for report in reports for text in report.missed] == []
 
 
 def test_every_row_is_compared(reports: list[Report]) -> None:
-    """If this fails, a row of the table has been dropped, and the rest holds for that reason."""
+    """If this fails, a row was dropped from the table, and the validation passes without it."""
     titles = [report.title for report in reports]
     assert all(any(row.title in title for title in titles) for row in ROWS)
     assert all(len(report.figures) > 1 for report in reports)
-    judged = [one for report in reports for one in report.figures if one.judged]
+    judged = [figure for report in reports for figure in report.figures if figure.judged]
     assert len(judged) > 60
 
 
@@ -48,16 +48,16 @@ def test_every_row_is_compared(reports: list[Report]) -> None:
         ("silent", "silence", (0.0, 0.25, 0.49), 4.0),
     ],
 )
-def test_real_masters_are_given_up_when_the_model_says(
+def test_real_masters_are_declared_down_when_the_model_predicts(
     fault: str, trouble: Trouble, shares: tuple[float, ...], within_s: float
 ) -> None:
-    """If this fails, the model agrees with a loop that ran on stubs, and not with real servers."""
+    """If this fails, the model agrees with the loop on stubs, but not with real servers."""
     file = Path(__file__).parent / "data/mysqlfailover-real/trials.csv"
     with file.open(encoding="utf-8", newline="") as lines:
         rows = [row for row in csv.DictReader(lines) if row["fault"] == fault]
     measured_s = [float(row["confirmed"] or "inf") for row in rows]
-    found = stratified(replace(ROWS[1].bench, trouble=trouble, real=True), PHASES)
-    simulated_s = [one.detected_s for one in found if one.detected_s is not None]
+    outcomes = stratified(replace(ROWS[1].bench, trouble=trouble, real=True), PHASES)
+    simulated_s = [outcome.detected_s for outcome in outcomes if outcome.detected_s is not None]
     assert np.quantile(simulated_s, shares, method="lower") == pytest.approx(
         np.quantile(measured_s, shares, method="lower"), abs=within_s
     )
@@ -72,14 +72,14 @@ def test_real_masters_are_given_up_when_the_model_says(
     ],
     ids=["slow network", "another interval", "another SYN retry"],
 )
-def test_the_comparison_bites(worse: Row) -> None:
-    """If this fails, a model of another loop would pass as this one."""
+def test_the_comparison_rejects_a_wrong_model(worse: Row) -> None:
+    """If this fails, the comparison also accepts a model of a different loop."""
     assert compare(worse, stratified(worse.bench, PHASES)).missed
 
 
 @pytest.mark.parametrize(("fraction", "exits"), [(0.17, True), (0.5, False)])
 def test_a_trial_is_exact(fraction: float, exits: bool) -> None:
-    """If this fails, the phase of a trial is not the phase in the loop."""
+    """If this fails, a trial's phase differs from its phase in the loop."""
     outcome = trial(ROWS[0].bench, fraction)
     assert outcome.exited == exits
     assert (outcome.detected_s is None) == exits
@@ -87,7 +87,7 @@ def test_a_trial_is_exact(fraction: float, exits: bool) -> None:
 
 @pytest.mark.slow
 def test_the_command_prints_the_table(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, `sengu validate mysqlfailover` shows nothing, or another model."""
+    """If this fails, `sengu validate mysqlfailover` prints nothing, or the wrong model."""
     assert main(["validate", "mysqlfailover", "--trials", "20", "--workers", "1"]) in (0, 1)
     out = capsys.readouterr().out
     for row in ROWS:
@@ -99,6 +99,6 @@ def test_the_command_prints_the_table(capsys: pytest.CaptureFixture[str]) -> Non
 def test_an_option_that_a_validation_does_not_read_is_refused(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """If this fails, somebody believes that another seed has confirmed a result."""
+    """If this fails, a user may believe that another seed has confirmed a result."""
     assert main(["validate", "mysqlfailover", "--seed", "3"]) == 2
     assert "--seed has no effect" in capsys.readouterr().err

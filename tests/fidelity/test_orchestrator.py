@@ -1,4 +1,4 @@
-"""Failures of real servers below Orchestrator, as they were measured (``data/orchestrator``)."""
+"""Orchestrator against measured failures of real servers (``data/orchestrator``)."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ from tests.validation.comparison import Comparison
 
 TRIALS: Final = 16
 BUSY_S: Final = 0.02
-"""If a sleep of the lab ended later than this, the machine was too busy to take times."""
+"""The maximum timer lag of a valid trial; beyond it, the machine was too busy."""
 
 LAB: Final = {
-    "hosts": {one: {"site": "lan", "boot": "0s"} for one in "abck"},
+    "hosts": {host: {"site": "lan", "boot": "0s"} for host in "abck"},
     "network": {"within-site": "25us"},
     "mysql": {
         "db": {
@@ -72,40 +72,40 @@ STEPS: Final = ("recovers", "promoted", "gap")
 @cache
 def measured() -> dict[tuple[str, str], list[dict[str, str]]]:
     """Return the trials with real servers, by setting and fault."""
-    found: dict[tuple[str, str], list[dict[str, str]]] = {}
+    trials: dict[tuple[str, str], list[dict[str, str]]] = {}
     with (Path(__file__).parent / "data/orchestrator/trials.csv").open(encoding="utf-8") as lines:
         for row in csv.DictReader(lines):
             if row["fault"] in FAULTS and float(row["late"]) <= BUSY_S:
-                found.setdefault((row["setting"], row["fault"]), []).append(row)
-    return found
+                trials.setdefault((row["setting"], row["fault"]), []).append(row)
+    return trials
 
 
 @cache
 def simulated(setting: str, fault: str) -> list[dict[str, Any]]:
-    """The same in the model."""
+    """Return the simulated trials."""
     spec = sengu.Design.of(LAB, SETTINGS[setting]).spec
     script = parse_script(spec, tuple(FAULTS[fault].split("; ")))
     rows = []
     for number in range(TRIALS):
         waits = [0.0]
         order = TrialConfig(spec, script, from_seconds(100), replication=number)
-        trial = run_trial(order, partial(_note_waits, waits))
+        trial = run_trial(order, partial(_record_gaps, waits))
         log = EventLog(trial.world.trace.records, trial.fault_ns)
-        found = {"recovers": log.first("recover-dead-master"), "promoted": log.first("promoted")}
-        row = {column: one.at_s for column, one in found.items() if one}
+        events = {"recovers": log.first("recover-dead-master"), "promoted": log.first("promoted")}
+        row = {column: event.at_s for column, event in events.items() if event}
         rows.append(row | {"gap": max(waits)})
     return rows
 
 
-def _note_waits(waits: list[float], trial: Trial) -> None:
+def _record_gaps(waits: list[float], trial: Trial) -> None:
     (pool,) = trial.world.applications["proxy"][0].pools
 
-    def note(is_served: bool, begin_ns: int, end_ns: int) -> None:
+    def on_interval(is_served: bool, begin_ns: int, end_ns: int) -> None:
         if not is_served:
             waits.append(to_seconds(end_ns - begin_ns))
 
     served = StateMeter(trial.world.kernel, "test", lambda: pool.writes_to is not None, True)
-    served.listen(note)
+    served.listen(on_interval)
 
 
 SECOND_FAULTS: Final = {
@@ -118,7 +118,7 @@ SECOND_FAULTS: Final = {
 
 @pytest.mark.parametrize("fault", SECOND_FAULTS)
 def test_a_recovery_blocks_the_next_one_as_measured(fault: str) -> None:
-    """If this fails, sengu promises a recovery for which a real Orchestrator waits an hour."""
+    """If this fails, sengu predicts a recovery that a real Orchestrator blocks for an hour."""
     with (Path(__file__).parent / "data/orchestrator/outcomes.csv").open(encoding="utf-8") as lines:
         real = {row["while_blocked"] for row in csv.DictReader(lines) if row["fault"] == fault}
     own = SETTINGS["writable"]
@@ -132,19 +132,21 @@ def test_a_recovery_blocks_the_next_one_as_measured(fault: str) -> None:
     assert real == {str(len(trial.world.stores["db"].accepting))} == {"0"}
 
 
-def compared(setting: str, fault: str, column: str) -> Comparison:
-    """One column of the table, measured and simulated; what never happened took forever."""
+def compare_column(setting: str, fault: str, column: str) -> Comparison:
+    """Compare one column; an event that never happened counts as infinitely late."""
     real = [float(row[column] or "inf") for row in measured()[setting, fault]]
     return Comparison(column, real, [row.get(column, inf) for row in simulated(setting, fault)])
 
 
 @pytest.mark.parametrize(("setting", "fault"), measured())
-def test_each_step_comes_when_it_was_measured(setting: str, fault: str) -> None:
-    """If this fails, a failover takes another time than a real one, or comes where none does.
+def test_each_step_matches_the_measurement(setting: str, fault: str) -> None:
+    """If this fails, a failover takes the wrong time, or occurs where a real one does not.
 
-    Of so few trials chance explains any distance, so the medians must also be near each other.
+    With so few trials any distance is within sampling error, so the medians must also be close.
     """
     for column in STEPS:
-        one = compared(setting, fault, column)
-        real, model = median(one.real), median(one.simulated)
-        assert real == model == inf or (is_alike(one) and abs(real - model) < 2 + real / 5), column
+        comparison = compare_column(setting, fault, column)
+        real, model = median(comparison.real), median(comparison.simulated)
+        assert real == model == inf or (
+            is_alike(comparison) and abs(real - model) < 2 + real / 5
+        ), column

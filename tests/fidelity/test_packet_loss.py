@@ -1,6 +1,6 @@
-"""Lost packets against measurements: how late TCP brings answers, and what Sentinels make of it.
+"""Packet loss against measurements: TCP's delays, and their effect on Sentinel and etcd.
 
-The data are described in ``data/own/README.md``.
+``data/own/README.md`` describes the data.
 """
 
 from __future__ import annotations
@@ -21,12 +21,12 @@ EPISODE_S = 1500
 
 
 def test_answers_are_late_as_often_as_measured() -> None:
-    """If this fails, loss makes connections silent more often, or for longer, than TCP does."""
+    """If this fails, loss stalls connections more often, or for longer, than with real TCP."""
     judged = 0
     for row in read_measured(OWN, "tcp_loss"):
         p_loss, longer_s = float(row["p_loss"]), float(row["longer_than_s"])
         late, requests = int(row["answered_later"]), int(row["requests"])
-        # Who waits for each answer before sending on waits longer where a third is lost and more.
+        # At a third or more of loss, a sender that awaits each answer is delayed for longer.
         if longer_s < 1 or late < 30 or (row["traffic"] == "one-at-a-time" and p_loss >= 0.3):
             continue
         judged += 1
@@ -42,11 +42,11 @@ def test_answers_are_late_as_often_as_measured() -> None:
 def test_sentinels_lose_sight_of_the_master_as_often_as_measured(
     p_loss: float, episodes: int, apart: float
 ) -> None:
-    """14 groups or more at each loss for 25 minutes, as ``sentinel-2-hosts``.
+    """If this fails, a lossy link causes failovers that real Sentinels do not start.
 
-    If this fails, a lossy link makes Sentinels fail over that would not: with 10 and 20 % none of
-    42 groups did, with 30 % about one an hour. ``apart``: how far the rates of +sdown may lie
-    apart, an hour and connection, beside three standard errors.
+    At least 14 groups like ``sentinel-2-hosts`` ran for 25 minutes at each loss rate. At 10 and 20
+    %, none of 42 failed over; at 30 %, each did about once an hour. ``apart`` is the tolerance of
+    the +sdown rate for each hour and connection, in addition to three standard errors.
     """
     measured = [
         row for row in read_measured(OWN, "loss_sentinels") if float(row["p_loss"]) == p_loss
@@ -66,37 +66,39 @@ def test_sentinels_lose_sight_of_the_master_as_often_as_measured(
 
 
 def _episode(p_loss: float, replication: int) -> tuple[int, float | None]:
-    """Return the +sdown of the master until a failover is tried, and when one is."""
+    """Return the master's +sdown count before the first failover attempt, and its time."""
     _, design = load_design("sentinel-2-hosts", ())
     script = parse_script(design, (f"loss a-b at 60s for {EPISODE_S}s p {p_loss:%}",))
     until_ns = (60 + EPISODE_S) * NS_PER_S
-    done = run_trial(TrialConfig(design, script, until_ns, 0, replication, "fast"))
-    log = EventLog(done.world.trace.records, done.fault_ns)
+    finished = run_trial(TrialConfig(design, script, until_ns, 0, replication, "fast"))
+    log = EventLog(finished.world.trace.records, finished.fault_ns)
     tried = log.first("+try-failover")
     stop_s = EPISODE_S if tried is None else tried.at_s
-    down = [one for one in log.all("+sdown", role="master") if one.at_s <= stop_s]
+    down = [event for event in log.all("+sdown", role="master") if event.at_s <= stop_s]
     return len(down), None if tried is None else tried.at_s
 
 
-def test_a_way_on_which_hardly_a_packet_passes_is_as_good_as_cut() -> None:
-    """If this fails, an extreme loss never ends the search for an answer, or is felt by nobody."""
+def test_extreme_loss_acts_like_a_partition() -> None:
+    """If this fails, extreme loss makes the model loop forever, or has no effect."""
     tried_at_s = _episode(0.999999, 0)[1]
     assert tried_at_s is not None and tried_at_s < 60
 
 
 @pytest.mark.parametrize("row", read_measured(OWN, "etcd_loss"), ids=lambda row: row["p_loss"])
 def test_etcd_loses_its_leader_as_often_as_measured(row: dict[str, str]) -> None:
-    """If this fails, a lossy network leaves Patroni without its store, or does it no harm."""
-    leaders, known, looks = 0, 0, 0
+    """If this fails, a lossy network deposes etcd's leader too often or too rarely."""
+    leaders, with_leader, looks = 0, 0, 0
     for seed in range(4):
         world = EtcdWorld(seed=seed)
-        for one, other in combinations("abc", 2):
-            world.network.route(one, other).loss.add(float(row["p_loss"]))
+        for first, second in combinations("abc", 2):
+            world.network.route(first, second).loss.add(float(row["p_loss"]))
         for _ in range(400):
             world.run(1.0)
-            known += sum(one.known_leader is not None for one in world.cluster.members.values())
+            with_leader += sum(
+                member.known_leader is not None for member in world.cluster.members.values()
+            )
             looks += 3
         leaders += len(world.events("became-leader"))
-    assert known / looks == pytest.approx(float(row["leader_known"]), abs=0.1)
+    assert with_leader / looks == pytest.approx(float(row["leader_known"]), abs=0.1)
     measured = 3600 * int(row["leaders"]) / int(row["lasts_s"])
     assert 0.5 < 3600 * leaders / (looks / 3) / measured < 2.5

@@ -29,43 +29,42 @@ EVERY_DAY = (
     (DEFAULT_4_1, "patroni-killed"),
 )
 
-# A switchover is over in 3 s, most of it work of a machine that had more to do in some trials than
-# in others.
+# A switchover takes 3 s, mostly CPU work, and the machine's load varied between trials.
 WORK_OF_THE_MACHINE = {(DEFAULT_4_1, "switchover"), (Setting("3.0.2", "fast-sync"), "switchover")}
 
 
 @pytest.mark.parametrize("case", slow_unless(EVERY_DAY.__contains__, measured()))
-def test_failures_go_as_they_went_in_reality(case: tuple[Setting, str]) -> None:
-    """If this fails, a step of a failover takes another time than with real Patroni."""
+def test_failovers_match_the_measurement(case: tuple[Setting, str]) -> None:
+    """If this fails, a failover step takes longer or shorter than with real Patroni."""
     report = compare(*case, measured()[case], simulated(*case, range(TRIALS)))
     if case not in WORK_OF_THE_MACHINE:
         assert not report.missed
 
 
 @pytest.mark.slow
-def test_a_new_leader_of_etcd_starts_the_lease_anew() -> None:
-    """If this fails, the loss of etcd's leader with the primary costs no more than the primary."""
+def test_a_new_etcd_leader_restarts_the_lease() -> None:
+    """If this fails, losing etcd's leader together with the primary adds no delay."""
     rows = measured()[DEFAULT_3_0, "host-silent"]
     trials = simulated(DEFAULT_3_0, "host-silent", range(TRIALS))
 
-    def key_gone(hit: str) -> list[float]:
-        found = [
-            one["key_gone"]
-            for n, one in enumerate(trials)
+    def key_expiry_s(hit: str) -> list[float]:
+        times_s = [
+            row["key_gone"]
+            for n, row in enumerate(trials)
             if rows[n % len(rows)]["etcd_leader_hit"] == hit
         ]
-        return [float(value) for value in found]
+        return [float(value) for value in times_s]
 
-    assert min(key_gone("1")) > 30
-    assert np.median(key_gone("0")) < 29
+    assert min(key_expiry_s("1")) > 30
+    assert np.median(key_expiry_s("0")) < 29
 
 
-def test_a_short_silence_costs_more_than_itself() -> None:
-    """If this fails, a primary that has stepped down comes back at once."""
+def test_a_short_partition_causes_a_longer_outage() -> None:
+    """If this fails, a demoted primary returns at once."""
     rows = measured()[DEFAULT_3_0, "blip"]
     longest = max(float(row["silence"]) for row in rows)
     trials = simulated(DEFAULT_3_0, "blip", range(TRIALS))
-    assert max(float(one["gap_direct"]) for one in trials) > longest + 5
+    assert max(float(row["gap_direct"]) for row in trials) > longest + 5
 
 
 def test_after_a_long_silence_the_old_primary_takes_the_key_back() -> None:
@@ -81,16 +80,16 @@ def test_after_a_long_silence_the_old_primary_takes_the_key_back() -> None:
             taken_back += 1
             # The real one needed 2 to 6 s.
             assert 0 < back.at_s - float(row["returned"]) < 8
-            # Three writers there, one here.
+            # The lab had three writers; the model has one.
             assert trial.writes_lost == pytest.approx(float(row["lost"]) / 3, rel=0.2)
-    # In reality in all four trials. It depends on who reaches etcd first.
+    # This happened in all four real trials. It depends on which member reaches etcd first.
     assert taken_back >= 3
 
 
 @pytest.mark.parametrize("down_s", [7, 12])
 @pytest.mark.parametrize("version", ["3.0", "4.1"])
-def test_without_etcd_a_primary_goes_on_for_a_retry_timeout(version: str, down_s: int) -> None:
-    """If this fails, a short loss of etcd costs more than in reality, or a long one less."""
+def test_without_etcd_a_primary_continues_for_retry_timeout(version: str, down_s: int) -> None:
+    """If this fails, a short etcd outage costs more than measured, or a long one less."""
     sets = (f"etcd.restart={down_s}s", f"patroni.pg.version={version}")
     _, design = load_design("patroni-3-hosts", sets)
     script = parse_script(design, tuple(f"kill etcd@{host} at 1s" for host in "abc"))
@@ -108,14 +107,14 @@ def test_without_etcd_a_primary_goes_on_for_a_retry_timeout(version: str, down_s
     known = proportion(len(stopped), len(rows), confidence=0.99)
     assert (known.low or 0) <= len(without) / len(down) <= (known.high or 1)
     if stopped:
-        # On that busy machine a restart of PostgreSQL took up to 4 s longer.
+        # On the busy lab machine, a restart of PostgreSQL took up to 4 s longer.
         assert -0.5 < np.median(stopped) - np.median(without) < 4
 
 
 def test_a_switchover_takes_as_long_as_on_a_quiet_machine() -> None:
-    """If this fails, planned work costs more or less than with real Patroni."""
+    """If this fails, a planned switchover costs more or less than with real Patroni."""
     real = [float(row["gap_direct"]) for row in read_measured(OWN, "patroni_switchovers")]
     trials = simulated(DEFAULT_4_1, "switchover", range(TRIALS // 2))
-    assert np.median([one["gap_direct"] for one in trials]) == pytest.approx(
+    assert np.median([row["gap_direct"] for row in trials]) == pytest.approx(
         np.median(real), abs=0.2
     )

@@ -1,4 +1,4 @@
-"""HAProxy follows a failover of Patroni as late as it was measured to (``data/patroni-real``)."""
+"""HAProxy follows a Patroni failover with the measured delays (``data/patroni-real``)."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ FAULT: Final = "host-silent"
 
 @cache
 def measured() -> tuple[list[float], list[float]]:
-    """Seconds until the old primary is down, and from the new one's lock until that is up."""
+    """Return the seconds until the old primary is DOWN, and from the new lock until UP."""
     file = Path(__file__).parent / "data/patroni-real/trials.csv"
     with file.open(encoding="utf-8", newline="") as lines:
         rows = [row for row in csv.DictReader(lines) if row["fault"] == FAULT]
@@ -29,7 +29,7 @@ def measured() -> tuple[list[float], list[float]]:
 
 @cache
 def simulated() -> tuple[list[float], list[float]]:
-    """The same in the model."""
+    """Return the same times from simulated trials."""
     design = design_of("patroni-haproxy")
     script = parse_script(design, ("isolate a at 1s for 60s",))
     downs, ups = [], []
@@ -46,13 +46,13 @@ def simulated() -> tuple[list[float], list[float]]:
 
 def test_the_old_primary_is_taken_out_when_measured() -> None:
     """If this fails, connections to a silent primary are closed too early or too late."""
-    found, model = measured()[0], simulated()[0]
-    assert abs(median(found) - median(model)) < 0.6
-    assert min(model) - 0.3 < min(found) <= max(found) < max(model) + 0.3
+    measured_s, model = measured()[0], simulated()[0]
+    assert abs(median(measured_s) - median(model)) < 0.6
+    assert min(model) - 0.3 < min(measured_s) <= max(measured_s) < max(model) + 0.3
 
 
 def test_the_new_primary_is_used_when_measured() -> None:
-    """If this fails, a failover behind HAProxy takes longer, or less long, than in truth."""
-    found, model = measured()[1], simulated()[1]
-    assert abs(median(found) - median(model)) < 0.6
-    assert min(model) - 0.3 < min(found) <= max(found) < max(model) + 0.3
+    """If this fails, a failover behind HAProxy takes longer or shorter than measured."""
+    measured_s, model = measured()[1], simulated()[1]
+    assert abs(median(measured_s) - median(model)) < 0.6
+    assert min(model) - 0.3 < min(measured_s) <= max(measured_s) < max(model) + 0.3

@@ -1,4 +1,4 @@
-"""Planned work costs what it was measured to cost (``data/planned-real``)."""
+"""The impact of maintenance against measurements (``data/planned-real``)."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ PAGE: Final = Path(__file__).parent / "data/planned-real/README.md"
 HOSTS: Final = ("db1", "db2", "db3")
 TRIALS: Final = 16
 QUIET_S: Final = 0.5
-"""A shorter pause between two writes does not count, as in the measured table."""
+"""Shorter gaps between writes are ignored, as in the measured table."""
 
 CLUSTERS: Final[dict[str, tuple[str, ...]]] = {
     "patroni-3.0.2": (),
@@ -48,21 +48,21 @@ AT_ONCE: Final = RolloutPolicy(masters_first=False, hands_over="no", waits="answ
 
 
 Act = Callable[[World], object]
-"""What is done at one moment."""
+"""An instantaneous operation."""
 
 
 def restart_primary(world: World) -> None:
-    """``patronictl restart``; that of a standby stops no writes."""
+    """Run ``patronictl restart`` on the primary; restarting a replica stops no writes."""
     world.managers["shop"].patronis["db1"].requests.restart()  # type: ignore[attr-defined]
 
 
 def reload_haproxy(world: World) -> None:
-    """``systemctl reload haproxy``"""
+    """Run ``systemctl reload haproxy``."""
     world.processes["haproxy@lb1"].program.reload()  # type: ignore[union-attr]
 
 
-class Done(NamedTuple):
-    """A kind of work: what is done to which program, for how long, and how people go about it."""
+class Maintenance(NamedTuple):
+    """A kind of maintenance: the operation, its program, its duration and the rollout policy."""
 
     kind: str
     program: str
@@ -74,32 +74,32 @@ class Done(NamedTuple):
         if not program:
             return Work("reboot", HOSTS, self.lasts)
         names = {"sentinel": ("s1@db1", "s2@db2", "s3@db3"), "haproxy": ("haproxy@lb1",)}
-        found = names.get(program, tuple(f"{program}@{host}" for host in HOSTS))
-        return Work("down", found, self.lasts)
+        targets = names.get(program, tuple(f"{program}@{host}" for host in HOSTS))
+        return Work("down", targets, self.lasts)
 
 
 SILENT, RESTART = Uniform(8.0, 18.0), Fixed(0.2)
-WORKS: Final[dict[str, Done | Act]] = {
-    "reboot-careless": Done("reboot", "", SILENT, CARELESS),
-    "reboot-careful": Done("reboot", "", SILENT, RolloutPolicy(False, "plain", "in-step")),
-    "upgrade": Done("down", "{store}", Fixed(5.0), ONE_BY_ONE),
-    "setting": Done("down", "{store}", RESTART, ONE_BY_ONE),
-    "etcd-restart": Done("down", "etcd", RESTART, AT_ONCE),
-    "sentinel-restart": Done("down", "sentinel", RESTART, AT_ONCE),
-    "haproxy-restart": Done("down", "haproxy", RESTART, AT_ONCE),
+WORKS: Final[dict[str, Maintenance | Act]] = {
+    "reboot-careless": Maintenance("reboot", "", SILENT, CARELESS),
+    "reboot-careful": Maintenance("reboot", "", SILENT, RolloutPolicy(False, "plain", "in-step")),
+    "upgrade": Maintenance("down", "{store}", Fixed(5.0), ONE_BY_ONE),
+    "setting": Maintenance("down", "{store}", RESTART, ONE_BY_ONE),
+    "etcd-restart": Maintenance("down", "etcd", RESTART, AT_ONCE),
+    "sentinel-restart": Maintenance("down", "sentinel", RESTART, AT_ONCE),
+    "haproxy-restart": Maintenance("down", "haproxy", RESTART, AT_ONCE),
     "haproxy-reload": reload_haproxy,
 }
 PATRONICTL: Final = "setting", "patroni"
-"""A setting of Patroni needs no round of Patronis, but ``patronictl restart``."""
+"""A Patroni setting needs only ``patronictl restart``, not a rolling restart of Patroni."""
 
 
 @cache
 def measured() -> dict[tuple[str, str], list[dict[str, str]]]:
-    found: dict[tuple[str, str], list[dict[str, str]]] = {}
+    rounds: dict[tuple[str, str], list[dict[str, str]]] = {}
     with (DATA / "trials.csv").open(encoding="utf-8", newline="") as lines:
         for row in csv.DictReader(lines):
-            found.setdefault((row["kind"], row["work"]), []).append(row)
-    return found
+            rounds.setdefault((row["kind"], row["work"]), []).append(row)
+    return rounds
 
 
 def design_of(cluster: str) -> DesignSpec:
@@ -109,20 +109,20 @@ def design_of(cluster: str) -> DesignSpec:
 @cache
 @patch.object(Switchovers, "_misleading", False)
 def simulated(cluster: str, work: str) -> tuple[RolloutResult, ...]:
-    """The rounds as they were measured: nobody waited until HAProxy had the old master DOWN."""
-    design, done = design_of(cluster), WORKS[work]
+    """Simulate the measured rollouts, which did not wait for HAProxy to mark the master DOWN."""
+    design, finished = design_of(cluster), WORKS[work]
     if (work, cluster.partition("-")[0]) == PATRONICTL:
-        done = restart_primary
-    if not isinstance(done, Done):
-        return tuple(after(design, done, number) for number in range(TRIALS))
+        finished = restart_primary
+    if not isinstance(finished, Maintenance):
+        return tuple(after(design, finished, number) for number in range(TRIALS))
     return tuple(
-        simulate_rollout(design, done.work(cluster), done.manner, replication=number)
+        simulate_rollout(design, finished.work(cluster), finished.manner, replication=number)
         for number in range(TRIALS)
     )
 
 
 def after(design: DesignSpec, act: Act, number: int) -> RolloutResult:
-    """What clients notice of something that is done at one moment."""
+    """Return the impact of an instantaneous operation on the clients."""
     trial = trial_at_rest(TrialConfig(design, (), from_seconds(200.0), 0, number))
     writes, begin_ns = (
         _ServiceMeters(trial.world, "writes", _serves_writes),
@@ -133,45 +133,45 @@ def after(design: DesignSpec, act: Act, number: int) -> RolloutResult:
     trial.world.kernel.run_until(begin_ns + from_seconds(60.0))
     gaps = tuple(
         Gap(name, share, (start_ns - begin_ns) / 1e9, (end_ns - begin_ns) / 1e9)
-        for name, held in writes.unserved().items()
-        for share, start_ns, end_ns in held
+        for name, spans in writes.unserved().items()
+        for share, start_ns, end_ns in spans
         if share
     )
     return RolloutResult((), (), 0.0, False, True, gaps, (), 0.0, 0.0, 0.0)
 
 
 def down_s(course: RolloutResult, path: str) -> float:
-    gaps = (one.end_s - one.start_s for one in course.writes if one.application == path)
-    return sum(one for one in gaps if one > QUIET_S)
+    gaps = (gap.end_s - gap.start_s for gap in course.writes if gap.application == path)
+    return sum(gap_s for gap_s in gaps if gap_s > QUIET_S)
 
 
 @pytest.mark.parametrize(("cluster", "work"), one_in(5, sorted(measured())))
-def test_a_round_costs_what_it_was_measured_to_cost(cluster: str, work: str) -> None:
-    """If this fails, a run-sheet promises another gap than clients will see."""
+def test_a_rollout_has_the_measured_impact(cluster: str, work: str) -> None:
+    """If this fails, a runbook predicts a different gap from the one that clients see."""
     courses = simulated(cluster, work)
     for path in ("direct", "proxy"):
         real = [float(row[f"down_{path}"]) for row in measured()[cluster, work]]
-        ours = median(down_s(one, path) for one in courses)
-        # Programs start some tenths of a second later on that busy machine.
-        assert min(real) - 1.0 <= ours <= max(real) + 1.0
+        simulated_s = median(down_s(course, path) for course in courses)
+        # Programs started a few tenths of a second later on the busy lab machine.
+        assert min(real) - 1.0 <= simulated_s <= max(real) + 1.0
 
 
 @pytest.mark.parametrize("cluster", ["redis-5s", "redis-30s"])
 def test_a_sentinel_failover_loses_writes_and_a_fenced_one_none(cluster: str) -> None:
-    """If this fails, nobody learns that a planned SENTINEL FAILOVER costs 10 s of writes."""
+    """If this fails, sengu misses that a planned SENTINEL FAILOVER loses 10 s of writes."""
     real = median(float(row["lost_direct"]) for row in measured()[cluster, "reboot-careful"])
     courses = simulated(cluster, "reboot-careful")
-    # Three clients write, each as often as the one that was counted.
-    assert median(one.lost for one in courses) / 3 == pytest.approx(real, rel=0.15)
-    done = WORKS["reboot-careful"]
+    # Three clients write, each at the rate of the one that was counted.
+    assert median(course.lost for course in courses) / 3 == pytest.approx(real, rel=0.15)
+    finished = WORKS["reboot-careful"]
     manner = RolloutPolicy(masters_first=False, hands_over="safely", waits="served")
-    fenced = simulate_rollout(design_of(cluster), done.work(cluster), manner)
+    fenced = simulate_rollout(design_of(cluster), finished.work(cluster), manner)
     assert fenced.lost == 0
     assert down_s(fenced, "proxy") < 5.0
 
 
 def test_a_reload_sends_new_connections_to_replicas_for_as_long_as_measured() -> None:
-    """If this fails, a reload of HAProxy looks free to clients that connect for each write."""
+    """If this fails, an HAProxy reload looks harmless to clients that connect for each write."""
     rows = measured()["redis-5s", "haproxy-reload"]
     real = max(float(row["down_fresh"]) for row in rows)
     trial = trial_at_rest(TrialConfig(design_of("redis-5s"), (), from_seconds(20.0), 0, 0))
@@ -182,31 +182,31 @@ def test_a_reload_sends_new_connections_to_replicas_for_as_long_as_measured() ->
     while len(section.used) > 1:
         until_s += 0.05
         trial.world.kernel.run_until(begin_ns + from_seconds(until_s))
-    # The clients that were measured connect every 0.25 s.
+    # The measured clients connect every 0.25 s.
     assert real - 0.25 < until_s < real + 0.25
 
 
 def table() -> str:
-    """Return each work on each cluster, measured and simulated, as Markdown."""
+    """Return the measured and simulated impact of each operation, as Markdown."""
     lines = [["work", "cluster", "directly", "through HAProxy", "writes lost"], ["---"] * 5]
-    for (cluster, work), rows in sorted(measured().items(), key=lambda one: one[0][::-1]):
+    for (cluster, work), rows in sorted(measured().items(), key=lambda item: item[0][::-1]):
         courses = simulated(cluster, work)
         cells = [
             f"{mean(float(row[f'down_{path}']) for row in rows):.1f}, "
-            f"{mean(down_s(one, path) for one in courses):.1f}"
+            f"{mean(down_s(course, path) for course in courses):.1f}"
             for path in ("direct", "proxy")
         ]
         lost = mean(float(row["lost_direct"]) for row in rows)
-        cells.append(f"{lost:.0f}, {mean(one.lost for one in courses) / 3:.0f}")
+        cells.append(f"{lost:.0f}, {mean(course.lost for course in courses) / 3:.0f}")
         lines.append([f"`{work}`", cluster, *cells])
     return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)
 
 
 @pytest.mark.slow
 def test_the_page_shows_what_is_simulated_today() -> None:
-    """If this fails, readers are told of an accuracy that is none, or not any more.
+    """If this fails, the page reports an accuracy that the model no longer has.
 
-    ``python -m tests.fidelity.test_planned_work`` writes the page anew.
+    ``python -m tests.fidelity.test_planned_work`` regenerates the page.
     """
     page = PAGE.read_text(encoding="utf-8")
     assert fill(page, {"measured-rounds": table()}) == page

@@ -9,7 +9,7 @@ import pytest
 import sengu
 
 OUTAGES = {
-    # Stayed with Aurora's old writer: https://github.com/fleetdm/fleet/issues/39228
+    # Stayed connected to Aurora's old writer: https://github.com/fleetdm/fleet/issues/39228
     "go-sql-driver": (
         ("mysql", "aurora", "hang mysql@db1"),
         {"write-rate": "20/s"},
@@ -22,7 +22,8 @@ OUTAGES = {
         {"write-rate": "20/s"},
         {"max-lifetime": "2min"},
     ),
-    # Deaf for 16 min after a failover of 54 s: https://github.com/sandbox-quantum/switch/pull/415
+    # Stalled for 16 min after a failover of 54 s:
+    # https://github.com/sandbox-quantum/switch/pull/415
     "sqlalchemy": (
         ("postgresql", {"provider": "rds-multi-az", "failover": "54s"}, "down db1"),
         {"write-rate": "1/s", "workers": 1},
@@ -34,7 +35,7 @@ OUTAGES = {
 
 @pytest.mark.parametrize("client", OUTAGES)
 def test_a_published_outage_is_reproduced_and_its_remedy_ends_it(client: str) -> None:
-    """If this fails, sengu misses an outage that really happened, or the setting that helps."""
+    """If this fails, sengu misses a real outage, or the setting that prevents it."""
     (store, endpoint, fault), pool, remedy = OUTAGES[client]
 
     def down_s(options: dict[str, object]) -> float:
@@ -55,17 +56,19 @@ def test_a_published_outage_is_reproduced_and_its_remedy_ends_it(client: str) ->
 
 
 @pytest.mark.parametrize(
-    ("more", "least_s", "most_s"),
+    ("settings", "least_s", "most_s"),
     [
         ({}, 300.0, 310.0),
         ({"haproxy.local.listen.primary.on-marked-down": "shutdown-sessions"}, 5.0, 10.0),
         ({"haproxy.local.listen.primary.init-state": "down"}, 5.0, 10.0),
     ],
 )
-def test_a_restart_of_haproxy_can_last(more: dict[str, str], least_s: float, most_s: float) -> None:
-    """If this fails, docs/clients.md blames HAProxy's start, or praises a setting, for nothing."""
+def test_a_restart_of_haproxy_can_last(
+    settings: dict[str, str], least_s: float, most_s: float
+) -> None:
+    """If this fails, the claims of docs/clients.md about HAProxy's start no longer hold."""
     design = sengu.design("patroni-haproxy").set("applications.app.stores.pg.client", "sqlalchemy")
-    for path, value in {"haproxy.local.listen.primary.on-marked-down": None, **more}.items():
+    for path, value in {"haproxy.local.listen.primary.on-marked-down": None, **settings}.items():
         design = design.set(path, value)
     (row,) = sengu.inject(design, "restart haproxy@web2 at 60s after 5s").rows
     assert least_s <= float(row["down_s"]) <= most_s

@@ -1,4 +1,4 @@
-"""Failovers of Redis Cluster, step by step, as they were measured (``data/redis-cluster``)."""
+"""Redis Cluster against the steps of measured failovers (``data/redis-cluster``)."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ from tests.validation.comparison import Comparison
 
 TRIALS: Final = 20
 BEYOND_CHANCE: Final = 1.95
-"""Of the test of Kolmogorov and Smirnov: one in a thousand columns is further apart by chance."""
+"""The Kolmogorov-Smirnov threshold that one column in a thousand exceeds by chance."""
 
 SHORT_S: Final = 0.2
-"""Measured clients try every 50 ms, and the machine was busy."""
+"""The measured clients retry every 50 ms, and the machine was busy."""
 
 LASTS_S: Final = 30.0
 HOSTS: Final = {"A": "abc", "B": "abcdef"}
@@ -45,19 +45,19 @@ FAULTS: Final = {
     ("B", "two-masters"): ("kill cache-1@a at 10s", "down b at 10s for 30s"),
 }
 AWAY: Final = frozenset({"host-silent", "partition", "reboot"})
-"""Faults of which clients elsewhere cannot reach the host of the first master."""
+"""Faults during which remote clients cannot reach the first master's host."""
 
 STEPS: Final = ("M2_pfail", "M3_pfail", "fail", "state_fail", "started", "won", "gap_1", "gap_2")
 
 
 def design(setup: str, **more: object) -> DesignSpec:
-    """The measured clusters: a client on each side of a partition, one thread for each shard."""
+    """Return the measured design: a client on each side of a partition, a thread per shard."""
     store = {"resolver": "cluster", "write-rate": "60/s", "client": "redis-py", "workers": 1}
     at = {"traffic": "internal", "stores": {"cache": store}}
     return sengu.design(
         {
             "title": "measured",
-            "hosts": {one: {"site": "lan", "boot": "0s"} for one in HOSTS[setup] + "mn"},
+            "hosts": {host: {"site": "lan", "boot": "0s"} for host in HOSTS[setup] + "mn"},
             "network": {"within-site": "25us"},
             "redis-cluster": {
                 "cache": {
@@ -78,7 +78,7 @@ def design(setup: str, **more: object) -> DesignSpec:
 
 @cache
 def measured(setup: str, fault: str) -> list[dict[str, str]]:
-    """The trials with real clusters."""
+    """Return the measured trials."""
     file = Path(__file__).parent / "data/redis-cluster/trials.csv"
     with file.open(encoding="utf-8", newline="") as lines:
         rows = [*csv.DictReader(lines)]
@@ -87,7 +87,7 @@ def measured(setup: str, fault: str) -> list[dict[str, str]]:
 
 @cache
 def simulated(setup: str, fault: str) -> list[dict[str, float]]:
-    """The same in the model."""
+    """Return the simulated trials."""
     spec = design(setup)
     script = parse_script(spec, FAULTS[setup, fault])
     rows = []
@@ -108,11 +108,11 @@ def _longest_wait(trial: Trial, column: str, pool, waits: dict[str, float]) -> N
         trial.world.kernel, f"test/{column}", lambda: pool.writes_to is not None, initial=True
     )
 
-    def note(is_served: bool, begin_ns: int, end_ns: int) -> None:
+    def on_interval(is_served: bool, begin_ns: int, end_ns: int) -> None:
         if not is_served:
             waits[column] = max(waits.get(column, 0.0), to_seconds(end_ns - begin_ns))
 
-    served.listen(note)
+    served.listen(on_interval)
 
 
 def _row(trial: Trial, *, away: bool) -> dict[str, float]:
@@ -128,7 +128,7 @@ def _row(trial: Trial, *, away: bool) -> dict[str, float]:
         words = {"node": "cache-1@a"} if column == "fail" else {}
         if event := log.first(name, **words):
             row[column] = event.at_s
-    others = (one for one in log.all("cluster-state-fail") if not one.entity.endswith("@a"))
+    others = (event for event in log.all("cluster-state-fail") if not event.entity.endswith("@a"))
     if event := next(others, None):
         row["state_fail"] = event.at_s
     for place in (1, 2):
@@ -138,10 +138,10 @@ def _row(trial: Trial, *, away: bool) -> dict[str, float]:
 
 
 def _gap(trial: Trial, shard: str, *, away: bool) -> float:
-    """The longest time after the fault in which no server takes writes that clients reach."""
+    """Return the longest time after the fault without a reachable server that accepts writes."""
     fault_ns, back_ns = trial.fault_ns, trial.fault_ns + from_seconds(LASTS_S)
 
-    def taken() -> Iterator[tuple[int, int]]:
+    def accepting_spans() -> Iterator[tuple[int, int]]:
         for address, server in trial.servers.items():
             if address.startswith(f"{shard}@"):
                 for begin_ns, end_ns in server.accepting:
@@ -152,45 +152,45 @@ def _gap(trial: Trial, shard: str, *, away: bool) -> float:
                         yield begin_ns, end_ns
 
     longest_ns, until_ns = 0, fault_ns
-    for begin_ns, end_ns in sorted(taken()):
+    for begin_ns, end_ns in sorted(accepting_spans()):
         if end_ns > begin_ns:
             longest_ns = max(longest_ns, begin_ns - until_ns)
             until_ns = max(until_ns, end_ns)
     return max(longest_ns, trial.end_ns - until_ns) / NS_PER_S
 
 
-def compared(setup: str, fault: str, column: str) -> Comparison:
-    """One column of the table, measured and simulated."""
+def compare_column(setup: str, fault: str, column: str) -> Comparison:
+    """Compare one column of the table."""
     real = [float(row[column]) for row in measured(setup, fault) if row[column]]
     model = [row[column] for row in simulated(setup, fault) if column in row]
     return Comparison(column, real, model)
 
 
-def is_alike(one: Comparison) -> bool:
-    """Whether chance explains how far apart the two are."""
-    if not one.real or not one.simulated:
-        return not one.real and not one.simulated
-    real, model = len(one.real), len(one.simulated)
+def is_alike(comparison: Comparison) -> bool:
+    """Return whether the difference is within sampling error."""
+    if not comparison.real or not comparison.simulated:
+        return not comparison.real and not comparison.simulated
+    real, model = len(comparison.real), len(comparison.simulated)
     by_chance = BEYOND_CHANCE * sqrt((real + model) / (real * model))
-    return abs(one.median_off) < SHORT_S or one.distance <= by_chance
+    return abs(comparison.median_off) < SHORT_S or comparison.distance <= by_chance
 
 
 @pytest.mark.parametrize(("setup", "fault"), one_in(3, FAULTS))
-def test_each_step_comes_when_it_was_measured(setup: str, fault: str) -> None:
-    """If this fails, a shard is down for another time than in a real cluster."""
-    rows = [compared(setup, fault, column) for column in STEPS]
-    assert not [one.sampling_error() for one in rows if not is_alike(one)]
+def test_each_step_matches_the_measurement(setup: str, fault: str) -> None:
+    """If this fails, a shard is down for longer or shorter than in a real cluster."""
+    rows = [compare_column(setup, fault, column) for column in STEPS]
+    assert not [row.sampling_error() for row in rows if not is_alike(row)]
 
 
 TRIED: Final = 8
 LOST: Final = 10
 MASTERS: Final = 30
 HEARD: Final = "4.5ms"
-"""Half of what an election took there without fsyncs: the nodes shared a busy processor."""
+"""Half the duration of a measured election without fsyncs; the nodes shared a busy CPU."""
 
 
 def elections(**same: object) -> list[dict[str, str]]:
-    """Those of real nodes with these values."""
+    """Return the measured elections that have these values."""
     file = Path(__file__).parent / "data/redis-cluster/elections.csv"
     with file.open(encoding="utf-8", newline="") as lines:
         rows = [*csv.DictReader(lines)]
@@ -198,7 +198,7 @@ def elections(**same: object) -> list[dict[str, str]]:
 
 
 def late_shards(fsync_ms: str) -> float:
-    """How many of the shards of a lost host have to try again, on average."""
+    """Return the mean number of a lost host's shards that need a second election."""
     lone = [f"r{number}" for number in range(LOST)]
     shards = [["lost", host] for host in lone] + [["kept"]] * (MASTERS - LOST)
     spec = sengu.design(
@@ -226,7 +226,7 @@ def test_elections_collide_as_often_as_measured(fsync_ms: str) -> None:
     """If this fails, the loss of many masters at once looks shorter or longer than it is."""
     rows = elections(masters=MASTERS, fsync_ms=fsync_ms)
     measured = sum(not row["won_s"] for row in rows) / len({row["trial"] for row in rows})
-    # Two such means, of 14 and of 8 trials, are further apart in one of 30 cases.
+    # Two such means, of 14 and 8 trials, differ by more in one of 30 cases.
     assert abs(late_shards(fsync_ms) - measured) < 1
 
 
@@ -240,6 +240,6 @@ def test_a_killed_master_is_replaced_as_that_version_does(version: str) -> None:
     for number in range(TRIALS):
         trial = run_trial(TrialConfig(spec, script, from_seconds(40), replication=number))
         log = EventLog(trial.world.trace.records, trial.fault_ns)
-        won.append(max(one.at_s for one in log.all("election-won")))
+        won.append(max(event.at_s for event in log.all("election-won")))
     assert abs(Comparison("won", real, won).median_off) < 0.5
     assert max(won) == pytest.approx(max(real), abs=1.5)

@@ -1,7 +1,7 @@
-"""When a replica must take the whole data set: ``replication.c`` and ``server.c`` of 7.0.
+"""When a replica needs a full resync, according to ``replication.c`` and ``server.c`` of 7.0.
 
-Each rule is read in the source (functions in the docstrings); what was measured as well is named
-(``data/own``).
+Each docstring names the function of the source, and the measurement in ``data/own`` if there is
+one.
 """
 
 from __future__ import annotations
@@ -13,33 +13,34 @@ from sengu.models.redis.history import History
 from tests.support.sentinel_worlds import log_of, trial
 
 
-def how(*faults: str, until_s: int, sets: tuple[str, ...] = (), entity: str) -> list[str]:
-    """How this server's link has come up since the first fault."""
+def resync_kinds(*faults: str, until_s: int, sets: tuple[str, ...] = (), entity: str) -> list[str]:
+    """Return the kind of each resync of this server since the first fault."""
     log = log_of(trial(*faults, until_s=until_s, sets=sets))
-    return [str(one.words["how"]) for one in log.all("link-up", entity=entity)]
+    return [str(event.words["how"]) for event in log.all("link-up", entity=entity)]
 
 
 @pytest.mark.parametrize("replica", ["redis@b", "redis@c"])
 def test_an_aof_holds_no_replication_id(replica: str) -> None:
-    """``loadDataFromDisk``: if this fails, replicas go on from a master that was restarted."""
+    """If this fails, a restarted master allows a partial resync (``loadDataFromDisk``)."""
     restart, aof = "restart redis@a at 60s after 1s", ("redis.foo.appendonly=yes",)
-    assert how(restart, until_s=80, sets=aof, entity=replica) == ["full-resync"]
+    assert resync_kinds(restart, until_s=80, sets=aof, entity=replica) == ["full-resync"]
 
 
 SNAPSHOTS = ("redis.foo.save=3600 1",)
 
 
-def test_an_orderly_stop_leaves_the_replication_id_on_disk() -> None:
-    """``finishShutdown``: if this fails, a planned restart costs a full resync like a crash.
+def test_a_graceful_stop_leaves_the_replication_id_on_disk() -> None:
+    """If this fails, a planned restart needs a full resync, like a crash (``finishShutdown``).
 
-    M8c, M8b: after SIGTERM with ``save`` 120 of 120 partial, after a kill 120 of 120 full.
+    M8c and M8b, with ``save``: all 120 resyncs were partial after SIGTERM, and all 120 full after a
+    kill.
     """
     for server, replica in (("redis@b", "redis@b"), ("redis@a", "redis@b")):
         stop = f"down {server} at 60s for 2s"
-        assert how(stop, until_s=80, sets=SNAPSHOTS, entity=replica) == ["partial-resync"]
+        assert resync_kinds(stop, until_s=80, sets=SNAPSHOTS, entity=replica) == ["partial-resync"]
     kill, stop = "restart redis@a at 60s after 2s", "down redis@a at 60s for 2s"
-    assert how(kill, until_s=80, sets=SNAPSHOTS, entity="redis@b") == ["full-resync"]
-    assert how(stop, until_s=80, entity="redis@b") == ["full-resync"]
+    assert resync_kinds(kill, until_s=80, sets=SNAPSHOTS, entity="redis@b") == ["full-resync"]
+    assert resync_kinds(stop, until_s=80, entity="redis@b") == ["full-resync"]
 
 
 SLOWLY = ("applications.app.stores.foo.write-rate=20/s",)
@@ -47,63 +48,64 @@ SLOWLY = ("applications.app.stores.foo.write-rate=20/s",)
 
 @pytest.mark.parametrize("away", ["restart redis@b at 60s after {}", "down redis@b at 60s for {}"])
 @pytest.mark.parametrize("after", ["8s", "150s"])
-def test_a_replica_goes_on_from_the_dump_of_its_last_full_resync(away: str, after: str) -> None:
-    """``readSyncBulkPayload``, with ``save ""``; M9a and M9e, 100 of 100 partial, after 8 ms.
+def test_a_replica_resumes_from_the_dump_of_its_last_full_resync(away: str, after: str) -> None:
+    """If this fails, a replica's restart costs 5 s and a snapshot of its master.
 
-    If this fails, a restart of a replica costs 5 s and a snapshot of its master.
+    ``readSyncBulkPayload``, with ``save ""``. M9a and M9e: all 100 resyncs were partial, after 8
+    ms.
     """
     log = log_of(trial(away.format(after), until_s=230, sets=SLOWLY))
     up = log.all("link-up", entity="redis@b")
-    assert [one.words["how"] for one in up] == ["partial-resync"]
+    assert [event.words["how"] for event in up] == ["partial-resync"]
     assert up[0].at_s == pytest.approx(float(after[:-1]), abs=0.02)
 
 
-def test_a_backlog_ends() -> None:
-    """``masterTryPartialResynchronization``: if this fails, a master has all that it ever sent."""
+def test_the_backlog_is_limited() -> None:
+    """If this fails, the backlog is unlimited (``masterTryPartialResynchronization``)."""
     for size, expected in (("1048576", "partial-resync"), ("30000", "full-resync")):
         sets = (*SLOWLY, f"redis.foo.repl-backlog-size={size}")
         kill = "restart redis@b at 60s after 8s"
-        assert how(kill, until_s=90, sets=sets, entity="redis@b") == [expected]
+        assert resync_kinds(kill, until_s=90, sets=sets, entity="redis@b") == [expected]
         cut = "isolate b at 60s for 80s"
-        assert how(cut, until_s=160, sets=sets, entity="redis@b") == [expected]
+        assert resync_kinds(cut, until_s=160, sets=sets, entity="redis@b") == [expected]
 
 
 def test_the_dump_of_a_replica_serves_under_a_new_master_too() -> None:
-    """M13, 60 of 60 partial: if this fails, who missed a failover while dead takes all anew."""
+    """If this fails, a replica that missed a failover needs a full resync. M13: 0 of 60 did."""
     faults = ("kill redis@a at 60s", "restart redis@b at 60s after 12s")
     sets = (*SLOWLY, "sentinel.foo.failover-timeout=10s")
-    assert how(*faults, until_s=100, sets=sets, entity="redis@b") == ["partial-resync"]
+    assert resync_kinds(*faults, until_s=100, sets=sets, entity="redis@b") == ["partial-resync"]
 
 
-def test_who_was_promoted_in_vain_takes_a_full_resync() -> None:
-    """M18, 44 of 44 full: if this fails, a replication id that nobody knows is accepted."""
+def test_an_aborted_promotion_needs_a_full_resync() -> None:
+    """If this fails, an unknown replication ID is accepted. M18: all 44 resyncs were full."""
     chosen = ("kill redis@a at 60s", "hang redis@b at 65.27s for 35s")
     sets = ("sentinel.foo.failover-timeout=10s", "redis.foo.replica-priorities={c: 200}")
-    done = trial(*chosen, until_s=130, sets=sets)
-    log = log_of(done)
-    roles = [one.words["role"] for one in log.all("role", entity="redis@b")]
+    finished = trial(*chosen, until_s=130, sets=sets)
+    log = log_of(finished)
+    roles = [event.words["role"] for event in log.all("role", entity="redis@b")]
     assert roles == ["master", "slave"]
-    up = [str(one.words["how"]) for one in log.all("link-up", entity="redis@b")]
+    up = [str(event.words["how"]) for event in log.all("link-up", entity="redis@b")]
     assert up == ["full-resync"]
 
 
-def test_an_orderly_stop_loses_nothing() -> None:
-    """The same: if this fails, the writes since the last snapshot are lost at a planned stop."""
+def test_a_graceful_stop_loses_nothing() -> None:
+    """If this fails, a planned stop loses the writes since the last snapshot."""
     lost = trial("down redis@a at 60s for 2s", until_s=80, sets=SNAPSHOTS)
     assert log_of(lost).all("writes-lost") == []
 
 
 def up_at(*faults: str, sets: tuple[str, ...] = (), replication: int) -> dict[str, float]:
-    """When each replica's link has come up by a full resync, in seconds since the first fault."""
+    """Return when each replica completed a full resync, in seconds since the first fault."""
     log = log_of(trial(*faults, until_s=100, sets=sets, replication=replication))
-    return {one.entity: one.at_s for one in log.all("link-up", how="full-resync")}
+    return {event.entity: event.at_s for event in log.all("link-up", resync_kinds="full-resync")}
 
 
 NO_BACKLOG = "redis.foo.repl-backlog-size=1"
 
 
 def test_replicas_that_wait_share_one_snapshot() -> None:
-    """``shouldStartChildReplication``: if this fails, each has a delay of its own."""
+    """If this fails, each replica has its own delay (``shouldStartChildReplication``)."""
     for replication in range(4):
         up = up_at("restart redis@a at 60s after 2s", replication=replication)
         assert up["redis@b"] == pytest.approx(up["redis@c"], abs=1e-6)
@@ -111,24 +113,25 @@ def test_replicas_that_wait_share_one_snapshot() -> None:
 
 @pytest.mark.slow
 def test_a_master_that_was_restarted_sends_at_its_fifth_or_sixth_cron() -> None:
-    """M8a and M8b: 5.04 or 6.05 s after the start; if this fails, any time in between will do.
+    """If this fails, the transfer starts at other times than 5.04 or 6.05 s (M8a and M8b).
 
-    Which of the two follows from when the first replica asks, at U(0, 1) twice, and from how far
-    the clock's second has gone, in all 153 of them. For 7 in 10 of independent phases it is 5.04.
+    In all 153 trials, the choice followed from the first replica's request (the earlier of two U(0,
+    1) times) and from the phase of the clock's second. With independent phases, 7 in 10 start at
+    5.04 s.
     """
     at_s = []
     for replication in range(150):
         up = up_at("restart redis@a at 60s after 1s", replication=replication)
         assert up["redis@b"] == pytest.approx(up["redis@c"], abs=1e-6)
         at_s.append(up["redis@b"] - 1)
-    early = [one for one in at_s if one == pytest.approx(5.045, abs=0.02)]
-    late = [one for one in at_s if one == pytest.approx(6.05, abs=0.02)]
+    early = [time_s for time_s in at_s if time_s == pytest.approx(5.045, abs=0.02)]
+    late = [time_s for time_s in at_s if time_s == pytest.approx(6.05, abs=0.02)]
     assert len(early) + len(late) == len(at_s)
     assert 0.6 < len(early) / len(at_s) < 0.8
 
 
-def test_who_comes_during_a_transfer_waits_for_the_next() -> None:
-    """``syncCommand``, case 2: if this fails, a master sends two snapshots at a time."""
+def test_a_replica_that_arrives_during_a_transfer_waits_for_the_next() -> None:
+    """If this fails, a master sends two snapshots at once (``syncCommand``, case 2)."""
     sets = ("redis.foo.dataset={transfer-time: 10s}", NO_BACKLOG)
     for replication in range(4):
         late = ("restart redis@b at 60s after 1s", "restart redis@c at 60s after 9s")
@@ -136,26 +139,32 @@ def test_who_comes_during_a_transfer_waits_for_the_next() -> None:
         assert up["redis@c"] == pytest.approx(up["redis@b"] + 10, abs=0.01)
 
 
-def test_a_snapshot_that_nobody_waits_for_holds_up_nobody() -> None:
-    """``rdbPipeReadHandler``: if this fails, the next replica waits for one that is gone."""
+def test_an_abandoned_snapshot_delays_no_replica() -> None:
+    """If this fails, a replica waits for the snapshot of a dead one (``rdbPipeReadHandler``)."""
     sets = ("redis.foo.dataset={transfer-time: 10s}", NO_BACKLOG)
-    gone = ("restart redis@b at 60s after 1s", "kill redis@b at 69s")
-    up = up_at(*gone, "restart redis@c at 66s after 4s", sets=sets, replication=0)
+    faults = ("restart redis@b at 60s after 1s", "kill redis@b at 69s")
+    up = up_at(*faults, "restart redis@c at 66s after 4s", sets=sets, replication=0)
     assert up["redis@c"] < 10 + 1 + 6 + 10 + 0.1
 
 
-def test_a_silent_master_is_given_up_by_whole_seconds() -> None:
-    """``replicationCron``: if this fails, a cut of just over ``repl-timeout`` breaks every link."""
-    given_up = []
+def test_the_replication_timeout_counts_whole_seconds() -> None:
+    """If this fails, a partition just over ``repl-timeout`` breaks every link.
+
+    Source: ``replicationCron``.
+    """
+    timeouts_s = []
     for replication in range(8):
         log = log_of(trial("cut a-c at 60s for 90s", until_s=125, replication=replication))
-        given_up += [one.at_s for one in log.all("link-down", entity="redis@c")]
-    assert len(given_up) == 8
-    assert all(60 < at_s < 62.1 for at_s in given_up) and max(given_up) > 61
+        timeouts_s += [event.at_s for event in log.all("link-down", entity="redis@c")]
+    assert len(timeouts_s) == 8
+    assert all(60 < at_s < 62.1 for at_s in timeouts_s) and max(timeouts_s) > 61
 
 
 def test_a_master_knows_the_id_before_its_own_and_no_older_one() -> None:
-    """``masterTryPartialResynchronization``: if this fails, who missed two failovers goes on."""
+    """If this fails, a replica that missed two failovers gets a partial resync.
+
+    Source: ``masterTryPartialResynchronization``.
+    """
     history = History()
     first = history.fork(Head(0, 0.0))
     second = history.fork(Head(first.branch, 10.0))

@@ -1,4 +1,4 @@
-"""Redis Sentinel against measured failovers: eight configurations, and eight of our own."""
+"""Redis Sentinel against measured failovers in sixteen configurations, eight from ``data/own``."""
 
 from __future__ import annotations
 
@@ -17,62 +17,62 @@ from tests.validation.real_programs.redis_sentinel import compare
 from tests.validation.report import Report
 
 TRIALS = 240
-"""Noise of a simulated median of a uniform second: 0.03 s."""
+"""The standard error of the simulated median of U(0, 1 s) is 0.03 s."""
 MORE_TRIALS = 1000
-"""The same for a Sentinel that is the first in a third of the trials."""
+"""The same for a Sentinel that is first in a third of the trials."""
 
-# In the 47 failovers of C6 the second of three +sdown fell late: median 5.66 s, where three
-# independent cycles give 5.54 +- 0.05 s (the same Sentinels, one by one, are as they should be).
-# It is an accident: in the same configuration measured again (data/own) it does not show. All that
-# follows inherits it; in C6 the lapses between milestones are judged, and in its repetitions all.
+# In the 47 failovers of C6, the second of three +sdown events was late: its median is 5.66 s, while
+# three independent cycles give 5.54 +- 0.05 s. Each Sentinel alone is as expected, and a repetition
+# (data/own) does not show it, so it is a sampling accident. All later milestones inherit it. So C6
+# is judged by the intervals between milestones, and its repetitions by all milestones.
 LATE_STARTS = {"C6, 6 s"}
 
 
-# Who is the first to ask and to try hangs on the milliseconds between the starts: simulated 60 and
-# 60 ms apart, measured 62 and 25.
+# Which Sentinel asks and tries first depends on the milliseconds between their starts: 60 and 60 ms
+# in the model, 62 and 25 ms measured.
 STARTED_TOGETHER = "C6, 6 s, started together"
 
 STOPPED_AGAIN = (STARTED_TOGETHER, "C6, 6 s, started apart")
 
-# In a cluster this young a Sentinel's PINGs to both replicas still go out together, as it heard of
-# them in one INFO: the first of the two is then not earlier than either.
+# In so young a cluster, a Sentinel still pings both replicas together, because it learned of them
+# from one INFO. The first of the two is then no earlier than either.
 HEARD_OF_TOGETHER = ("M2", "S1_sdown_replica")
 
 RARELY_FIRST = (*STOPPED_AGAIN, "M7", *CONFIGURATIONS_OF_2015)
 
-ALL = {one.name: one for one in MEASURED}
+ALL = {case.name: case for case in MEASURED}
 EVERY_DAY = ("C1",)
 NAMES = slow_unless(EVERY_DAY.__contains__, ALL)
 
 
 @cache
 def report(name: str) -> Report:
-    one = ALL[name]
-    measured = read_measured(MEASURED[one], one.table)
+    case = ALL[name]
+    measured = read_measured(MEASURED[case], case.table)
     trials = MORE_TRIALS if name in RARELY_FIRST else TRIALS
-    return compare(one, measured, simulated(one, measured, range(trials)))
+    return compare(case, measured, simulated(case, measured, range(trials)))
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_milestones_fall_when_they_fell_in_reality(name: str) -> None:
-    """If this fails, detection, election or failover takes another time than real Redis takes."""
+def test_milestones_match_the_measurement(name: str) -> None:
+    """If this fails, detection, election or failover is faster or slower than in real Redis."""
     missed = [
-        one.sampling_error()
-        for one in report(name).comparisons
-        if one.verdict == "MISS"
-        and not one.column.endswith("_convert")
-        and (name not in LATE_STARTS or "sdown" in one.column or " - " in one.column)
-        and (name, one.column) != HEARD_OF_TOGETHER
-        and (name != STARTED_TOGETHER or not one.column.endswith(("_odown", "_try")))
+        comparison.sampling_error()
+        for comparison in report(name).comparisons
+        if comparison.verdict == "MISS"
+        and not comparison.column.endswith("_convert")
+        and (name not in LATE_STARTS or "sdown" in comparison.column or " - " in comparison.column)
+        and (name, comparison.column) != HEARD_OF_TOGETHER
+        and (name != STARTED_TOGETHER or not comparison.column.endswith(("_odown", "_try")))
     ]
     assert not missed, "\n".join(missed)
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_what_happens_is_what_happened(name: str) -> None:
-    """If this fails, failovers come when they did not, or writes survive that were lost."""
-    wrong = [fact.text for fact in report(name).facts if not fact.holds]
-    assert not wrong, "\n".join(wrong)
+def test_outcomes_match_the_measurement(name: str) -> None:
+    """If this fails, sengu has failovers that did not occur, or keeps writes that were lost."""
+    failures = [fact.text for fact in report(name).facts if not fact.holds]
+    assert not failures, "\n".join(failures)
 
 
 @pytest.mark.parametrize(
@@ -84,16 +84,16 @@ def test_what_happens_is_what_happened(name: str) -> None:
         *(pytest.param(name, 200, marks=pytest.mark.slow) for name in STOPPED_AGAIN),
     ],
 )
-def test_the_large_samples_meet_the_rule_without_excuse(name: str, large: int) -> None:
-    """If this fails, medians are off by 60 ms or p90s by 120 ms where reality is well known."""
+def test_large_samples_are_within_the_tolerance(name: str, large: int) -> None:
+    """If this fails, a well-measured median is off by 60 ms, or a p90 by 120 ms."""
     off = [
-        one.sampling_error()
-        for one in report(name).comparisons
-        if len(one.real) >= large
-        and not one.passes
-        # Mixtures with a gap of 1 s at a quantile: the sampling error of what was measured is
-        # larger than the rule. (The returned master's link is judged from its restart on.)
-        and not one.column.endswith(("_odown", "_convert", "old_link_up"))
+        comparison.sampling_error()
+        for comparison in report(name).comparisons
+        if len(comparison.real) >= large
+        and not comparison.passes
+        # These are mixtures with a 1 s gap at a quantile, so the measurement's sampling error
+        # exceeds the tolerance. The link of the returned master is judged from its restart.
+        and not comparison.column.endswith(("_odown", "_convert", "old_link_up"))
     ]
     assert not off, "\n".join(off)
 
@@ -108,7 +108,7 @@ def test_the_large_samples_meet_the_rule_without_excuse(name: str, large: int) -
         pytest.param("C7", "lost_after_fault", marks=pytest.mark.slow),
     ],
 )
-def test_as_many_writes_are_lost(name: str, column: str) -> None:
-    """If this fails, the price of a split brain or of a restarted master is off by over 3 %."""
-    (one,) = (one for one in report(name).comparisons if one.column == column)
-    assert one.passes, one.sampling_error()
+def test_lost_writes_match_the_measurement(name: str, column: str) -> None:
+    """If this fails, the loss from a split brain or a restarted master is off by over 3 %."""
+    (comparison,) = (row for row in report(name).comparisons if row.column == column)
+    assert comparison.passes, comparison.sampling_error()

@@ -1,7 +1,7 @@
-"""The return of a hung or crashed member against real MySQL groups and Galera clusters.
+"""The return of a hung or crashed member, against real MySQL groups and Galera clusters.
 
 Each measured trial (``returns.csv`` in ``data/mysql-group`` and ``data/galera``) is replayed with
-the start-up time that it had, because that depends on the machine's load and not on the protocol.
+its own start-up time, which depends on the machine's load rather than on the protocol.
 """
 
 from __future__ import annotations
@@ -48,14 +48,14 @@ def read_trials(system: str) -> list[Row]:
 
 
 def script_of(fault: str) -> tuple[str, ...]:
-    """Translate the name of a lab's fault."""
+    """Translate a lab's fault name into a script."""
     if fault == "pair-started":
         return f"down mysql@a at {FAULT_AT_S}s for 3s", f"down mysql@c at {FAULT_AT_S + 1}s for 2s"
-    found = re.fullmatch(r"(secondary-)?(hung|killed)-(.+)", fault)
-    assert found is not None
-    target = f"mysql@{'c' if found[1] else 'a'} at {FAULT_AT_S}s"
-    hangs = found[2] == "hung"
-    return (f"hang {target} for {found[3]}" if hangs else f"restart {target} after {found[3]}",)
+    match = re.fullmatch(r"(secondary-)?(hung|killed)-(.+)", fault)
+    assert match is not None
+    target = f"mysql@{'c' if match[1] else 'a'} at {FAULT_AT_S}s"
+    hangs = match[2] == "hung"
+    return (f"hang {target} for {match[3]}" if hangs else f"restart {target} after {match[3]}",)
 
 
 def simulate(row: Row, runs: int) -> Iterator[Times]:
@@ -64,7 +64,7 @@ def simulate(row: Row, runs: int) -> Iterator[Times]:
     options = {"members": ["a", "b", "c"], **OPTIONS.get(row["setting"], {})}
     back_s = float(script[0].rpartition(" ")[2].removesuffix("s"))
     if row.get("ready") and row["fault"].startswith("killed"):
-        # A Galera node is heard half a second after it has connected.
+        # A Galera node is heard half a second after it connects.
         start_s = float(row["ready"]) - back_s + 0.5 * is_galera
         options["start-time" if is_galera else "crash-recovery"] = f"{start_s:.3f}s"
     block = "galera" if is_galera else "group-replication"
@@ -92,7 +92,7 @@ def _group_times(order: TrialConfig, back_s: float) -> Times:
     trial = run_trial(order, watch)
     log = EventLog(trial.world.trace.records, trial.fault_ns)
     events = {"old_told": "was-expelled", "elected": "primary-elected", "rejoined": "online"}
-    times = {column: found.at_s for column, name in events.items() if (found := log.first(name))}
+    times = {column: event.at_s for column, name in events.items() if (event := log.first(name))}
     times["rejoined"] -= back_s
     return times | {"admitted": to_seconds(admitted_ns[0] - trial.fault_ns)}
 
@@ -100,13 +100,15 @@ def _group_times(order: TrialConfig, back_s: float) -> Times:
 def _galera_times(order: TrialConfig, back_s: float) -> Times:
     pauses_s: list[float] = []
 
-    def note(accepts: bool, from_ns: int, to_ns: int) -> None:
+    def on_interval(accepts: bool, from_ns: int, to_ns: int) -> None:
         if not accepts and to_seconds(to_ns - from_ns) > 0.5:
             pauses_s.append(to_seconds(to_ns - from_ns))
 
     def watch(trial: Trial) -> None:
         node = trial.world.stores["db"].servers["mysql@b"]
-        StateMeter(trial.world.kernel, "test/b", lambda: node.accepts_writes, True).listen(note)
+        StateMeter(trial.world.kernel, "test/b", lambda: node.accepts_writes, True).listen(
+            on_interval
+        )
 
     trial = run_trial(order, watch)
     log = EventLog(trial.world.trace.records, trial.fault_ns)
@@ -132,7 +134,7 @@ def errors_s(system: str, column: str, faults: str = "") -> list[float]:
 
 @pytest.mark.parametrize("column", ["old_told", "elected"])
 def test_a_hung_member_is_expelled_and_finds_out_on_time(column: str) -> None:
-    """If this fails, proxies lead to an expelled primary for longer than in reality."""
+    """If this fails, proxies route to an expelled primary for longer than measured."""
     assert max(errors_s("mysql-group", column, "hung")) < 1.5
 
 
@@ -147,5 +149,5 @@ def test_a_hung_member_is_expelled_and_finds_out_on_time(column: str) -> None:
     ],
 )
 def test_a_member_returns_on_time(system: str, column: str, faults: str, median_s: float) -> None:
-    """If this fails, a member is back at another time, or stalls the others for another time."""
+    """If this fails, a member's return or its stall of the others differs from the measurement."""
     assert median(errors_s(system, column, faults)) < median_s

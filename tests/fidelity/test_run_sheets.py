@@ -1,4 +1,4 @@
-"""What a run-sheet says was typed on a real server, and cost what was foretold."""
+"""Each runbook was executed on real servers, with the predicted impact."""
 
 from __future__ import annotations
 
@@ -17,20 +17,23 @@ PAGE: Final = Path(__file__).parent / "data/run-sheets/README.md"
 WITH_HOST: Final = re.compile(r"\b(db|lb)\d\b")
 
 
-def typed(sheet: str) -> set[str]:
-    """Return the commands of a sheet, whichever hosts come first."""
-    return {WITH_HOST.sub("HOST", one) for one in re.findall(r"(?m)^- (?:\[ \] )?`(.+?)`", sheet)}
+def commands_of(sheet: str) -> set[str]:
+    """Return the commands of a runbook, without host names."""
+    return {
+        WITH_HOST.sub("HOST", command)
+        for command in re.findall(r"(?m)^- (?:\[ \] )?`(.+?)`", sheet)
+    }
 
 
 @pytest.mark.parametrize("name", one_in(3, ROUNDS))
-def test_each_command_was_typed_on_a_real_server(name: str) -> None:
-    """If this fails, the sheet has commands that nobody has tried: `sengu validate run-sheets`."""
+def test_each_command_was_run_on_a_real_server(name: str) -> None:
+    """If this fails, a runbook has untested commands; run `sengu validate run-sheets`."""
     followed = (DATA / f"{name}.md").read_text(encoding="utf-8")
-    assert typed(ROUNDS[name].plan(trials=1).sheet()) == typed(followed)
+    assert commands_of(ROUNDS[name].plan(trials=1).sheet()) == commands_of(followed)
 
 
-def test_what_was_foretold_came() -> None:
-    """If this fails, somebody has kept a round in which users waited longer, or lost writes."""
+def test_the_impact_was_as_predicted() -> None:
+    """If this fails, the data contain a rollout with a longer outage, or with lost writes."""
     rows = [*csv.DictReader(TABLE.read_text(encoding="utf-8").splitlines())]
     assert {row["round"] for row in rows} == {*ROUNDS}
     for row in rows:
@@ -40,17 +43,17 @@ def test_what_was_foretold_came() -> None:
 
 
 def table() -> str:
-    """Return what was foretold and what came, as Markdown."""
+    """Return the predicted and measured impact, as Markdown."""
     _, *rows = csv.reader(TABLE.read_text(encoding="utf-8").splitlines())
     lines = [["sheet", "foretold", "measured", "writes lost", "took"], ["---"] * 5]
     lines += [[f"[`{name}`]({name}.md)", *cells] for name, *cells in rows]
     return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)
 
 
-def test_the_page_shows_what_came() -> None:
-    """If this fails, the docs show another round than the last one that was followed.
+def test_the_page_shows_the_measured_impact() -> None:
+    """If this fails, the docs do not show the last measured rollout.
 
-    ``python -m tests.fidelity.test_run_sheets`` writes the page anew.
+    ``python -m tests.fidelity.test_run_sheets`` regenerates the page.
     """
     page = PAGE.read_text(encoding="utf-8")
     assert fill(page, {"run-sheets": table()}) == page

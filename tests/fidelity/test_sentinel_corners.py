@@ -1,7 +1,7 @@
-"""Failovers that something befalls in their midst: what ``sentinel.c`` of 7.0 does then.
+"""Corner cases in the middle of a failover, according to ``sentinel.c`` of 7.0.
 
-Not measured: each rule is read in the source (functions in the docstrings), and each was wrong here
-once. Three hosts a, b, c with a Sentinel and a Redis each; the master is on a.
+Each docstring names the function of the source, and the measurement if there is one. The hosts a, b
+and c each run a Sentinel and a Redis; the master is on a.
 """
 
 from __future__ import annotations
@@ -23,80 +23,85 @@ SENT = "+slave-reconf-sent"
 
 @pytest.mark.parametrize("share", range(LEADERS))
 def test_a_leader_restarted_after_the_promotion_knows_the_new_master(share: int) -> None:
-    """``rewriteConfigSentinelOption``: if this fails, it converts the good new master back."""
+    """If this fails, it demotes the new master again (``rewriteConfigSentinelOption``)."""
     until = {"until_s": 360, "replication": share}
     leader = only(log_of(trial("kill redis@a at 60s", **until)).first("+elected-leader")).entity
     restart = f"restart {leader} at {65 + 3 * share / LEADERS:.2f}s after 2s"
-    done = trial("kill redis@a at 60s", restart, **until)
-    group = done.world.managers["foo"].group
-    answers = {one.answer for one in group.members}
+    finished = trial("kill redis@a at 60s", restart, **until)
+    group = finished.world.managers["foo"].group
+    answers = {member.answer for member in group.members}
     assert len(answers) == 1 and answers != {"redis@a"}
 
 
-def test_a_ring_of_replicas_holds_what_it_held() -> None:
-    """``syncCommand``, NOMASTERLINK: if this fails, two that follow each other never end."""
-    done = trial("kill redis@a at 1s", until_s=30)
-    store = done.world.stores["foo"]
-    one, other = (store.servers[f"redis@{host}"] for host in "bc")
-    one.replicaof(other)
-    other.replicaof(one)
-    done.world.kernel.run_until(done.world.kernel.now + 10 * NS_PER_S)
-    assert {one.role, other.role} == {"slave"}
-    assert one.head_now().offset == pytest.approx(other.head_now().offset)
-    assert not one.follows and not other.follows
+def test_a_ring_of_replicas_keeps_its_data() -> None:
+    """If this fails, two replicas of each other loop forever (``syncCommand``, NOMASTERLINK)."""
+    finished = trial("kill redis@a at 1s", until_s=30)
+    store = finished.world.stores["foo"]
+    first, second = (store.servers[f"redis@{host}"] for host in "bc")
+    first.replicaof(second)
+    second.replicaof(first)
+    finished.world.kernel.run_until(finished.world.kernel.now + 10 * NS_PER_S)
+    assert {first.role, second.role} == {"slave"}
+    assert first.head_now().offset == pytest.approx(second.head_now().offset)
+    assert not first.follows and not second.follows
 
 
-def test_a_ring_of_three_runs_on() -> None:
-    """Each serves the next, as in reality: if this fails, asking what they hold never ends."""
-    done = trial("hang redis@a at 1s for 10ms", until_s=20)
-    kernel, servers = done.world.kernel, done.world.stores["foo"].servers
+def test_a_ring_of_three_keeps_replicating() -> None:
+    """If this fails, reading the offsets of a replication ring never terminates."""
+    finished = trial("hang redis@a at 1s for 10ms", until_s=20)
+    kernel, servers = finished.world.kernel, finished.world.stores["foo"].servers
     first, second, third = (servers[f"redis@{host}"] for host in "abc")
     third.replicaof(second)
     kernel.run_until(kernel.now + 10 * NS_PER_S)
     assert third.follows
     first.replicaof(third)
     kernel.run_until(kernel.now + 10 * NS_PER_S)
-    assert {one.role for one in (first, second, third)} == {"slave"}
-    assert all(one.head_now().offset >= 0 for one in (first, second, third))
+    assert {server.role for server in (first, second, third)} == {"slave"}
+    assert all(server.head_now().offset >= 0 for server in (first, second, third))
 
 
 def test_a_returned_master_that_was_not_converted_is_not_chosen() -> None:
-    """``compareSlavesForPromotion``: a master's INFO has no offset, so its record says 0."""
+    """If this fails, it is promoted although its recorded offset is 0.
+
+    ``compareSlavesForPromotion``: a master's INFO has no replica offset.
+    """
     chosen = []
     for replication in range(16):
         faults = ("hang redis@a at 60s for 6.5s", "kill redis@c at 71s")
         log = log_of(trial(*faults, until_s=95, replication=replication))
-        names = [one.words["name"] for one in log.all("+selected-slave")]
+        names = [event.words["name"] for event in log.all("+selected-slave")]
         if names[0] == "redis@c" and len(names) > 1:
             chosen.append(names[1])
     assert len(chosen) > 4 and set(chosen) == {"redis@b"}
 
 
 def test_a_replica_of_the_wrong_master_is_corrected_during_a_failover_too() -> None:
-    """``sentinelRefreshInstanceInfo``: asks only whether the master looks sane, and for how long.
+    """If this fails, a failover in progress blocks the correction of a replica.
 
-    The failover is ordered, so the master is well. It waits for a replica that hangs, and the
-    other Sentinels, which would correct the replica as well, stand still.
+    ``sentinelRefreshInstanceInfo`` only tests whether, and for how long, the master looks sane.
+    This failover is manual, so the master is healthy. It waits for a hung replica, and the other
+    Sentinels, which would also correct the replica, are paused.
     """
     sets = ("sentinel.foo.failover-timeout=30s", "redis.foo.replica-priorities={c: 0}")
     hung = (f"hang {process} at 40s for 60s" for process in ("redis@b", "s2@b", "s3@c"))
-    done = trial(*hung, until_s=20, sets=sets)
-    kernel, store = done.world.kernel, done.world.stores["foo"]
+    finished = trial(*hung, until_s=20, sets=sets)
+    kernel, store = finished.world.kernel, finished.world.stores["foo"]
     store.servers["redis@c"].replicaof(store.servers["redis@b"])
-    kernel.run_until(done.start_ns + 41 * NS_PER_S)
-    leader = done.world.managers["foo"].group.members[0]
+    kernel.run_until(finished.start_ns + 41 * NS_PER_S)
+    leader = finished.world.managers["foo"].group.members[0]
     assert leader.failover.force()
-    kernel.run_until(done.start_ns + 70 * NS_PER_S)
+    kernel.run_until(finished.start_ns + 70 * NS_PER_S)
     assert leader.failing_over
-    assert log_of(done).first("+fix-slave-config", entity=leader.name)
+    assert log_of(finished).first("+fix-slave-config", entity=leader.name)
 
 
-def test_one_that_was_promoted_in_vain_keeps_its_offset() -> None:
-    """``sentinelRefreshInstanceInfo``: a master's INFO leaves ``slave_repl_offset`` as it was.
+def test_a_replica_of_an_aborted_promotion_keeps_its_offset() -> None:
+    """If this fails, the second leader never chooses the replica that was already promoted.
 
-    A leader dies after +promoted-slave. Measured (``M4b_kill_promoted`` of ``data/own``): the next
-    leader chooses the same replica in 49 of 60, and the other one if its last INFO of the first
-    was older than the last write. If this fails, the good new master is given up each time.
+    ``sentinelRefreshInstanceInfo``: a master's INFO leaves ``slave_repl_offset`` unchanged. The
+    first leader dies after +promoted-slave. Measured (``M4b_kill_promoted`` in ``data/own``), the
+    next leader chose the same replica in 49 of 60 trials; it chose the other if its last INFO from
+    the first predated the last write.
     """
     sets = ("sentinel.foo.failover-timeout=10s",)
     same = []
@@ -107,52 +112,55 @@ def test_one_that_was_promoted_in_vain_keeps_its_offset() -> None:
         )
         kill = f"kill {promoted.entity} at {60.003 + promoted.at_s:.3f}s"
         log = log_of(trial("kill redis@a at 60s", kill, until_s=90, **until))
-        again = [one.words["name"] for one in log.all("+selected-slave")][1:]
-        same += [again[0] == promoted.words["name"]] if again else []
+        later_choices = [event.words["name"] for event in log.all("+selected-slave")][1:]
+        same += [later_choices[0] == promoted.words["name"]] if later_choices else []
     assert len(same) > 30 and 0.6 < sum(same) / len(same) < 0.95
 
 
-def hung_when_told(sets: tuple[str, ...]) -> tuple[EventLog, str]:
-    """The first replica to be told of the new master hangs just before; returns which it is."""
-    told = only(log_of(trial("kill redis@a at 60s", until_s=100, sets=sets)).first(SENT))
-    name = str(told.words["name"])
-    faults = ("kill redis@a at 60s", f"hang {name} at {60 + told.at_s - 0.02:.3f}s")
+def hang_before_reconfiguration(sets: tuple[str, ...]) -> tuple[EventLog, str]:
+    """Hang the first replica just before it is reconfigured; return the log and its name."""
+    first_sent = only(log_of(trial("kill redis@a at 60s", until_s=100, sets=sets)).first(SENT))
+    name = str(first_sent.words["name"])
+    faults = ("kill redis@a at 60s", f"hang {name} at {60 + first_sent.at_s - 0.02:.3f}s")
     return log_of(trial(*faults, until_s=150, sets=sets)), name
 
 
-def test_one_stuck_replica_holds_up_those_behind_it() -> None:
-    """``sentinelFailoverReconfNextSlave``: with parallel-syncs 1 nobody gives a stuck one up.
+def test_a_stuck_replica_blocks_the_following_ones() -> None:
+    """If this fails, a stuck replica is skipped although parallel-syncs is 1.
 
-    The failover ends after failover-timeout (60 s), in the tick of the switch, which frees the
-    connections: the others are put right later only, by +fix-slave-config.
+    ``sentinelFailoverReconfNextSlave``: the failover ends after failover-timeout (60 s), in the
+    same tick as the switch, which frees the connections. The other replicas are corrected only
+    later, by +fix-slave-config.
     """
-    log, stuck = hung_when_told(FIVE)
+    log, stuck = hang_before_reconfiguration(FIVE)
     promoted = only(log.first("+promoted-slave"))
     over = only(log.first("+failover-end-for-timeout")).at_s
     assert over == pytest.approx(promoted.at_s + 60, abs=0.3)
     assert only(log.first("+failover-end")).at_s == over
     assert log.first("-slave-reconf-sent-timeout") is None
-    assert [one.words["name"] for one in log.all(SENT)] == [stuck]
+    assert [event.words["name"] for event in log.all(SENT)] == [stuck]
     others = {f"redis@{host}" for host in "bcde"} - {stuck, promoted.words["name"]}
-    followed = {one.entity: one.at_s for one in log.all("role", master=promoted.words["name"])}
-    assert others <= set(followed) and all(followed[one] > over for one in others)
+    followed = {
+        event.entity: event.at_s for event in log.all("role", master=promoted.words["name"])
+    }
+    assert others <= set(followed) and all(followed[replica] > over for replica in others)
 
 
-def test_with_room_a_stuck_replica_is_given_up() -> None:
-    """The same with room for two: after 10 s without progress it is called done.
+def test_with_two_parallel_syncs_a_stuck_replica_is_skipped() -> None:
+    """If this fails, with parallel-syncs 2 a replica is not skipped after 10 s without progress.
 
-    With a down-after of 5 s it would be SDOWN by then, and nobody waits for those.
+    With a down-after of 5 s it would be SDOWN by then, and those replicas are skipped anyway.
     """
     two = ("sentinel.foo.parallel-syncs=2", "sentinel.foo.down-after-milliseconds=20s")
-    log, stuck = hung_when_told((*FIVE, *two))
+    log, stuck = hang_before_reconfiguration((*FIVE, *two))
     sent = only(log.first(SENT, name=stuck))
-    gone = only(log.first("-slave-reconf-sent-timeout", name=stuck))
-    assert gone.at_s == pytest.approx(sent.at_s + 10, abs=0.3)
+    timeout = only(log.first("-slave-reconf-sent-timeout", name=stuck))
+    assert timeout.at_s == pytest.approx(sent.at_s + 10, abs=0.3)
     assert log.first("+failover-end-for-timeout") is None
 
 
-def test_no_timeout_while_the_promoted_one_is_down() -> None:
-    """``sentinelFailoverDetectEnd`` returns first: nobody switches to a dead server."""
+def test_no_timeout_while_the_promoted_replica_is_down() -> None:
+    """If this fails, Sentinel switches to a dead server (``sentinelFailoverDetectEnd``)."""
     faults = ("hang redis@a at 60s for 6s", "kill redis@c at 68s", "kill redis@b at 68s")
     promotions = 0
     for replication in range(6):
@@ -162,18 +170,18 @@ def test_no_timeout_while_the_promoted_one_is_down() -> None:
     assert promotions > 3
 
 
-def test_nobody_votes_who_cannot_be_reached() -> None:
-    """One way is open, but TCP needs both: if this fails, requests arrive without a connection."""
+def test_an_unreachable_sentinel_does_not_vote() -> None:
+    """If this fails, vote requests arrive over a one-way link, although TCP needs both."""
     log = log_of(trial("isolate a at 60s for 30s outbound", until_s=89))
     assert log.first("+elected-leader") is not None
     assert log.all("+vote-for-leader", entity="s1@a") == []
 
 
-def test_nobody_asks_in_tilt() -> None:
-    """``sentinelHandleRedisInstance`` returns before: on leaving TILT the others are asked first.
+def test_a_sentinel_in_tilt_sends_no_queries() -> None:
+    """If this fails, Sentinel 2 knows of the failure in the very tick in which TILT ends.
 
-    Sentinel 2 cannot reach the master, which dies while it is in TILT, as Sentinel 3 finds out.
-    If this fails, Sentinel 2 knows of it as soon as TILT ends, at the very tick.
+    ``sentinelHandleRedisInstance`` returns early in TILT, so it must first ask the others. Sentinel
+    2 cannot reach the master, which dies during the TILT; Sentinel 3 notices.
     """
     alone = ("kill s1@a at 50s", "cut a-b at 60s", "hang s2@b at 70s for 3s", "kill redis@a at 76s")
     for replication in range(4):
@@ -183,12 +191,13 @@ def test_nobody_asks_in_tilt() -> None:
         assert left.at_s < agreed.at_s < left.at_s + 0.25
 
 
-def test_what_was_said_of_the_old_master_counts_against_the_new() -> None:
-    """``sentinelResetMasterAndChangeAddress`` keeps the Sentinels' records, flags and all.
+def test_down_reports_carry_over_to_the_new_master() -> None:
+    """If this fails, a Sentinel forgets the others' "down" reports when the master changes.
 
-    With a down-after of 1 s Sentinel 1 loses the new master while the others' "down" is not yet 5 s
-    old, and fails over a master that only itself does not see. If this fails, it has forgotten. (A
-    leader switches last, and has heard by then that the others see no master down any more.)
+    ``sentinelResetMasterAndChangeAddress`` keeps their records and flags. With a down-after of 1 s,
+    Sentinel 1 loses the new master while those reports are under 5 s old, and fails over a master
+    that only it cannot see. This does not affect a leader: it switches last, after the others have
+    withdrawn their reports.
     """
     sets = ("sentinel.foo.down-after-milliseconds=1s",)
     kill = "kill redis@a at 60s"
@@ -209,12 +218,12 @@ def test_what_was_said_of_the_old_master_counts_against_the_new() -> None:
 
 
 def test_a_candidate_does_not_vote_in_a_newer_epoch() -> None:
-    """``sentinelGetLeader`` votes in the attempt's epoch: if this fails, a rival loses a vote."""
+    """If this fails, a rival loses a vote; ``sentinelGetLeader`` votes in the attempt's epoch."""
     sets = ("sentinel.foo.quorum=1",)
     alone = ("kill s2@b at 50s", "kill s3@c at 50s", "kill redis@a at 60s")
-    done = trial(*alone, until_s=67, sets=sets)
-    kernel, group = done.world.kernel, done.world.managers["foo"].group
-    (candidate,) = (one for one in group.members if one.name == "s1@a")
+    finished = trial(*alone, until_s=67, sets=sets)
+    kernel, group = finished.world.kernel, finished.world.managers["foo"].group
+    (candidate,) = (member for member in group.members if member.name == "s1@a")
     assert candidate.failover.stage == "wait-start"
     newer = candidate.current_epoch + 1
     candidate.adopt_epoch(newer)
@@ -225,21 +234,24 @@ def test_a_candidate_does_not_vote_in_a_newer_epoch() -> None:
 
 @pytest.mark.parametrize(("priorities", "chosen"), [("c: 10", "redis@c"), ("b: 10", "redis@b")])
 def test_the_lowest_priority_is_promoted(priorities: str, chosen: str) -> None:
-    """``compareSlavesForPromotion``: if this fails, no server can be preferred to another."""
-    for rule, wanted in ((priorities, {chosen}), ("b: 0, c: 0", set())):
+    """If this fails, replica-priority has no effect (``compareSlavesForPromotion``)."""
+    for rule, expected in ((priorities, {chosen}), ("b: 0, c: 0", set())):
         sets = (f"redis.foo.replica-priorities={{{rule}}}",)
         logs = [
             log_of(trial("kill redis@a at 60s", until_s=75, sets=sets, replication=replication))
             for replication in range(4)
         ]
-        assert {one.words["name"] for log in logs for one in log.all("+selected-slave")} == wanted
+        assert {
+            event.words["name"] for log in logs for event in log.all("+selected-slave")
+        } == expected
 
 
 def test_slaveof_no_one_is_sent_a_tick_after_its_state_is_logged() -> None:
-    """``sentinelFailoverSelectSlave`` logs that state with the choice, the sending logs the next.
+    """If this fails, the model logs the command a tick earlier than a real log does.
 
-    Measured (all of ``data/own`` that name both): +failover-state-wait-promotion 0.07 s later. If
-    this fails, what is logged at the choice is found in a real log a tick before.
+    ``sentinelFailoverSelectSlave`` logs the state at the selection, and sending logs the next
+    state. In all trials of ``data/own`` that have both, +failover-state-wait-promotion follows 0.07
+    s later.
     """
     log = log_of(trial("kill redis@a at 60s", until_s=75))
     chosen = only(log.first("+selected-slave"))
@@ -249,27 +261,29 @@ def test_slaveof_no_one_is_sent_a_tick_after_its_state_is_logged() -> None:
     assert 0.05 < sent.at_s - chosen.at_s < 0.11
 
 
-def test_a_new_record_says_that_a_role_is_wrong() -> None:
-    """``createSentinelRedisInstance`` sets ``role_reported`` to what is configured.
+def test_a_new_record_logs_a_role_change() -> None:
+    """If this fails, the old master's -role-change is not logged.
 
-    Measured (``M3b_hoststop20`` of ``data/own``): -role-change of the old master at its first INFO,
-    20.0 to 20.1 s after it and its Sentinel were stopped for 20 s. If this fails, nothing is said.
+    ``createSentinelRedisInstance`` sets ``role_reported`` to the configured role. Measured
+    (``M3b_hoststop20`` in ``data/own``), the event comes at the first INFO, 20.0 to 20.1 s after
+    the master and its Sentinel were stopped for 20 s.
     """
     faults = ("hang redis@a at 60s for 20s", "hang s1@a at 60s for 20s")
     log = log_of(trial(*faults, until_s=82))
-    wrong = log.all("-role-change", name="redis@a")
-    assert {one.entity for one in wrong} == {"s1@a", "s2@b", "s3@c"}
-    assert all(20 < one.at_s < 20.3 for one in wrong)
+    role_changes = log.all("-role-change", name="redis@a")
+    assert {event.entity for event in role_changes} == {"s1@a", "s2@b", "s3@c"}
+    assert all(20 < event.at_s < 20.3 for event in role_changes)
     assert log.first("+role-change", name="redis@a") is None
 
 
 @pytest.mark.slow
-def test_replicas_are_told_in_the_order_of_a_hash_table() -> None:
-    """``dictGetIterator`` over ``master->slaves``: each Sentinel has an order of its own.
+def test_replicas_are_reconfigured_in_hash_table_order() -> None:
+    """If this fails, the dead replica is always reconfigured first, and blocks the others.
 
-    Measured (``M11_five_two_down`` and ``M11b`` of ``data/own``): the dead replica, which the
-    master lists first, is told first in 20 of 108, second in 40, third in 48. In a bucket whoever
-    was found last comes first. If this fails, it is always the first, and holds up all others.
+    ``dictGetIterator`` over ``master->slaves`` gives each Sentinel its own order; within a bucket,
+    the newest entry comes first. Measured (``M11_five_two_down`` and ``M11b`` in ``data/own``), the
+    dead replica, which the master lists first, was first in 20 of 108 trials, second in 40 and
+    third in 48.
     """
     sets = (*FIVE, "sentinel.foo.processes={s1: a, s2: b, s3: c, s4: d, s5: e}")
     two_down = ("down a at 60s", "down b at 60s")
@@ -277,25 +291,25 @@ def test_replicas_are_told_in_the_order_of_a_hash_table() -> None:
     for replication in range(60):
         quorum = (*sets, "sentinel.foo.quorum=3")
         log = log_of(trial(*two_down, until_s=75, sets=quorum, replication=replication))
-        told = [one.words["name"] for one in log.all(SENT)]
-        places.append(told.index("redis@b"))
+        order = [event.words["name"] for event in log.all(SENT)]
+        places.append(order.index("redis@b"))
     assert set(places) == {0, 1, 2}
     assert places.count(0) < places.count(2) < 2 / 3 * len(places)
 
 
 @pytest.mark.parametrize("engine", ["naive", "audit"])
-def test_all_engines_tell_the_same(engine: Engine) -> None:
-    """A guard of the state machine that is narrower than what its tick does."""
+def test_all_engines_agree(engine: Engine) -> None:
+    """If this fails, a guard of the state machine is narrower than its action."""
     faults = ("kill redis@a at 6s", "hang redis@d at 11.3s", "restart s2@b at 12s after 2s")
-    told = [
-        trial(*faults, until_s=100, sets=FIVE, engine=each).world.trace.records
-        for each in (engine, "fast")
+    traces = [
+        trial(*faults, until_s=100, sets=FIVE, engine=engine_name).world.trace.records
+        for engine_name in (engine, "fast")
     ]
-    assert told[0] == told[1]
+    assert traces[0] == traces[1]
 
 
 def test_an_old_master_that_loads_is_a_master_again_for_a_moment() -> None:
-    """``replicaof.json`` has no flag LOADING: if this fails, it obeys before it has loaded."""
+    """If this fails, it obeys REPLICAOF while loading; ``replicaof.json`` has no LOADING flag."""
     sets = ("redis.foo.appendonly=yes", "redis.foo.dataset.load-time=1min")
     log = log_of(trial("restart redis@a at 60s after 20s", until_s=200, sets=sets))
     loaded_s = only(log.first("started", entity="redis@a")).at_s + 60

@@ -1,6 +1,6 @@
-"""When a Sentinel sends its PINGs and INFOs: what ``sentinel.c`` of 7.0 counts them from.
+"""The schedule of a Sentinel's PINGs and INFOs, according to ``sentinel.c`` of 7.0.
 
-Each rule is read in the source; where it was measured too, the docstring says so.
+Each docstring names the function of the source, and the measurement if there is one.
 """
 
 from __future__ import annotations
@@ -25,60 +25,60 @@ DOWN_AFTER_S = 5.0
 
 @pytest.mark.parametrize("replication", range(4))
 def test_the_next_ping_counts_from_the_last_answer(replication: int) -> None:
-    """``sentinelPingReplyCallback``: what is answered late sets the phase of the PINGs.
+    """If this fails, a late reply does not set the phase of the PINGs.
 
-    Redis c answers all Sentinels at 63 s, so that each pings it next at 64 s, and finds it down
-    when it has been silent since before that. If this fails, a PING comes at any time of a second.
+    ``sentinelPingReplyCallback``: Redis c answers all Sentinels at 63 s, so each pings it next at
+    64 s, and detects a failure that began before then.
     """
     faults = ("hang redis@c at 60s for 3s", "hang redis@c at 63.2s for 20s")
     log = log_of(trial(*faults, until_s=75, replication=replication))
-    down = [one.at_s for one in log.all("+sdown", name="redis@c")]
+    down = [event.at_s for event in log.all("+sdown", name="redis@c")]
     assert len(down) == 3
     assert all(3 + 1 + DOWN_AFTER_S < at_s < 3 + 1 + DOWN_AFTER_S + 2 * TICK_S for at_s in down)
 
 
 def test_a_silence_between_two_pings_shifts_none() -> None:
-    """The same: nothing was pending, so nothing is answered late, and the phase stays as it was."""
+    """If this fails, a silence without a pending PING shifts the phase."""
     late = []
     for replication in range(6):
         faults = ("hang redis@c at 60s for 20ms", "hang redis@c at 60.1s for 20s")
         log = log_of(trial(*faults, until_s=75, replication=replication))
-        late += [one.at_s - 0.1 - DOWN_AFTER_S for one in log.all("+sdown", name="redis@c")]
+        late += [event.at_s - 0.1 - DOWN_AFTER_S for event in log.all("+sdown", name="redis@c")]
     assert min(late) < 0.3 and max(late) > 0.8
 
 
 def test_cycles_that_began_together_drift_apart() -> None:
-    """``sentinelTimer`` draws its hz anew at each tick: if this fails, an answer is remembered.
+    """If this fails, Sentinels that were answered together ping in step forever.
 
-    Three Sentinels that were answered at one moment ping together for a minute, not for ever.
+    ``sentinelTimer`` draws a new hz at each tick, so they stay in step for only about a minute.
     """
     apart = []
     for replication in range(6):
         faults = ("hang redis@c at 60s for 3s", "hang redis@c at 960s for 20s")
         log = log_of(trial(*faults, until_s=975, replication=replication))
-        down = [one.at_s for one in log.all("+sdown", name="redis@c")]
+        down = [event.at_s for event in log.all("+sdown", name="redis@c")]
         apart.append(max(down) - min(down))
     assert max(apart) < 1.2 and sum(spread > 2 * TICK_S for spread in apart) >= 4
 
 
-def test_until_an_answer_is_there_each_tick_asks(monkeypatch: pytest.MonkeyPatch) -> None:
-    """``sentinelAskMasterStateToOtherSentinels``: the second counts from the last answer.
+def test_each_tick_asks_until_a_reply_arrives(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, too few elections between sites fail (see the model card).
 
-    Answers take 80 ms, and most ticks come sooner than that. If this fails, two Sentinels that find
-    the master down within a tick of each other do not learn it of each other at the same time, and
-    too few elections between sites fail (the last table of the card).
+    ``sentinelAskMasterStateToOtherSentinels`` counts its second from the last reply. Replies take
+    80 ms, and most ticks come sooner. So two Sentinels that detect the failure within a tick learn
+    of each other at the same time.
     """
     asks: list[float] = []
     send_ask = PeerView.send_ask
 
-    def noted(peer: PeerView) -> None:
+    def record_query(peer: PeerView) -> None:
         if peer.sentinel.name == "s1@a":
             asks.append(peer.kernel.now / NS_PER_S)
         send_ask(peer)
 
-    monkeypatch.setattr(PeerView, "send_ask", noted)
+    monkeypatch.setattr(PeerView, "send_ask", record_query)
     sets = ("network.within-site=40ms", "sentinel.foo.quorum=3")
-    repeated, again = 0, 0
+    repeated, followed_up = 0, 0
     for replication in range(12):
         asks.clear()
         faults = ("kill s3@c at 50s", "hang redis@a at 60s")
@@ -87,24 +87,24 @@ def test_until_an_answer_is_there_each_tick_asks(monkeypatch: pytest.MonkeyPatch
         assert len(first) in (1, 2) and first[-1] < first[0] + 0.08
         repeated += len(first) == 2
         later = asks[len(first) :]
-        again += bool(later)
+        followed_up += bool(later)
         assert not later or first[-1] + 1.08 < later[0] < first[-1] + 1.08 + TICK_S
-    assert repeated >= 6 and again >= 3
+    assert repeated >= 6 and followed_up >= 3
 
 
 @pytest.mark.slow
 def test_attempts_to_reconnect_drift_apart() -> None:
-    """``sentinelReconnectInstance`` counts a second from the tick of the last attempt.
+    """If this fails, all Sentinels reconnect at the same time.
 
-    Measured (``M9e_replica_down150`` of ``data/own``): the first of three Sentinels is back 0.25 s
-    after the restart in the median, the last after 0.97 s; of attempts still in step 0.54 and
-    0.64 s. If this fails, all Sentinels are back at the same time.
+    ``sentinelReconnectInstance`` counts a second from the tick of the last attempt. Measured
+    (``M9e_replica_down150`` in ``data/own``), the first of three Sentinels is back a median of 0.25
+    s after the restart, and the last after 0.97 s. Attempts in step would give 0.54 and 0.64 s.
     """
     first, last = [], []
     for replication in range(40):
         restart = "restart redis@c at 60s after 150.5s"
         log = log_of(trial(restart, until_s=213, replication=replication))
-        back = [one.at_s - 150.5 for one in log.all("-sdown", name="redis@c")]
+        back = [event.at_s - 150.5 for event in log.all("-sdown", name="redis@c")]
         assert len(back) == 3
         first.append(min(back))
         last.append(max(back))
@@ -112,18 +112,21 @@ def test_attempts_to_reconnect_drift_apart() -> None:
 
 
 def test_pings_come_faster_with_a_short_down_after() -> None:
-    """``sentinelSendPeriodicCommands``: the period is down-after, if that is below a second."""
+    """If this fails, a down-after below 1 s does not become the PING period.
+
+    Source: ``sentinelSendPeriodicCommands``.
+    """
     sets = ("sentinel.foo.down-after-milliseconds=300ms",)
     log = log_of(trial("hang redis@c at 60s", until_s=65, sets=sets))
-    down = [one.at_s for one in log.all("+sdown", name="redis@c")]
+    down = [event.at_s for event in log.all("+sdown", name="redis@c")]
     assert len(down) == 3 and all(0.3 < at_s < 0.6 + 2 * TICK_S for at_s in down)
 
 
 @pytest.mark.parametrize("replication", range(4))
-def test_a_new_record_waits_from_its_beginning(replication: int) -> None:
-    """``createInstanceLink``: the dead old master is down a down-after after the switch.
+def test_a_new_record_times_out_from_its_creation(replication: int) -> None:
+    """If this fails, down-after counts from the first connection attempt, a tick too late.
 
-    If this fails, the time counts from the first try to connect, which is at a later tick.
+    ``createInstanceLink``: the dead old master is SDOWN one down-after period after the switch.
     """
     log = log_of(trial("down a at 60s", until_s=80, replication=replication))
     for switch in log.all("+switch-master"):
@@ -132,129 +135,133 @@ def test_a_new_record_waits_from_its_beginning(replication: int) -> None:
 
 
 def after_a_reset(replication: int, for_s: int) -> tuple[SentinelGroup, EventLog]:
-    """Reset all Sentinels at rest; return them, and what is logged from then on."""
-    done = trial("hang redis@a at 1s for 10ms", until_s=20, replication=replication)
-    kernel, group = done.world.kernel, done.world.managers["foo"].group
+    """Reset all Sentinels in the steady state; return them and the subsequent log."""
+    finished = trial("hang redis@a at 1s for 10ms", until_s=20, replication=replication)
+    kernel, group = finished.world.kernel, finished.world.managers["foo"].group
     reset_ns = kernel.now
     for sentinel in group.members:
         sentinel.reset()
     kernel.run_until(reset_ns + for_s * NS_PER_S)
-    return group, EventLog(done.world.trace.records, reset_ns)
+    return group, EventLog(finished.world.trace.records, reset_ns)
 
 
-def test_after_a_reset_the_masters_info_keeps_its_turn() -> None:
-    """``sentinelResetMaster`` leaves ``info_refresh``: the replicas are found up to 10 s later.
+def test_a_reset_keeps_the_info_schedule() -> None:
+    """If this fails, the master is asked for INFO as soon as it is reconnected.
 
-    If this fails, the master is asked as soon as it is connected again.
+    ``sentinelResetMaster`` keeps ``info_refresh``, so the replicas are found up to 10 s later.
     """
     waits = []
     for replication in range(6):
-        group, found = after_a_reset(replication, 11)
+        group, log = after_a_reset(replication, 11)
         for sentinel in group.members:
-            first, second = found.all("+slave", entity=sentinel.name)
+            first, second = log.all("+slave", entity=sentinel.name)
             assert first.at_s == pytest.approx(second.at_s, abs=2e-3)
             assert first.at_s < 10 + 2 * TICK_S
             waits.append(first.at_s)
     assert min(waits) < 3 and max(waits) > 7
 
 
-def test_after_a_reset_hellos_keep_their_turn() -> None:
-    """``sentinelResetMaster`` leaves ``last_pub_time``: the others are found within 2 s.
+def test_a_reset_keeps_the_hello_schedule() -> None:
+    """If this fails, a hello is sent as soon as the master is reconnected.
 
-    Measured (``M6a_reset`` of ``data/own``): both others are known after 0.67, 1.44 and 1.95 s
-    (10th percentile, median, 90th). If this fails, a hello is said as soon as the master is
-    connected again.
+    ``sentinelResetMaster`` keeps ``last_pub_time``, so the other Sentinels are found within 2 s.
+    Measured (``M6a_reset`` in ``data/own``), both are known after 0.67, 1.44 and 1.95 s (10th
+    percentile, median, 90th percentile).
     """
     waits = []
     for replication in range(12):
         group, met = after_a_reset(replication, 4)
         for sentinel in group.members:
-            found = [one.at_s for one in met.all("+sentinel", entity=sentinel.name)]
-            assert len(found) == 2
-            waits.append(max(found))
+            discovered_s = [event.at_s for event in met.all("+sentinel", entity=sentinel.name)]
+            assert len(discovered_s) == 2
+            waits.append(max(discovered_s))
     assert max(waits) < 2 + 2 * TICK_S
     assert 1.2 < median(waits) < 1.7
 
 
 def test_a_restarted_sentinel_says_hello_after_two_seconds() -> None:
-    """``createSentinelRedisInstance`` sets ``last_pub_time`` to now.
+    """If this fails, a restarted Sentinel sends its hello at once.
 
-    Measured (``M4c_promoted_back3`` of ``data/own``): a leader that dies after +promoted-slave,
-    before its hello, tells the others 2.01 to 2.07 s after it was started again. If this fails, it
-    does so at once.
+    ``createSentinelRedisInstance`` sets ``last_pub_time`` to the current time. Measured
+    (``M4c_promoted_back3`` in ``data/own``), a leader that dies between +promoted-slave and its
+    hello informs the others 2.01 to 2.07 s after its restart.
     """
-    told = []
+    delays_s = []
     for replication in range(6):
         until = {"until_s": 75, "replication": replication}
         promoted = only(log_of(trial("kill redis@a at 60s", **until)).first("+promoted-slave"))
         restart = f"restart {promoted.entity} at {60.003 + promoted.at_s:.3f}s after 3s"
         log = log_of(trial("kill redis@a at 60s", restart, **until))
-        others = [one for one in log.all("+switch-master") if one.entity != promoted.entity]
-        told.append(others[0].at_s - promoted.at_s - 3.003)
-    assert all(2 < wait < 2 + 2 * TICK_S for wait in told)
+        others = [event for event in log.all("+switch-master") if event.entity != promoted.entity]
+        delays_s.append(others[0].at_s - promoted.at_s - 3.003)
+    assert all(2 < wait < 2 + 2 * TICK_S for wait in delays_s)
 
 
 def test_a_failover_by_command_asks_for_info_at_the_next_tick() -> None:
-    """``sentinelCommand`` only starts it; the INFO of each second comes from the timer.
+    """If this fails, the command itself requests INFO, and the promotion is a tick early.
 
-    Measured (``M12_manual`` of ``data/own``): +promoted-slave 1.067 s after the command in the
-    median. If this fails, the command itself asks, and it comes a mean wait for a tick too early.
+    ``sentinelCommand`` only starts the failover; the timer sends INFO every second. Measured
+    (``M12_manual`` in ``data/own``), +promoted-slave follows the command by a median of 1.067 s.
     """
     promoted = []
     for replication in range(24):
-        done = trial("hang redis@a at 1s for 10ms", until_s=20, replication=replication)
-        kernel, group = done.world.kernel, done.world.managers["foo"].group
+        finished = trial("hang redis@a at 1s for 10ms", until_s=20, replication=replication)
+        kernel, group = finished.world.kernel, finished.world.managers["foo"].group
         begun_ns = kernel.now
         assert group.member("s2@b").failover.force()
         kernel.run_until(begun_ns + 3 * NS_PER_S)
         promoted.append(
-            only(EventLog(done.world.trace.records, begun_ns).first("+promoted-slave")).at_s
+            only(EventLog(finished.world.trace.records, begun_ns).first("+promoted-slave")).at_s
         )
     assert 1.055 < median(promoted) < 1.09
 
 
 def test_a_restart_is_noticed_at_the_next_info() -> None:
-    """``sentinelSendPeriodicCommands``: a new connection alone is no reason to ask for INFO.
+    """If this fails, a new connection alone triggers an INFO.
 
-    Only if an INFO fell due while the server was away is it asked at once.
+    ``sentinelSendPeriodicCommands`` sends one at once only if it became due while the server was
+    down.
     """
     noticed = []
     for replication in range(6):
-        done = trial("restart redis@c at 60s after 2s", until_s=80, replication=replication)
-        noticed += [one.at_s for one in log_of(done).all("+reboot", name="redis@c")]
+        finished = trial("restart redis@c at 60s after 2s", until_s=80, replication=replication)
+        noticed += [event.at_s for event in log_of(finished).all("+reboot", name="redis@c")]
     assert len(noticed) == 18
     assert min(noticed) < 3 + TICK_S and max(noticed) > 8
 
 
-def test_after_a_switch_the_new_master_takes_the_turn_of_the_old() -> None:
-    """``sentinelResetMasterAndChangeAddress``: the master's record stays, its replicas' are new.
+def test_the_new_master_inherits_the_info_schedule() -> None:
+    """If this fails, a Sentinel asks the new master for INFO at once.
 
-    If this fails, a Sentinel asks the new master at once.
+    ``sentinelResetMasterAndChangeAddress`` keeps the master's record, and creates new ones for the
+    replicas.
     """
-    asked: list[int] = []
+    info_times_ns: list[int] = []
 
-    def listen(begun: Trial) -> None:
-        for sentinel in begun.world.managers["foo"].group.members:
-            _when_informed(sentinel, asked.append)
+    def listen(new_trial: Trial) -> None:
+        for sentinel in new_trial.world.managers["foo"].group.members:
+            _on_first_info(sentinel, info_times_ns.append)
 
     sets = ("sentinel.foo.down-after-milliseconds=1s",)
     waits = []
     for replication in range(6):
-        asked.clear()
+        info_times_ns.clear()
         faults = "kill redis@a at 60s"
-        done = trial(faults, until_s=80, sets=sets, replication=replication, attach=(listen,))
-        first_switch = only(log_of(done).first("+switch-master"))
-        waits += [(at_ns - done.fault_ns) / NS_PER_S - first_switch.at_s for at_ns in asked]
+        finished = trial(faults, until_s=80, sets=sets, replication=replication, attach=(listen,))
+        first_switch = only(log_of(finished).first("+switch-master"))
+        waits += [
+            (at_ns - finished.fault_ns) / NS_PER_S - first_switch.at_s for at_ns in info_times_ns
+        ]
     assert len(waits) == 18
     assert max(waits) > 3 and all(wait < 10 for wait in waits)
 
 
-def _when_informed(sentinel: Sentinel, note: Callable[[int], object]) -> None:
-    """Note when the record of the master has been told something for the first time."""
+def _on_first_info(sentinel: Sentinel, callback: Callable[[int], object]) -> None:
+    """Call back when the master's record receives its first INFO."""
 
     def informed(is_informed: bool) -> None:
         if is_informed:
-            note(sentinel.kernel.now)
+            callback(sentinel.kernel.now)
 
     Watch(
         sentinel.kernel,

@@ -18,9 +18,9 @@ TRIALS = 300
     ("fault", "script"), [("kill", "kill redis@a at 60s"), ("host-down", "down a at 60s")]
 )
 def test_as_many_first_elections_fail_between_distant_sentinels(fault: str, script: str) -> None:
-    """If this fails, a design across data centres is told too good or too bad a failover.
+    """If this fails, sengu misjudges the failover of a design that spans data centres.
 
-    All Sentinels that live try within one trip of each other, and each votes for itself.
+    All live Sentinels start an election within one round trip, and each votes for itself.
     """
     measured = [
         row

@@ -1,7 +1,7 @@
-"""What a Sentinel says around a write of its configuration, on a disk that takes its time.
+"""The order of a Sentinel's log lines and replies around a slow configuration flush.
 
-Not measured: the order is read in ``sentinel.c`` of 7.0 (functions in the docstrings). Each fsync
-takes 0.3 s, and a flush is three of them.
+This is not measured; it follows ``sentinel.c`` of 7.0, whose functions the docstrings name. Each
+fsync takes 0.3 s, and a flush has three.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ SLOW = tuple(f"slow {host} at 59s fsync 300ms" for host in "abc")
 
 @pytest.fixture(scope="module")
 def answered() -> list[tuple[str, float]]:
-    """When which Sentinel has begun to name another master."""
+    """Each Sentinel with the time at which it began to report another master."""
     return []
 
 
@@ -31,31 +31,31 @@ def answered() -> list[tuple[str, float]]:
 def log(answered: list[tuple[str, float]]) -> EventLog:
     """A failover of Sentinels with slow disks."""
 
-    def listen(begun: Trial) -> None:
-        for sentinel in begun.world.managers["foo"].group.members:
-            _when_answered(sentinel, begun, answered)
+    def listen(new_trial: Trial) -> None:
+        for sentinel in new_trial.world.managers["foo"].group.members:
+            _watch_answer(sentinel, new_trial, answered)
 
     return log_of(trial(*SLOW, "kill redis@a at 60s", until_s=90, attach=(listen,)))
 
 
-def _when_answered(sentinel: Sentinel, begun: Trial, answered: list[tuple[str, float]]) -> None:
-    def note(_: str) -> None:
-        at_s = (sentinel.kernel.now - begun.fault_ns) / NS_PER_S
+def _watch_answer(sentinel: Sentinel, trial_run: Trial, answered: list[tuple[str, float]]) -> None:
+    def on_change(_: str) -> None:
+        at_s = (sentinel.kernel.now - trial_run.fault_ns) / NS_PER_S
         answered.append((sentinel.name, at_s))
 
     Watch(
         sentinel.kernel,
         f"test/{sentinel.name}/answer",
         lambda: sentinel.answer,
-        note,
+        on_change,
         initial=sentinel.answer,
     )
 
 
 def test_a_voter_logs_the_epoch_and_the_vote_after_a_flush_each(log: EventLog) -> None:
-    """``sentinelVoteLeader``: if this fails, the log runs ahead of what is on disk."""
+    """If this fails, the log is ahead of the state on disk (``sentinelVoteLeader``)."""
     leader = only(log.first("+elected-leader")).entity
-    votes = [one for one in log.all("+vote-for-leader") if one.entity != leader]
+    votes = [event for event in log.all("+vote-for-leader") if event.entity != leader]
     assert votes
     for vote in votes:
         epoch = only(log.first("+new-epoch", entity=vote.entity))
@@ -65,18 +65,21 @@ def test_a_voter_logs_the_epoch_and_the_vote_after_a_flush_each(log: EventLog) -
 def test_the_promotion_is_logged_and_answered_after_the_flush(
     log: EventLog, answered: list[tuple[str, float]]
 ) -> None:
-    """``sentinelRefreshInstanceInfo``: if this fails, clients are told before it is on disk."""
+    """If this fails, clients learn of it before the flush (``sentinelRefreshInstanceInfo``)."""
     promoted = only(log.first("+promoted-slave"))
     named = min(at_s for name, at_s in answered if name == promoted.entity)
     assert named == pytest.approx(promoted.at_s, abs=1e-6)
-    followed = [one for one in log.all("+switch-master") if one.entity != promoted.entity]
-    assert followed and all(one.at_s > promoted.at_s for one in followed)
+    followed = [event for event in log.all("+switch-master") if event.entity != promoted.entity]
+    assert followed and all(event.at_s > promoted.at_s for event in followed)
 
 
 def test_others_log_the_switch_before_the_flush_and_answer_after_it(
     log: EventLog, answered: list[tuple[str, float]]
 ) -> None:
-    """``sentinelProcessHelloMessage``, which flushes once: if this fails, it blocks for longer."""
+    """If this fails, a follower blocks for more than one flush.
+
+    Source: ``sentinelProcessHelloMessage``.
+    """
     leader = only(log.first("+promoted-slave")).entity
     for switch in log.all("+switch-master"):
         if switch.entity != leader:
@@ -84,18 +87,20 @@ def test_others_log_the_switch_before_the_flush_and_answer_after_it(
             assert named == pytest.approx(switch.at_s + FLUSH_S, abs=1e-3)
 
 
-def test_whoever_is_met_is_written_down() -> None:
-    """``sentinelRefreshInstanceInfo`` and the hellos: a flush for each record that is made.
+def test_each_discovered_instance_is_flushed() -> None:
+    """If this fails, the disk does not slow a Sentinel's rediscovery after a RESET.
 
-    If this fails, a Sentinel that finds its cluster again after a RESET is not held up by its disk.
+    ``sentinelRefreshInstanceInfo`` and the hellos flush once for each new record.
     """
-    done = trial(*SLOW, until_s=62)
-    kernel, group = done.world.kernel, done.world.managers["foo"].group
+    finished = trial(*SLOW, until_s=62)
+    kernel, group = finished.world.kernel, finished.world.managers["foo"].group
     sentinel, reset_ns = group.members[0], kernel.now
     sentinel.reset()
     kernel.run_until(reset_ns + 20 * NS_PER_S)
-    after = EventLog(done.world.trace.records, reset_ns)
+    after = EventLog(finished.world.trace.records, reset_ns)
     names = ("+slave", "+sentinel")
-    met = sorted(one.at_s for name in names for one in after.all(name, entity=sentinel.name))
-    assert len(met) == 4
-    assert all(late - early > FLUSH_S - 1e-3 for early, late in pairwise(met))
+    discovered_s = sorted(
+        event.at_s for name in names for event in after.all(name, entity=sentinel.name)
+    )
+    assert len(discovered_s) == 4
+    assert all(late - early > FLUSH_S - 1e-3 for early, late in pairwise(discovered_s))

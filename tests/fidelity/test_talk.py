@@ -1,7 +1,7 @@
-"""The failures of the talk happen in the simulator, with the commands that the docs list.
+"""The simulator reproduces the talk's failures, with the commands that the docs list.
 
-No model contains any of them. Each test lets the faults of one strike, and asserts what the talk
-tells, or what follows from its design.
+None of them is coded in a model. Each test injects the faults of one failure, and asserts what the
+talk reports or what follows from its design.
 """
 
 from __future__ import annotations
@@ -22,26 +22,26 @@ from tests.support.paths import ROOT
 COMMAND = re.compile(r"^```sh\n(sengu inject .*?)\n```$", re.MULTILINE | re.DOTALL)
 
 
-def one(command: Command, replication: int = 0) -> tuple[Trial, EventLog]:
-    """Run the trial of that number."""
-    done = run_trial(command.order(replication))
-    return done, EventLog(done.world.trace.records, done.fault_ns)
+def run_once(command: Command, replication: int = 0) -> tuple[Trial, EventLog]:
+    """Run one replication of a command."""
+    finished = run_trial(command.order(replication))
+    return finished, EventLog(finished.world.trace.records, finished.fault_ns)
 
 
-def name_states(done: Trial, store: str) -> set[str]:
-    """Return how the names of a store's master stand at the end."""
-    return {name.state for name in done.world.service.published if name.store.name == store}
+def name_states(finished: Trial, store: str) -> set[str]:
+    """Return the final states of the names of a store's master."""
+    return {name.state for name in finished.world.service.published if name.store.name == store}
 
 
 def test_two_hosts_have_no_symmetric_majority() -> None:
-    """If this fails, one of two Sentinels promotes alone, or 1 to 2 does not help."""
+    """If this fails, one of two Sentinels promotes alone, or a 1:2 placement does not help."""
     assert redis.survived(redis.ONE_EACH, 20) == 0
     assert redis.survived(redis.ONE_AND_TWO, 20) == 20
     assert redis.survived(redis.NEVER_MOVED, 10) == 0
 
 
 def test_the_guard_neither_publishes_one_master_nor_none() -> None:
-    """If this fails, condition 1 of the check keeps two masters from being published."""
+    """If this fails, condition 1 of the check prevents two masters from being published."""
     shares = redis.answers(redis.AN_HOUR, 1).shares()
     assert shares["a01", "a02"] == pytest.approx(1 / 3, abs=0.02)
     assert shares.get((), 0.0) == 0.0
@@ -50,52 +50,52 @@ def test_the_guard_neither_publishes_one_master_nor_none() -> None:
 
 
 def test_only_names_of_the_hosts_file_outlive_consul() -> None:
-    """If this fails, hosts files bring nothing, or they hold the tagged name too."""
+    """If this fails, hosts files do not help, or they also contain the tagged name."""
     by_hosts = names.waits(names.BY_HOSTS, 5, "a1@a01", "mysql@db01")
     assert by_hosts == pytest.approx([1.0] * 5, abs=0.05)
     for command, application, server in (
         (names.BY_CONSUL, "web1@web01", "mysql@db01"),
         (names.BY_HOSTS, "a1@a01", "redis@a01"),
     ):
-        # Consul comes back 145 s after the restart, and elects.
+        # Consul returns 145 s after the restart, and holds an election.
         assert 145 < mean(names.waits(command, 5, application, server)) < 150
 
 
 def test_the_first_line_gets_all_and_the_next_inherits_it() -> None:
-    """If this fails, a name with several lines is spread over them."""
+    """If this fails, the load is spread over all lines of a name."""
     calm = run_trial(Command("deck-names", (), "60s").order())
-    struck, _ = one(names.FIRST_LINE)
+    after_fault, _ = run_once(names.FIRST_LINE)
     assert names.shares_of_load(calm.world, "foo-app") == [1.0, 0.0, 0.0]
-    assert names.shares_of_load(struck.world, "foo-app") == [0.0, 1.0, 0.0]
+    assert names.shares_of_load(after_fault.world, "foo-app") == [0.0, 1.0, 0.0]
 
 
 @pytest.mark.slow
-def test_a_lossy_way_round_makes_false_failovers() -> None:
-    """If this fails, a system whose parts are all well does not suffer from its VPN."""
+def test_a_lossy_detour_causes_false_failovers() -> None:
+    """If this fails, a lossy VPN does not harm a system whose components are healthy."""
     false: dict[int, list[int]] = {10: [], 30: []}
     for p, counts in false.items():
-        for done, _ in trials(network.detour(p), 8):
-            assert done.recorder.failovers.true == 0
-            counts.append(done.recorder.failovers.false)
+        for finished, _ in trials(network.detour(p), 8):
+            assert finished.recorder.failovers.true == 0
+            counts.append(finished.recorder.failovers.false)
     assert sum(false[10]) == 0
     assert mean(false[30]) >= 0.3
 
 
 @pytest.mark.slow
 def test_a_busy_disk_under_consuls_leader_keeps_the_name_wrong() -> None:
-    """If this fails, it does not matter on which host the judges sit."""
+    """If this fails, it does not matter which host runs the monitor and the Consul leader."""
     for busy in (True, False):
-        lost, wrong, detected = mysql.names_lost(mysql.BUSY if busy else mysql.QUIET, 20)
-        assert lost == wrong
-        assert (2 <= wrong <= 14) if busy else wrong == 0
+        lost, wrong_names, detected = mysql.names_lost(mysql.BUSY if busy else mysql.QUIET, 20)
+        assert lost == wrong_names
+        assert (2 <= wrong_names <= 14) if busy else wrong_names == 0
         assert len(detected) >= 18
-    # Slow is not dead: alone, it neither starts a failover nor costs the leadership.
+    # A slow disk alone neither starts a failover nor deposes the leader.
     assert mysql.names_lost(mysql.BUSY_ONLY, 5) == (0, 0, [])
 
 
 @pytest.mark.slow
 def test_ten_seconds_are_enough_at_the_wrong_moment() -> None:
-    """If this fails, a mysqld that restarts at once is never taken for dead; 15 % expected."""
+    """If this fails, a mysqld that restarts at once is never declared dead; 15 % is expected."""
     n = 120
     verdicts = mysql.verdicts(mysql.SHORT_OUTAGE, n)
     three_sigma = 3 * (0.16 * 0.84 / n) ** 0.5
@@ -106,20 +106,22 @@ def test_ten_seconds_are_enough_at_the_wrong_moment() -> None:
 
 
 @pytest.mark.slow
-def test_the_same_failures_end_otherwise_over_the_vpn() -> None:
-    """If this fails, a verification in a clean network says how production will fare."""
-    clean = [done for done, _ in trials(network.CLEAN, 4)]
-    assert [done.recorder.failovers.true for done in clean] == [2] * 4
-    assert sum(done.recorder.failovers.false for done in clean) == 0
-    rough = [done for done, _ in trials(network.LIKE_A_VPN, 8)]
-    assert sum(done.recorder.failovers.false for done in rough) >= 2
-    down = [mean(done.class_seconds()["down"] for done in some) for some in (clean, rough)]
+def test_the_same_failures_end_differently_over_the_vpn() -> None:
+    """If this fails, a test on a clean network predicts the behaviour in production."""
+    clean = [finished for finished, _ in trials(network.CLEAN, 4)]
+    assert [finished.recorder.failovers.true for finished in clean] == [2] * 4
+    assert sum(finished.recorder.failovers.false for finished in clean) == 0
+    rough = [finished for finished, _ in trials(network.LIKE_A_VPN, 8)]
+    assert sum(finished.recorder.failovers.false for finished in rough) >= 2
+    down = [
+        mean(finished.class_seconds()["down"] for finished in group) for group in (clean, rough)
+    ]
     assert down[1] > 2 * down[0]
 
 
 @pytest.mark.slow
 def test_the_name_lags_by_the_check_of_the_new_master() -> None:
-    """If this fails, the window of an empty name has another length than two checks give it."""
+    """If this fails, the name is not empty for the time that two checks imply."""
     n = 150
     rows = redis.publications(n)
     lags = [published - promoted for promoted, published, _ in rows]
@@ -131,25 +133,25 @@ def test_the_name_lags_by_the_check_of_the_new_master() -> None:
 
 
 def test_the_name_flaps_in_a_cycle_of_three_intervals() -> None:
-    """If this fails, two masters are published in another rhythm than 90 s, a third each."""
+    """If this fails, two masters do not alternate in a 90 s cycle of equal thirds."""
     answers = redis.answers(redis.AN_HOUR, 1)
-    assert sum(answers.seconds.values()) / answers.begun["a01",] == pytest.approx(90, abs=1.5)
+    assert sum(answers.seconds.values()) / answers.starts["a01",] == pytest.approx(90, abs=1.5)
     for hosts in (("a01",), ("a02",), ("a01", "a02")):
         assert answers.shares()[hosts] == pytest.approx(0.33, abs=0.025)
 
 
 def test_a_cut_makes_two_masters_until_after_it_heals() -> None:
-    """If this fails, the side with two Sentinels waits, or the old master gives way by itself."""
-    for done, log in trials(redis.CUT, 8):
+    """If this fails, the side with two Sentinels waits, or the old master steps down by itself."""
+    for finished, log in trials(redis.CUT, 8):
         assert log.first("+promoted-slave") is not None
         demoted = log.first("+convert-to-slave")
         assert demoted is not None and demoted.at_s > 45
-        assert 45 < done.class_seconds()["split-brain"] < 60
-        assert done.recorder.writes_lost > 1000
+        assert 45 < finished.class_seconds()["split-brain"] < 60
+        assert finished.recorder.writes_lost > 1000
 
 
 def test_a_sentinel_that_is_not_forgotten_costs_the_next_election() -> None:
-    """If this fails, RESET after a move is not needed; how often it is is a finding."""
+    """If this fails, SENTINEL RESET is unnecessary after a move. The frequency is a finding."""
     n = 30
     assert n // 5 <= n - redis.survived(redis.WITHOUT_RESET, n) < n
     assert redis.survived(redis.WITH_RESET, 10) == 10
@@ -157,67 +159,72 @@ def test_a_sentinel_that_is_not_forgotten_costs_the_next_election() -> None:
 
 @pytest.mark.slow
 def test_silence_takes_minutes_and_refusal_seconds() -> None:
-    """If this fails, how the path fails does not decide what the monitor makes of it."""
+    """If this fails, the monitor reacts alike to dropped and to refused packets."""
     killed = mysql.verdicts(mysql.KILLED, 60)
     assert mean(killed) == pytest.approx(28.4, abs=3.5)
     assert min(killed) > 9 and max(killed) < 40
     silent = mysql.verdicts(mysql.SILENT, 8)
     assert len(silent) == 8 and min(silent) > 10 * 60
     refused = {s: len(mysql.verdicts(mysql.outage(s, "path"), 60)) / 60 for s in (10, 30)}
-    # A refusal leaves the open connection of the health check alone: no plateau at 8 to 20 s.
+    # A refusal does not affect the health check's open connection, so there is no plateau at 8 to
+    # 20 s.
     assert refused[10] == 0
     assert refused[30] == pytest.approx(0.67, abs=0.19)
 
 
 def test_the_name_moves_and_the_writes_do_not() -> None:
-    """If this fails, somebody fences the old master, or the name is gone for long."""
+    """If this fails, the old master is fenced, or the name is missing for long."""
     seen = 0
-    for done, log in trials(mysql.FALSE_FAILOVER, 6):
-        before, gone = log.first("exec-before"), log.first("deregister-node")
+    for finished, log in trials(mysql.FALSE_FAILOVER, 6):
+        before, deregistered = log.first("exec-before"), log.first("deregister-node")
         back, after = log.first("register-node"), log.first("failover-complete")
         if before is None:
             continue
-        assert gone and back and after
+        assert deregistered and back and after
         seen += 1
-        assert before.at_s < gone.at_s < back.at_s < after.at_s
-        assert back.at_s - gone.at_s < 1
-        targets = {pool.writes_to for one in done.world.instances for pool in one.pools}
+        assert before.at_s < deregistered.at_s < back.at_s < after.at_s
+        assert back.at_s - deregistered.at_s < 1
+        targets = {
+            pool.writes_to for instance in finished.world.instances for pool in instance.pools
+        }
         assert [server.address for server in targets if server is not None] == ["mysql@db01"]
     assert seen >= 3
 
 
 def test_the_next_failure_ends_the_daemon() -> None:
-    """If this fails, the tool finds a candidate where nobody has made one."""
-    for done, log in trials(mysql.TWICE, 6):
+    """If this fails, mysqlfailover finds a candidate although none was set up."""
+    for finished, log in trials(mysql.TWICE, 6):
         assert log.first("failover-complete") is not None
         end = log.first("exit")
         assert end is not None and end.words["reason"] == "no-candidate-found"
         assert 309 < end.at_s < 340
-        assert not done.world.managers["foo-db"].programs[0].process.running
+        assert not finished.world.managers["foo-db"].programs[0].process.running
 
 
 def test_hooks_without_a_leader_leave_the_name_wrong() -> None:
-    """If this fails, something repairs a name that the scripts could not change."""
-    for done, log in trials(mysql.NO_LEADER, 6):
+    """If this fails, a name that the hooks could not change repairs itself."""
+    for finished, log in trials(mysql.NO_LEADER, 6):
         assert log.first("failover-complete") is not None
         assert log.first("leader-elected") is not None
-        assert name_states(done, "foo-db") == {"wrong"}
-    done, _ = one(mysql.WITH_LEADER)
-    assert name_states(done, "foo-db") == {"right"}
+        assert name_states(finished, "foo-db") == {"wrong"}
+    finished, _ = run_once(mysql.WITH_LEADER)
+    assert name_states(finished, "foo-db") == {"right"}
 
 
 def test_each_failover_restarts_dnsmasq_on_every_host() -> None:
-    """If this fails, several changes of the catalogue make one restart, or some hosts none."""
+    """If this fails, several catalogue changes cause a single restart, or none on some hosts."""
     for command, host, least in ((names.FAILOVER, "", 3), (names.HANGING_HOST, "b02", 2)):
-        done, _ = one(command)
-        found = done.world.names
-        assert found is not None
-        restarts = {name: dns.restarts for name, dns in found.dnsmasqs.items() if name != host}
+        finished, _ = run_once(command)
+        name_components = finished.world.names
+        assert name_components is not None
+        restarts = {
+            name: dns.restarts for name, dns in name_components.dnsmasqs.items() if name != host
+        }
         assert set(restarts.values()) == {least}
 
 
 def test_backends_fall_one_after_the_other_and_never_settle() -> None:
-    """If this fails, a backend that is overrun keeps its load, or somebody spreads it."""
+    """If this fails, an overloaded backend keeps its load, or the load is spread."""
     overloaded, stays = names.overload(names.OVERLOAD, 3)
     assert overloaded > 0.97
     assert 5 < mean(stays) < 30
@@ -225,10 +232,10 @@ def test_backends_fall_one_after_the_other_and_never_settle() -> None:
 
 
 def test_leaders_are_lost_and_members_fail_each_for_its_own_reason() -> None:
-    """If this fails, loss, a standstill and a slow disk are the same to Consul."""
+    """If this fails, packet loss, a pause and a slow disk have the same effect on Consul."""
     lossy = [log for _, log in trials(names.lossy(30), 3)]
     assert min(len(log.all("leader-lost")) for log in lossy) >= 15
-    # A finding: no member is failed by loss alone.
+    # A finding: packet loss alone fails no member.
     assert not any(log.all("EventMemberFailed") for log in lossy)
     hung = Command("deck-redis", ("hang admin01 at 60s for 20s",), "3min", seed=1)
     for _, log in trials(hung, 4):
@@ -246,16 +253,16 @@ def test_leaders_are_lost_and_members_fail_each_for_its_own_reason() -> None:
 
 
 def test_every_layer_reacts_and_none_waits_for_another() -> None:
-    """If this fails, one of the layers does not notice the cut, or all act at one time."""
+    """If this fails, a layer does not notice the partition, or all layers react at once."""
     logs = [log for _, log in trials(network.CUT, 10)]
 
-    def when(event: str) -> float:
+    def first_s(event: str) -> float:
         return median(network.firsts(logs, event))
 
-    assert when("disconnected") < when("+odown") < 6
-    assert when("+promoted-slave") < 8 and when("rendered") < 10
-    assert when("master-may-be-down") > 9 and when("failover-complete") > 20
-    assert when("+convert-to-slave") > 45 and when("EventMemberJoin") > 45
+    assert first_s("disconnected") < first_s("+odown") < 6
+    assert first_s("+promoted-slave") < 8 and first_s("rendered") < 10
+    assert first_s("master-may-be-down") > 9 and first_s("failover-complete") > 20
+    assert first_s("+convert-to-slave") > 45 and first_s("EventMemberJoin") > 45
 
 
 FAILURES = (*redis.FAILURES, *names.FAILURES, *mysql.FAILURES, *network.FAILURES)
@@ -268,7 +275,7 @@ LISTED = COMMAND.findall((ROOT / "docs/reference/talk-failures.md").read_text(en
     ids=[failure.name for failure in FAILURES],
 )
 def test_each_listed_command_shows_its_failure(failure: Failure, listed: str) -> None:
-    """If this fails, a reader waits for a failure that does not come."""
+    """If this fails, a command in the docs does not show its failure."""
     words = shlex.split(listed.replace("\\\n", " "))
     seed = int(words[-1]) if words[-2] == "--seed" else 0
     assert words == replace(failure.command, seed=seed).words()

@@ -1,4 +1,4 @@
-"""An address of vip-manager moves, stays and is missed as measured (``data/vip-manager``)."""
+"""A vip-manager address moves, stays and disappears as measured (``data/vip-manager``)."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ FAULTS: Final = {
     "power": (f"down a at 10s for {NEVER}",),
     "patroni-killed": ("kill patroni@a at 10s",),
     "cut": (f"cut a-b at 10s for {NEVER}", f"cut a-c at 10s for {NEVER}"),
-    # The switchover came after 20 s, and etcd was back after 51 to 52 s.
+    # The switchover started after 20 s, and etcd returned after 51 to 52 s.
     "etcd-killed": ("down etcd@a at 10s for 51s", f"down patroni@a at 30s for {NEVER}"),
 }
 SETS: Final = (
@@ -31,12 +31,12 @@ SETS: Final = (
 )
 
 Times = dict[str, list[float]]
-"""By what happened: when in each trial, s since the fault."""
+"""The times of each event in all trials, in seconds since the fault."""
 
 
 @cache
 def measured(fault: str) -> Times:
-    """The trials with the real program, version 5.0.0."""
+    """Return the trials measured with version 5.0.0."""
     file = Path(__file__).parent / "data/vip-manager/trials.csv"
     with file.open(encoding="utf-8", newline="") as lines:
         rows = [row for row in csv.DictReader(lines) if row["fault"] == fault]
@@ -47,10 +47,10 @@ def measured(fault: str) -> Times:
 
 @cache
 def simulated(fault: str) -> Times:
-    """The same in the model."""
+    """Return the simulated trials."""
     design = design_of("patroni-vip-manager", SETS)
     script = parse_script(design, FAULTS[fault])
-    found: Times = {name: [] for name in measured(fault)}
+    times: Times = {name: [] for name in measured(fault)}
     for number in range(TRIALS):
         trial = run_trial(TrialConfig(design, script, from_seconds(150), 0, number))
         log = EventLog(trial.world.trace.records, trial.fault_ns)
@@ -62,9 +62,9 @@ def simulated(fault: str) -> Times:
         }
         for name, event in events.items():
             if event is not None:
-                found[name].append(event.at_s)
-        found["gap_vip"].append(trial.class_seconds().get("down", 0.0))
-    return found
+                times[name].append(event.at_s)
+        times["gap_vip"].append(trial.class_seconds().get("down", 0.0))
+    return times
 
 
 @pytest.mark.parametrize(
@@ -79,7 +79,7 @@ def simulated(fault: str) -> Times:
     ],
 )
 def test_the_address_moves_when_measured(fault: str, event: str, tolerance_s: float) -> None:
-    """If this fails, clients of the address are down for longer, or less, than in truth."""
+    """If this fails, clients of the address are down for longer or shorter than measured."""
     real, model = sorted(measured(fault)[event]), sorted(simulated(fault)[event])
     assert model[0] - tolerance_s < real[0]
     assert real[-1] < model[-1] + tolerance_s
@@ -88,7 +88,7 @@ def test_the_address_moves_when_measured(fault: str, event: str, tolerance_s: fl
 
 @pytest.mark.parametrize("fault", FAULTS)
 def test_the_new_leader_has_the_address_at_once(fault: str) -> None:
-    """If this fails, vip-manager adds to a failover, here or in truth."""
+    """If this fails, vip-manager delays a failover, in the model or in the measurement."""
     for times in (measured(fault), simulated(fault)):
         late_s = [b - a for a, b in zip(times["key_taken"], times["new_address"], strict=True)]
         assert max(late_s) < 0.05

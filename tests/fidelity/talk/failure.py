@@ -17,12 +17,12 @@ from sengu.experiments.simulation.trials.trial import (
 )
 from sengu.experiments.spec.catalogue import load_design
 from sengu.sim.clock import parse_duration
-from tests.fidelity.talk.shown import Shows
+from tests.fidelity.talk.predicates import Shows
 
 
 @dataclass(frozen=True)
 class Command:
-    """One command; ``sets`` are overrides of the design, ``seed`` picks the trial that is shown."""
+    """An inject command; ``sets`` override the design, and ``seed`` selects the trial shown."""
 
     design: str
     faults: tuple[str, ...]
@@ -31,7 +31,7 @@ class Command:
     seed: int = 0
 
     def order(self, replication: int = 0) -> TrialConfig:
-        """Return the trial of that number, as the command would run it."""
+        """Return the configuration of one replication, as the command would run it."""
         return replace(_first_order(self), replication=replication)
 
     def words(self) -> list[str]:
@@ -65,5 +65,5 @@ class Failure(NamedTuple):
 
     def attach_to(self, seed: int) -> bool:
         """Return whether the command shows the failure with this seed."""
-        ((done, log),) = trials(replace(self.command, seed=seed), 1)
-        return self.shows(done, log)
+        ((finished, log),) = trials(replace(self.command, seed=seed), 1)
+        return self.shows(finished, log)

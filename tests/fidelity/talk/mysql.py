@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Final
 
 from tests.fidelity.talk.failure import Command, Failure, trials
-from tests.fidelity.talk.shown import lasts, logged, lost_writes, wrong_name
+from tests.fidelity.talk.predicates import lasts, logged, lost_writes, wrong_name
 
 NO_RECOVERY: Final = "mysql.foo-db.crash-recovery=10ms"
-"""A mysqld that comes back at once, so that the length of an outage is that of its fault."""
+"""A mysqld that restarts at once, so that the outage is as long as the fault."""
 
 SHORT_OUTAGE = Command(
     "deck-mysql", ("down mysql@db01 at 60s for 10s",), "3min", (NO_RECOVERY,), 12
@@ -16,16 +16,16 @@ SHORT_OUTAGE = Command(
 
 
 def outage(lasts_s: int, kind: str) -> Command:
-    """Return a short outage: the ``path`` refuses, or the ``mysqld`` is gone."""
+    """Return a short outage in which the ``path`` refuses, or the ``mysqld`` is dead."""
     if kind == "path":
         return Command("deck-mysql", (f"cut admin01-db01 at 1s for {lasts_s}s refuse",), "80s")
     return Command("deck-mysql", (f"down mysql@db01 at 1s for {lasts_s}s",), "80s", (NO_RECOVERY,))
 
 
 def verdicts(command: Command, n: int) -> list[float]:
-    """Return when the master was confirmed down, s since the fault, where it was."""
-    found = (log.first("master-is-confirmed-down") for _, log in trials(command, n))
-    return [event.at_s for event in found if event is not None]
+    """Return the seconds from the fault to each confirmation that the master is down."""
+    events = (log.first("master-is-confirmed-down") for _, log in trials(command, n))
+    return [event.at_s for event in events if event is not None]
 
 
 KILLED = Command("deck-mysql", ("down mysql@db01 at 60s",), "3min")
@@ -62,16 +62,16 @@ BUSY_ONLY = Command("deck-full", _BUSY[:1], "8min")
 
 
 def names_lost(command: Command, n: int) -> tuple[int, int, list[float]]:
-    """Return how often the leader was lost, the database's name is wrong, and the detection, s."""
-    leaders, wrong, detected = 0, 0, []
-    for done, log in trials(command, n):
+    """Return the counts of lost leaders and wrong names, and the detection times in seconds."""
+    leaders, wrong_names, detected = 0, 0, []
+    for finished, log in trials(command, n):
         leaders += bool(log.first("leader-lost"))
-        names = (name for name in done.world.service.published if name.store.name == "foo-db")
-        wrong += any(name.state != "right" for name in names)
-        found = log.first("master-is-confirmed-down")
-        if found is not None:
-            detected.append(found.at_s - 60.0)
-    return leaders, wrong, detected
+        names = (name for name in finished.world.service.published if name.store.name == "foo-db")
+        wrong_names += any(name.state != "right" for name in names)
+        confirmation = log.first("master-is-confirmed-down")
+        if confirmation is not None:
+            detected.append(confirmation.at_s - 60.0)
+    return leaders, wrong_names, detected
 
 
 FAILURES: Final = (

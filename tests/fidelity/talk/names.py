@@ -8,13 +8,13 @@ from typing import Final
 from sengu.experiments.simulation.trials.event_log import EventLog
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
 from sengu.experiments.simulation.world.world import World
+from tests.fidelity.talk.durations import Durations
 from tests.fidelity.talk.failure import (
     Command,
     Failure,
     trials,
 )
-from tests.fidelity.talk.held import Held
-from tests.fidelity.talk.shown import lasts, logged
+from tests.fidelity.talk.predicates import lasts, logged
 
 _NO_CONSUL = ("down consul@consul01 at 60s for 3min", "down consul@admin01 at 60s for 3min")
 BY_CONSUL = Command("deck-mysql", (*_NO_CONSUL, "restart web1@web01 at 90s after 5s"), "6min")
@@ -22,14 +22,14 @@ BY_HOSTS = Command("deck-full", (*_NO_CONSUL, "restart a1@a01 at 90s after 5s"),
 
 
 def waits(command: Command, n: int, application: str, server: str) -> list[float]:
-    """Return how long a restarted instance waited for its connection to a server, s."""
-    found = []
+    """Return the seconds that a restarted instance waited for its connection to a server."""
+    waits_s = []
     for _, log in trials(command, n):
         started = log.first("started", entity=application)
         connected = log.first("connected", entity=application, server=server)
         assert started and connected
-        found.append(connected.at_s - started.at_s)
-    return found
+        waits_s.append(connected.at_s - started.at_s)
+    return waits_s
 
 
 FIRST_LINE = Command("deck-names", ("down foo-app01 at 60s",), "3min")
@@ -37,8 +37,8 @@ _BY_DNS = "applications.bar-app.calls.foo-app.resolver=consul"
 
 
 def shares_of_load(world: World, application: str) -> list[float]:
-    """Return which share of the calls each instance gets now, by its name."""
-    loads = [one.load_per_s for one in world.applications[application]]
+    """Return each instance's current share of the calls, ordered by name."""
+    loads = [instance.load_per_s for instance in world.applications[application]]
     total = sum(loads)
     return [load / total if total else 0.0 for load in loads]
 
@@ -49,27 +49,27 @@ OVERLOAD_SPREAD = replace(OVERLOAD, sets=(_TOO_SMALL, _BY_DNS))
 
 
 def overload(command: Command, n: int) -> tuple[float, list[float]]:
-    """Return the share of the last 7 min with an overload, and how long one backend has it, s."""
+    """Return the overloaded share of the last 7 min, and the length of each overload in seconds."""
     failing, periods = 0.0, []
     longer = replace(command, until="10min")
     for replication in range(n):
-        held: list[Held[tuple[bool, ...]]] = []
+        meters: list[Durations[tuple[bool, ...]]] = []
 
-        def attach(begun: Trial, held: list[Held[tuple[bool, ...]]] = held) -> None:
-            group = begun.world.applications["foo-app"]
+        def attach(new_trial: Trial, meters: list[Durations[tuple[bool, ...]]] = meters) -> None:
+            group = new_trial.world.applications["foo-app"]
 
             def read() -> tuple[bool, ...]:
-                return tuple(one.overloaded for one in group)
+                return tuple(instance.overloaded for instance in group)
 
-            held.append(Held(begun, "overloaded", read, (), 120.0))
+            meters.append(Durations(new_trial, "overloaded", read, (), 120.0))
 
         run_trial(longer.order(replication), attach)
-        (found,) = held
-        found.close()
-        shares = found.shares()
-        failing += sum(part for who, part in shares.items() if any(who)) / n
-        turns = sum(found.begun.values()) - found.begun[False, False, False]
-        periods.append(sum(found.seconds.values()) / turns if turns else float("inf"))
+        (durations,) = meters
+        durations.close()
+        shares = durations.shares()
+        failing += sum(part for overloaded, part in shares.items() if any(overloaded)) / n
+        turns = sum(durations.new_trial.values()) - durations.new_trial[False, False, False]
+        periods.append(sum(durations.seconds.values()) / turns if turns else float("inf"))
     return failing, periods
 
 
@@ -82,15 +82,15 @@ def lossy(p: int) -> Command:
     return Command("deck-redis", (f"loss east-west at 60s for 20min p {p}%",), "25min")
 
 
-def _second_gets_all(done: Trial, log: EventLog) -> bool:
-    """Whether the load moves as a whole to the next line."""
-    return shares_of_load(done.world, "foo-app") == [0.0, 1.0, 0.0]
+def _second_gets_all(finished: Trial, log: EventLog) -> bool:
+    """Return whether the whole load moves to the next line."""
+    return shares_of_load(finished.world, "foo-app") == [0.0, 1.0, 0.0]
 
 
-def _restarted_everywhere(done: Trial, log: EventLog) -> bool:
-    """Whether each host's dnsmasq was restarted."""
-    names = done.world.names
-    return names is not None and all(one.restarts for one in names.dnsmasqs.values())
+def _restarted_everywhere(finished: Trial, log: EventLog) -> bool:
+    """Return whether dnsmasq was restarted on every host."""
+    names = finished.world.names
+    return names is not None and all(dnsmasq.restarts for dnsmasq in names.dnsmasqs.values())
 
 
 FAILURES: Final = (

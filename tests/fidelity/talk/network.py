@@ -1,4 +1,4 @@
-"""Failures that a bad network makes of a whole system in which nothing is broken."""
+"""Failures that a bad network causes in an otherwise healthy system."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from typing import Final
 from sengu.experiments.simulation.trials.event_log import EventLog
 from sengu.experiments.simulation.trials.trial import Trial
 from tests.fidelity.talk.failure import Command, Failure
-from tests.fidelity.talk.shown import lasts, needless_failover
+from tests.fidelity.talk.predicates import lasts, needless_failover
 
 
 def detour(p: int) -> Command:
-    """Return half an hour of a way that is 80 ms longer and loses ``p`` percent of the packets."""
+    """Return half an hour on a route that is 80 ms longer and loses ``p`` percent of packets."""
     fault = f"detour east-west at 60s for 30min by 80ms p {p}%"
     return Command("deck-full", (fault,), "31min", seed=2)
 
@@ -36,13 +36,13 @@ _FIRSTS: Final = {
 
 
 def firsts(logs: Sequence[EventLog], event: str, **words: str) -> list[float]:
-    """Return when an event first came after the cut, s, in the trials in which it did."""
-    found = (log.first(event, **words) for log in logs)
-    return [one.at_s for one in found if one is not None]
+    """Return the seconds from the partition to an event, for the trials that have it."""
+    events = (log.first(event, **words) for log in logs)
+    return [first.at_s for first in events if first is not None]
 
 
-def _all_react(done: Trial, log: EventLog) -> bool:
-    """Whether each layer does what it does after a cut."""
+def _all_react(finished: Trial, log: EventLog) -> bool:
+    """Return whether each layer reacts to the partition."""
     return all(log.first(event, **words) for event, words in _FIRSTS.values())
 
 

@@ -7,13 +7,13 @@ from typing import Final
 
 from sengu.experiments.simulation.trials.event_log import EventLog
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
+from tests.fidelity.talk.durations import Durations
 from tests.fidelity.talk.failure import (
     Command,
     Failure,
     trials,
 )
-from tests.fidelity.talk.held import Held
-from tests.fidelity.talk.shown import logged, lost_writes, no_master
+from tests.fidelity.talk.predicates import logged, lost_writes, no_master
 
 NO_SUPERVISOR: Final = "redis.foo.restart=null"
 
@@ -34,8 +34,8 @@ NEVER_MOVED = Command("deck-redis-never-moved", _LOSSES, "1120s")
 
 
 def survived(command: Command, n: int) -> int:
-    """Return in how many trials somebody accepts writes at the end."""
-    return sum(bool(done.world.service.accepting) for done, _ in trials(command, n))
+    """Return the number of trials in which a server accepts writes at the end."""
+    return sum(bool(finished.world.service.accepting) for finished, _ in trials(command, n))
 
 
 CUT = Command("deck-redis", ("cut east-west at 60s for 45s",), "4min")
@@ -56,7 +56,7 @@ CRASH = Command("deck-redis", ("kill redis@a01 at 60s",), "2min", (NO_SUPERVISOR
 
 
 def publications(n: int) -> list[tuple[float, float, float]]:
-    """Return promotion, publication and removal of the old name of each crash, s since it."""
+    """Return the seconds from each crash to the promotion, publication and old name's removal."""
     rows = []
     for _, log in trials(CRASH, n):
         promoted = log.first("role", entity="redis@a02", role="master")
@@ -71,31 +71,31 @@ def publications(n: int) -> list[tuple[float, float, float]]:
 _SETTLED_S = 200.0
 
 
-def answers(command: Command, n: int) -> Held[tuple[str, ...]]:
-    """Return the answers of Consul's DNS, as seen by a third host, over all trials."""
-    total: Held[tuple[str, ...]] | None = None
+def answers(command: Command, n: int) -> Durations[tuple[str, ...]]:
+    """Return Consul's DNS answers on a third host, over all trials."""
+    total: Durations[tuple[str, ...]] | None = None
     for replication in range(n):
-        held: list[Held[tuple[str, ...]]] = []
-        _run(command, replication, held)
-        held[0].close()
+        meters: list[Durations[tuple[str, ...]]] = []
+        _run(command, replication, meters)
+        meters[0].close()
         if total is None:
-            total = held[0]
+            total = meters[0]
         else:
-            total.add(held[0])
+            total.add(meters[0])
     assert total is not None
     return total
 
 
-def _run(command: Command, replication: int, held: list[Held[tuple[str, ...]]]) -> None:
-    def attach(begun: Trial) -> None:
-        consul, designed = begun.world.consul, begun.config.design.consul
+def _run(command: Command, replication: int, meters: list[Durations[tuple[str, ...]]]) -> None:
+    def attach(new_trial: Trial) -> None:
+        consul, designed = new_trial.world.consul, new_trial.config.design.consul
         assert consul is not None and designed is not None
         name = designed.dns_name_of("foo-redis")
 
         def read() -> tuple[str, ...]:
             return consul.dns.answer(name, "admin01").addresses
 
-        held.append(Held(begun, "answers", read, (), _SETTLED_S))
+        meters.append(Durations(new_trial, "answers", read, (), _SETTLED_S))
 
     run_trial(command.order(replication), attach)
 
@@ -104,20 +104,20 @@ AN_HOUR = Command("deck-redis", ("cut a01-a02 at 1s",), "3800s")
 
 
 def guarded(script: str) -> Command:
-    """Return an hour with two masters, with another script of the check."""
+    """Return an hour with two masters under another check script."""
     check = f"{{name: redis-master, interval: 30s, script: {script}}}"
     return replace(AN_HOUR, sets=(f"consul.services.foo-redis.check={check}",))
 
 
-def _both_published(done: Trial, log: EventLog) -> bool:
-    """Whether the new master has its name before the old one has lost it."""
+def _both_published(finished: Trial, log: EventLog) -> bool:
+    """Return whether the new master is listed before the old one is removed."""
     new = log.first("synced", entity="consul@a02", status="passing")
     old = log.first("synced", entity="consul@a01", status="critical")
     return new is not None and old is not None and new.at_s < old.at_s
 
 
-def _flaps(done: Trial, log: EventLog) -> bool:
-    """Whether each master loses its name, and gets it back."""
+def _flaps(finished: Trial, log: EventLog) -> bool:
+    """Return whether each master is removed from the name and returns."""
     return all(
         len(log.all("synced", entity=f"consul@{host}", status=status)) > 1
         for host in ("a01", "a02")

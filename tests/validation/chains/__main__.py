@@ -1,8 +1,8 @@
 """Run chains of faults on real servers, and compare them with sengu's predictions.
 
 Writes predicted.csv first, then a directory for each trial with the servers' logs and truth.json,
-and measured.csv. Valid trials that are there already are kept. Exit code 1 if a chain differs
-or a trial fails. tests/validation/README.md lists the programs that it needs.
+and finally measured.csv. Existing valid trials are reused. The exit code is 1 if a chain differs or
+a trial fails. tests/validation/README.md lists the required programs.
 """
 
 from __future__ import annotations
@@ -32,32 +32,32 @@ from tests.validation.chains.outcomes import (
 )
 from tests.validation.chains.trial import LabTrial
 
-# A trial in which a timer of the lab was later than this does not count: its writer was starved.
-_LATEST_S: Final = 0.3
+# A trial is invalid if a lab timer was later than this, because its writer was starved.
+_MAX_LAG_S: Final = 0.3
 # Chains of over ten minutes are compared by totals of minutes, so they tolerate a longer delay.
-_LONG_CHAIN_S, _LATEST_IN_LONG_CHAIN_S = 600.0, 1.0
+_LONG_CHAIN_S, _MAX_LAG_IN_LONG_CHAIN_S = 600.0, 1.0
 _UNSHARE: Final = "unshare --net --ipc --pid --mount-proc --kill-child"
 _COLUMNS: Final = ("chain", *Chain._fields, *Outcome._fields)
 
 
-def write_rows(file: Path, rows: Iterable[Mapping[str, Any]], *more: str) -> None:
-    """Write trials as ``read_trials`` reads them, with ``more`` columns."""
+def write_rows(file: Path, rows: Iterable[Mapping[str, Any]], *extra_columns: str) -> None:
+    """Write trials in the format of ``read_trials``, with extra columns."""
     with file.open("w", newline="", encoding="utf-8") as lines:
         table = csv.DictWriter(
-            lines, (*_COLUMNS, *more), extrasaction="ignore", lineterminator="\n"
+            lines, (*_COLUMNS, *extra_columns), extrasaction="ignore", lineterminator="\n"
         )
         table.writeheader()
         for row in rows:
             numbers = {name: f"{round(row[name], 1):g}" for name in Outcome._fields[:3]}
-            plain = {"faults": "; ".join(row["faults"]), "back_at_end": int(row["back_at_end"])}
-            table.writerow({**row, **numbers, **plain})
+            converted = {"faults": "; ".join(row["faults"]), "back_at_end": int(row["back_at_end"])}
+            table.writerow({**row, **numbers, **converted})
 
 
 def measure(name: str, chain: Chain, out: Path) -> dict[str, Any] | None:
-    """Return the truth of a real trial, which runs unless ``out`` has a valid one; None if none."""
-    latest_s = _LATEST_IN_LONG_CHAIN_S if chain.until_s > _LONG_CHAIN_S else _LATEST_S
+    """Return the result of a valid trial, reusing the one in ``out``; None if the trial fails."""
+    max_lag_s = _MAX_LAG_IN_LONG_CHAIN_S if chain.until_s > _LONG_CHAIN_S else _MAX_LAG_S
     truth = _read_truth(out)
-    if truth is None or truth["late_s"] > latest_s:
+    if truth is None or truth["late_s"] > max_lag_s:
         shutil.rmtree(out, ignore_errors=True)
         out.mkdir()
         (out / "chain.json").write_text(json.dumps(chain), encoding="utf-8")
@@ -67,7 +67,7 @@ def measure(name: str, chain: Chain, out: Path) -> dict[str, Any] | None:
         truth = _read_truth(out)
     if truth is None:
         print(f"{out.name}: the lab failed, see {out / 'lab.log'}", file=sys.stderr)
-    elif truth["late_s"] > latest_s:
+    elif truth["late_s"] > max_lag_s:
         print(f"{out.name}: the machine was overloaded; repeat with fewer --jobs", file=sys.stderr)
     else:
         return {"chain": name, **truth}
@@ -84,10 +84,10 @@ def report(out: Path) -> bool:
     predicted, measured = read_trials(out / "predicted.csv"), read_trials(out / "measured.csv")
     agreed = 0
     for name, (_, outcomes) in measured.items():
-        found = differences(outcomes, predicted[name][1])
+        contradictions = differences(outcomes, predicted[name][1])
         harms = " | ".join(", ".join(outcome.harms) or "harmless" for outcome in outcomes)
-        print(f"{name}: {harms}: {'; '.join(found) or 'as predicted'}")
-        agreed += not found
+        print(f"{name}: {harms}: {'; '.join(contradictions) or 'as predicted'}")
+        agreed += not contradictions
     print(f"{agreed} of {len(predicted)} chains happened as predicted")
     return agreed == len(predicted)
 
@@ -107,16 +107,18 @@ def _parser() -> argparse.ArgumentParser:
 
 
 def _read_chains(arguments: argparse.Namespace) -> dict[str, Chain]:
-    """Return the chains by name; raises ValueError unless the lab can run them all here."""
+    """Return the chains by name; raises ValueError if the lab cannot run all of them."""
     chains = {"chain": Chain(arguments.input, tuple(arguments.fault), arguments.until)}
     if arguments.input.endswith(".csv"):
         with open(arguments.input, newline="", encoding="utf-8-sig") as lines:
             rows = csv.DictReader(lines, restval="")
-            if lacking := sorted({"chain", *Chain._fields} - {*(rows.fieldnames or ())}):
-                raise ValueError(f"{arguments.input} has no column {lacking[0]}")
+            if missing_columns := sorted({"chain", *Chain._fields} - {*(rows.fieldnames or ())}):
+                raise ValueError(f"{arguments.input} has no column {missing_columns[0]}")
             chains = {row["chain"]: chain_of(row) for row in rows}
-    if wrong := [name for name in chains if not re.fullmatch(r"\w[\w.-]*", name)]:
-        raise ValueError(f"the name of a chain is that of a directory, and cannot be '{wrong[0]}'")
+    if invalid := [name for name in chains if not re.fullmatch(r"\w[\w.-]*", name)]:
+        raise ValueError(
+            f"the name of a chain is that of a directory, and cannot be '{invalid[0]}'"
+        )
     needed = {"unshare", "ip", "nft"}
     for chain in chains.values():
         LabTrial(chain)
@@ -149,7 +151,7 @@ def main() -> int:
             for replication in range(arguments.simulated)
         ]
         write_rows(out / "predicted.csv", predictions, *names)
-    elif chains != {name: one[0] for name, one in read_trials(out / "predicted.csv").items()}:
+    elif chains != {name: trials[0] for name, trials in read_trials(out / "predicted.csv").items()}:
         parser.error(f"{out} holds the results of other chains")
     if not arguments.runs:
         return 0

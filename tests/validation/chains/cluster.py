@@ -1,4 +1,4 @@
-"""The interface between a trial and the real system that it strikes."""
+"""The interface between a trial and the real system under test."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _SET_UP_S: Final = 120.0
 
 
 class ServerError(Exception):
-    """An error reply. ``read_only``: the server is a replica."""
+    """An error reply; ``read_only`` is true if the server is a replica."""
 
     def __init__(self, message: str, *, read_only: bool = False) -> None:
         super().__init__(message)
@@ -22,17 +22,17 @@ class ServerError(Exception):
 
 
 NO_ANSWER: Final = (OSError, EOFError)
-"""A connection is refused, reset, closed or silent for too long."""
+"""The errors of a connection that is refused, reset, closed or timed out."""
 
 
 class Client:
-    """A connection without a driver, which would add timeouts and retries of its own."""
+    """A raw connection; a driver would add its own timeouts and retries."""
 
     def __init__(self, streams: Streams) -> None:
         self.reader, self.writer = streams
 
     def close(self) -> None:
-        """Close it at once."""
+        """Abort the connection."""
         self.writer.transport.abort()
 
     async def write(self, number: int) -> str:
@@ -41,9 +41,9 @@ class Client:
 
 
 class Cluster(Protocol):
-    """A data store with its failover manager. ``servers`` are hosts, the first master first.
+    """A data store with its failover manager. ``servers`` are hosts, the initial master first.
 
-    Questions to a server go by its Unix socket, which no partition touches.
+    Probes use a server's Unix socket, which no partition affects.
     """
 
     servers: tuple[str, ...]
@@ -58,25 +58,25 @@ class Cluster(Protocol):
         """Return whether a server accepts a write; raises if it does not answer."""
 
     async def numbers(self, server: str) -> set[int]:
-        """Return the numbers that a server holds; raises if it does not answer."""
+        """Return the numbers that a server stores; raises if it does not answer."""
 
     async def masters(self) -> list[str]:
         """Return the servers that the failover manager has made master."""
 
     async def switch_over(self) -> None:
-        """Tell the failover manager to hand over."""
+        """Request a switchover from the failover manager."""
 
     def versions(self) -> dict[str, str]:
         """Return the versions of the programs."""
 
 
-async def wait_until(what: str, holds: Callable[[], Awaitable[bool]]) -> None:
-    """Poll a condition of the set-up; raises TimeoutError if it does not come."""
+async def wait_until(description: str, condition: Callable[[], Awaitable[bool]]) -> None:
+    """Poll a setup condition; raises TimeoutError if it never becomes true."""
     with suppress(TimeoutError):
         async with asyncio.timeout(_SET_UP_S):
             while True:
                 with suppress(ServerError, *NO_ANSWER):
-                    if await holds():
+                    if await condition():
                         return
                 await asyncio.sleep(0.3)
-    raise TimeoutError(f"not within {_SET_UP_S:g} s: {what}")
+    raise TimeoutError(f"not within {_SET_UP_S:g} s: {description}")

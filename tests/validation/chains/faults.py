@@ -1,4 +1,4 @@
-"""The faults of a script, carried out on the lab's hosts."""
+"""Injection of a script's faults into the lab's hosts."""
 
 from __future__ import annotations
 
@@ -22,12 +22,13 @@ from tests.validation.chains.network import Drop
 
 _OPTIONS: Final = {"direction", "one_way", "p_loss", "period_ns"}
 
-# A fault ends a little late: as in a simulation, one that begins at that moment comes first.
+# A fault ends slightly late, so that one that starts at the same time comes first, as in a
+# simulation.
 _OVERLAP_S: Final = 0.01
 
 
 class Fault:
-    """One fault; raises ValueError if the lab cannot carry it out."""
+    """A fault; raises ValueError if the lab cannot inject it."""
 
     def __init__(
         self, command: FaultCommand, names: TargetNames, hosts: Hosts, cluster: Cluster
@@ -69,8 +70,8 @@ class Fault:
         stops = self.command.kind in ("down", "hang", "shutdown", "reboot")
         return self.ends[0] if stops else ()
 
-    async def strike(self, zero_s: float) -> None:
-        """Carry it out in a script that began at the Unix time ``zero_s``."""
+    async def inject(self, zero_s: float) -> None:
+        """Inject the fault into a script that started at the Unix time ``zero_s``."""
         begin_s = zero_s + to_seconds(self.command.at_ns)
         if self.command.lasts_ns is not None:
             self.end_s = begin_s + to_seconds(self.command.lasts_ns)
@@ -79,7 +80,7 @@ class Fault:
         await asyncio.sleep(begin_s - time.time())
         await self._action()
 
-    async def _last(self) -> None:
+    async def _wait_for_end(self) -> None:
         await asyncio.sleep(self.end_s + _OVERLAP_S - time.time())
 
     async def _kill(self) -> None:
@@ -89,25 +90,25 @@ class Fault:
         process = self.target.text
         with self.hosts.holding(process):
             send(self.hosts.pids(process), number)
-            await self._last()
+            await self._wait_for_end()
         if not self.hosts.pids(process):
             self.hosts.due_s.setdefault(process, time.time())
 
     async def _hang_process(self) -> None:
         with self.hosts.stopping(self.target.text):
-            await self._last()
+            await self._wait_for_end()
 
     async def _hang_host(self) -> None:
         hosts, host = self.hosts, self.target.text
         silence = hosts.network.dropping(hosts.network.around(host))
         with hosts.holding(host), hosts.stopping(host), silence:
-            await self._last()
+            await self._wait_for_end()
 
     async def _power_off(self) -> None:
         with ExitStack() as stack:
             for host in self.ends[0]:
                 stack.enter_context(self.hosts.powered_off(host, self.hosts.boot_s[host]))
-            await self._last()
+            await self._wait_for_end()
 
     async def _shut_down(self) -> None:
         hosts, host = self.hosts, self.target.text
@@ -117,19 +118,21 @@ class Fault:
                 await asyncio.sleep(POLL_S)
             await asyncio.sleep(min(to_seconds(HALT_DELAY_NS), self.end_s - time.time()))
         with hosts.powered_off(host, 0.0 if self.command.kind == "reboot" else hosts.boot_s[host]):
-            await self._last()
+            await self._wait_for_end()
 
     @property
     def drops(self) -> list[Drop]:
-        """The packets that a fault of the network drops."""
-        options, everybody = self.command.options, self.hosts.network.addresses
-        sources, targets = self.ends[0], [*everybody]
+        """The packets that a network fault drops."""
+        options, all_hosts = self.command.options, self.hosts.network.addresses
+        sources, targets = self.ends[0], [*all_hosts]
         if self.target.sort == "pair":
             targets = [*self.ends[1]]
         elif self.target.sort == "group":
-            sources, targets = self.target.names, sorted({*everybody} - {*self.target.names})
-        outbound = [(here, there) for here in sources for there in targets if here != there]
-        inbound = [(there, here) for here, there in outbound]
+            sources, targets = self.target.names, sorted({*all_hosts} - {*self.target.names})
+        outbound = [
+            (source, target) for source in sources for target in targets if source != target
+        ]
+        inbound = [(target, source) for source, target in outbound]
         if options.direction or options.one_way:
             pairs = inbound if options.direction == "inbound" else outbound
         else:
@@ -138,7 +141,7 @@ class Fault:
 
     async def _drop(self) -> None:
         with self.hosts.network.dropping(self.drops):
-            await self._last()
+            await self._wait_for_end()
 
     async def _flap(self) -> None:
         down_s, period_s = time.time(), to_seconds(self.command.options.period_ns or 0)
@@ -149,6 +152,6 @@ class Fault:
             down_s += period_s
 
     async def _switch_over(self) -> None:
-        # A refusal is a result, and stands in the manager's log.
+        # A refusal is a valid result, and is in the manager's log.
         with suppress(ServerError, *NO_ANSWER):
             await self.cluster.switch_over()

@@ -40,7 +40,7 @@ class Program(NamedTuple):
 
 
 def send(pids: Iterable[int], *signals: int) -> None:
-    """Send each signal to all processes, before the next one."""
+    """Send each signal to all processes before sending the next one."""
     targets = list(pids)
     for number in signals:
         for pid in targets:
@@ -51,8 +51,8 @@ def send(pids: Iterable[int], *signals: int) -> None:
 class Hosts:
     """All hosts of a design. Boot and restart delays are the medians of its distributions.
 
-    ``due_s``: when each dead program is to start. ``held``: the faults that keep a host or a
-    process from starting programs. ``late_s``: the worst delay of the supervisor's loop.
+    ``due_s`` has the start time of each dead program. ``holds`` counts the faults that prevent a
+    host or process from starting. ``late_s`` is the worst delay of the supervisor's loop.
     """
 
     def __init__(self, design: DesignSpec, draws: Stream) -> None:
@@ -61,14 +61,14 @@ class Hosts:
         self.boot_s = {name: host.boot.median_s for name, host in design.hosts.items()}
         self.programs: dict[str, Program] = {}
         self.due_s: dict[str, float] = {}
-        self.held = Counter[str]()
+        self.holds = Counter[str]()
         self.late_s = 0.0
         self._running: dict[int, Program] = {}
         self._off = Counter[str]()
         self._stopped = Counter[int]()
 
     async def pause(self, longest_s: float) -> None:
-        """Wait for a random time, so that the timers of programs are out of step."""
+        """Sleep for a random time, so that the programs' timers are out of phase."""
         await asyncio.sleep(longest_s * self.draws.uniform())
 
     def write(self, host: str, name: str, text: str) -> Path:
@@ -83,11 +83,11 @@ class Hosts:
         """Start a program in its host's namespace, with its output in ``<name>.log``."""
         self.programs[program.process] = program
         self.due_s.pop(program.process, None)
-        folder = WORK / program.host
+        directory = WORK / program.host
         user = f"setpriv --reuid={program.user} --regid={program.user} --clear-groups"
-        words = f"ip netns exec {program.host} {user} env -C {folder} {program.command}".split()
+        words = f"ip netns exec {program.host} {user} env -C {directory} {program.command}".split()
         flags = os.O_WRONLY | os.O_CREAT | os.O_APPEND
-        output = (os.POSIX_SPAWN_OPEN, 1, f"{folder}/{program.name}.log", flags, 0o644)
+        output = (os.POSIX_SPAWN_OPEN, 1, f"{directory}/{program.name}.log", flags, 0o644)
         actions = [output, (os.POSIX_SPAWN_DUP2, 1, 2)]
         environment = {"PATH": os.environ["PATH"], "LANG": "C.UTF-8"}
         pid = os.posix_spawnp("ip", words, environment, file_actions=actions, setsid=True)
@@ -101,7 +101,7 @@ class Hosts:
         return [pid for pid in self.network.pids(host) if not name or _runs(pid, "postgres")]
 
     async def supervise(self) -> None:
-        """Reap what has died, as an init does, and start what is due."""
+        """Reap dead processes like an init, and start those that are due."""
         while True:
             before_s = time.time()
             await asyncio.sleep(POLL_S)
@@ -114,21 +114,21 @@ class Hosts:
                         self.due_s.setdefault(program.process, now_s + program.restart.median_s)
             for process, due_s in list(self.due_s.items()):
                 program = self.programs[process]
-                if due_s <= now_s and not (self.held[process] or self.held[program.host]):
+                if due_s <= now_s and not (self.holds[process] or self.holds[program.host]):
                     self.start(program)
 
     @contextmanager
     def holding(self, target: str) -> Iterator[None]:
-        """Start no program on this host, or not this process, for a while."""
-        self.held[target] += 1
+        """Prevent this process, or all programs of this host, from starting."""
+        self.holds[target] += 1
         yield
-        self.held[target] -= 1
+        self.holds[target] -= 1
 
     @contextmanager
     def stopping(self, target: str) -> Iterator[None]:
-        """SIGSTOP for a while; what starts meanwhile is not touched."""
+        """Stop the processes with SIGSTOP; those that start later are not affected."""
         send(self.pids(target), signal.SIGSTOP)
-        # Again, for a child that was just being forked.
+        # Repeat, in case a child was being forked.
         send(pids := self.pids(target), signal.SIGSTOP)
         self._stopped.update(pids)
         yield
@@ -137,14 +137,16 @@ class Hosts:
 
     @contextmanager
     def powered_off(self, host: str, boot_s: float) -> Iterator[None]:
-        """Cut the power for a while; files stay. Programs start ``boot_s`` after it is back."""
+        """Cut the power; files survive. Programs start ``boot_s`` after it returns."""
         self._off[host] += 1
         if self._off[host] == 1:
             send(self.pids(host), signal.SIGSTOP)
             pids = self.pids(host)
             self.network.unplug(host)
             send(pids, signal.SIGKILL)
-            self._running = {pid: one for pid, one in self._running.items() if one.host != host}
+            self._running = {
+                pid: program for pid, program in self._running.items() if program.host != host
+            }
         with self.holding(host):
             yield
         self._off[host] -= 1
@@ -160,8 +162,8 @@ class Hosts:
             (pid for pid, program in self._running.items() if program.host == host), signal.SIGTERM
         )
 
-    def keep_files(self, out: Path) -> None:
-        """Freeze all programs, so that the end leaves no trace, and copy logs and configuration."""
+    def save_files(self, out: Path) -> None:
+        """Freeze all programs, so that no shutdown is logged, and copy logs and configuration."""
         for host in self.network.addresses:
             send(self.pids(host), signal.SIGSTOP)
         for file in WORK.glob("*/*"):

@@ -27,9 +27,9 @@ class Drop(NamedTuple):
     p_loss: float = 1.0
 
 
-def run(command: str, typed: str | None = None) -> None:
+def run(command: str, stdin: str | None = None) -> None:
     """Run a command; raises CalledProcessError if it fails."""
-    subprocess.run(command.split(), input=typed, text=True, check=True)
+    subprocess.run(command.split(), input=stdin, text=True, check=True)
 
 
 def require_own_namespaces() -> None:
@@ -56,7 +56,7 @@ class Network:
             self.plug(host)
 
     def plug(self, host: str) -> None:
-        """Give a host a new namespace, whose kernel knows no connection."""
+        """Give a host a new namespace, without any connections."""
         port = self._port(host)
         cable = f"link add {port} type veth peer name eth0 address {self._mac(host)} netns {host}"
         run("ip -batch -", f"netns add {host}\n{cable}\nlink set {port} master br0 up\n")
@@ -69,7 +69,7 @@ class Network:
         run(f"ip -n {host} -batch -", "\n".join([*lines, "link set lo up\n"]))
 
     def unplug(self, host: str) -> None:
-        """Remove a host's link and namespace, so that not even a reset leaves it."""
+        """Remove a host's link and namespace, so that it does not even send a reset."""
         run("ip -batch -", f"link del {self._port(host)}\nnetns del {host}\n")
 
     def around(self, host: str) -> list[Drop]:
@@ -89,12 +89,12 @@ class Network:
 
     def pids(self, host: str) -> list[int]:
         """Return the processes in a host's namespace."""
-        found = []
+        pids_in_namespace = []
         for process in Path("/proc").glob("[0-9]*"):
             with suppress(OSError):
                 if (process / "ns/net").samefile(f"/run/netns/{host}"):
-                    found.append(int(process.name))
-        return found
+                    pids_in_namespace.append(int(process.name))
+        return pids_in_namespace
 
     async def connect(self, host: str, address: str, port: int) -> Streams:
         """Open a TCP connection from a host."""
@@ -132,8 +132,8 @@ class Network:
 @contextmanager
 def inside(host: str) -> Iterator[None]:
     """Move the calling thread into a host's network namespace."""
-    with open("/proc/thread-self/ns/net", "rb") as home, open(f"/run/netns/{host}", "rb") as there:
-        _enter(there.fileno())
+    with open("/proc/thread-self/ns/net", "rb") as home, open(f"/run/netns/{host}", "rb") as target:
+        _enter(target.fileno())
         try:
             yield
         finally:

@@ -29,7 +29,7 @@ _TOLERANCE_S, _TOLERANCE = 5.0, 0.25
 
 
 class Chain(NamedTuple):
-    """Faults as ``sengu inject`` takes them; ``design`` may also name a file in DATA."""
+    """Faults in the syntax of ``sengu inject``; ``design`` may also name a file in DATA."""
 
     design: str
     faults: tuple[str, ...]
@@ -49,7 +49,7 @@ class Chain(NamedTuple):
         return dict(pairs)
 
     def order(self, replication: int = 0, engine: Engine = "fast") -> TrialConfig:
-        """Return the order for one simulated trial; raises ValueError for a wrong fault."""
+        """Return the configuration of a simulated trial; raises ValueError for an invalid fault."""
         script = parse_script(self.spec, self.faults)
         return TrialConfig(self.spec, script, from_seconds(self.until_s), 0, replication, engine)
 
@@ -66,8 +66,12 @@ class Outcome(NamedTuple):
     @property
     def harms(self) -> tuple[str, ...]:
         """The harms that exceed their thresholds."""
-        found = self.two_masters_s > _SPLIT_BRAIN_S, self.lost > _LOST_WRITES, not self.back_at_end
-        return tuple(harm for harm, happened in zip(HARMS, found, strict=True) if happened)
+        exceeded = (
+            self.two_masters_s > _SPLIT_BRAIN_S,
+            self.lost > _LOST_WRITES,
+            not self.back_at_end,
+        )
+        return tuple(harm for harm, happened in zip(HARMS, exceeded, strict=True) if happened)
 
 
 @cache
@@ -116,24 +120,24 @@ def predict(chain: Chain, replication: int) -> dict[str, object]:
 
 
 def differences(measured: Sequence[Outcome], simulated: Sequence[Outcome]) -> list[str]:
-    """Return how the measured trials contradict the simulated ones; empty if they agree.
+    """Return the contradictions between measured and simulated trials; empty if they agree.
 
-    A harm that all measured trials have, or none, must not be the opposite in 80 % of the simulated
-    ones. Each measured downtime must be within 5 s or 25 % of the simulated range.
+    If all measured trials have a harm, or none has, it must not be the opposite in 80 % of the
+    simulated trials. Each measured downtime must be within 5 s or 25 % of the simulated range.
     """
-    found = []
+    contradictions = []
     for harm in HARMS:
-        really = [harm in outcome.harms for outcome in measured]
+        occurred = [harm in outcome.harms for outcome in measured]
         predicted = sum(harm in outcome.harms for outcome in simulated)
-        if not any(really) and predicted >= _P_CONSISTENT * len(simulated):
-            found.append(f"{harm} did not happen")
-        if all(really) and len(simulated) - predicted >= _P_CONSISTENT * len(simulated):
-            found.append(f"{harm} was not predicted")
+        if not any(occurred) and predicted >= _P_CONSISTENT * len(simulated):
+            contradictions.append(f"{harm} did not happen")
+        if all(occurred) and len(simulated) - predicted >= _P_CONSISTENT * len(simulated):
+            contradictions.append(f"{harm} was not predicted")
     downs_s = [outcome.down_s for outcome in simulated]
     low_s, high_s = min(downs_s), max(downs_s)
     least_s = low_s - max(_TOLERANCE_S, _TOLERANCE * low_s)
     most_s = high_s + max(_TOLERANCE_S, _TOLERANCE * high_s)
-    return found + [
+    return contradictions + [
         f"down for {outcome.down_s:.0f} s, not {low_s:.0f} to {high_s:.0f} s"
         for outcome in measured
         if not least_s <= outcome.down_s <= most_s

@@ -157,7 +157,7 @@ class Patroni:
         self.hosts.start(Program("etcd", host, command, self.etcd.restart, _USER))
 
     def _start_patroni(self, host: str) -> None:
-        address, folder = self.addresses[host], str(WORK / host)
+        address, directory = self.addresses[host], str(WORK / host)
         tags = self.patroni.tags.get(host)
         rules = [
             "local all all",
@@ -173,15 +173,15 @@ class Patroni:
             "postgresql": {
                 **dict.fromkeys(("listen", "connect_address"), f"{address}:{_PORT}"),
                 "pg_hba": [f"{rule} trust" for rule in rules],
-                "data_dir": f"{folder}/data",
+                "data_dir": f"{directory}/data",
                 "bin_dir": _bin_dir(),
-                "pgpass": f"{folder}/pgpass",
+                "pgpass": f"{directory}/pgpass",
                 "basebackup": {"checkpoint": "fast"},
                 "authentication": {
                     "superuser": {"username": _USER, "password": "lab"},
                     "replication": {"username": "replica", "password": "lab"},
                 },
-                "parameters": {"unix_socket_directories": folder, "log_directory": folder},
+                "parameters": {"unix_socket_directories": directory, "log_directory": directory},
             },
         }
         file = self.hosts.write(host, "patroni.yml", json.dumps(options, indent=2))
@@ -191,7 +191,7 @@ class Patroni:
         """Return Patroni's dynamic configuration."""
         patroni, postgresql = self.patroni, self.postgresql
         seconds = ("ttl", "loop_wait", "retry_timeout", "primary_start_timeout")
-        plain = ("maximum_lag_on_failover", "failsafe_mode", "synchronous_node_count")
+        unitless = ("maximum_lag_on_failover", "failsafe_mode", "synchronous_node_count")
         modes = ("synchronous_mode", "synchronous_mode_strict")
         times = ("sender_timeout", "receiver_timeout", "receiver_status_interval")
         parameters = {
@@ -207,7 +207,7 @@ class Patroni:
         }
         return {
             **{name: getattr(patroni, name) // NS_PER_S for name in seconds},
-            **{name: getattr(patroni, name) for name in (*plain, *modes)},
+            **{name: getattr(patroni, name) for name in (*unitless, *modes)},
             "postgresql": {**patroni.postgresql.model_dump(), "parameters": parameters},
         }
 
@@ -263,17 +263,17 @@ class Patroni:
         return is_primary
 
     async def numbers(self, server: str) -> set[int]:
-        """The numbers in its table."""
+        """Return the numbers in the server's table."""
         return set(map(int, await _query(server, "SELECT n FROM written")))
 
     async def masters(self) -> list[str]:
-        """The running servers that are not in recovery."""
-        found = []
+        """Return the running servers that are not in recovery."""
+        primaries = []
         for server in self.servers:
             with suppress(*NO_ANSWER):
                 if await _query(server, "SELECT pg_is_in_recovery()") == ["f"]:
-                    found.append(server)
-        return found
+                    primaries.append(server)
+        return primaries
 
     async def switch_over(self) -> None:
         """Ask the primary's REST API, as ``patronictl switchover`` does."""
@@ -281,7 +281,7 @@ class Patroni:
             await self._http(leader, "POST /switchover", {"leader": leader})
 
     def versions(self) -> dict[str, str]:
-        """The versions of the four programs, as each prints it."""
+        """Return the versions of the four programs."""
         commands = {"postgresql": (f"{_bin_dir()}/postgres", 2), "patroni": ("patroni", 1)}
         commands |= {"etcd": ("etcd", 2), "haproxy": ("haproxy", 2)}
         return {
@@ -301,7 +301,7 @@ class Patroni:
 
 
 def _bin_dir() -> str:
-    """Return where Debian has the programs of its newest PostgreSQL."""
+    """Return Debian's directory for the programs of its newest PostgreSQL."""
     return str(max(Path("/usr/lib/postgresql").glob("*/bin")))
 
 

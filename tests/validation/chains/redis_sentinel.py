@@ -130,7 +130,7 @@ class RedisSentinel:
         return str(self.hosts.write(host, f"{program}.conf", text))
 
     async def connect(self, host: str, use: StoreUseSpec) -> Client:
-        """Ask all Sentinels at once, believe the first that answers, and check the role."""
+        """Query all Sentinels at once, use the first that answers, and check the role."""
         answers = await asyncio.gather(*(self._look_up(host, name) for name in self.sentinels))
         if not any(answers):
             raise ConnectionRefusedError("no Sentinel answers")
@@ -149,24 +149,26 @@ class RedisSentinel:
         return RedisClient(await self.hosts.network.connect(host, address, _PORT))
 
     async def _look_up(self, host: str, sentinel: str) -> str:
-        there = self.addresses[self.sentinels[sentinel]], self.ports[sentinel]
+        endpoint = self.addresses[self.sentinels[sentinel]], self.ports[sentinel]
         with suppress(*NO_ANSWER):
             async with asyncio.timeout(_LOOK_UP_S):
-                with closing(RedisClient(await self.hosts.network.connect(host, *there))) as client:
+                with closing(
+                    RedisClient(await self.hosts.network.connect(host, *endpoint))
+                ) as client:
                     reply = await client.ask("SENTINEL", "get-master-addr-by-name", self.name)
                     return str(reply[0])
         return ""
 
     async def probe(self, server: str) -> bool:
-        """DEL of a missing key counts as a write, and changes nothing."""
+        """Delete a missing key, which counts as a write but changes nothing."""
         return bool(await _ask(server, "DEL", "nothing") == "0")
 
     async def numbers(self, server: str) -> set[int]:
-        """The numbers in its keys."""
+        """Return the numbers in the server's keys."""
         return {int(key[1:]) for key in await _ask(server, "KEYS", "k*")}
 
     async def masters(self) -> list[str]:
-        """The server that most running Sentinels name."""
+        """Return the master according to most running Sentinels."""
         named = Counter[str]()
         for name, host in self.sentinels.items():
             with suppress(*NO_ANSWER):
@@ -182,7 +184,7 @@ class RedisSentinel:
                 return
 
     def versions(self) -> dict[str, str]:
-        """The version of redis-server, which is also the Sentinel."""
+        """Return the version of redis-server, which also runs Sentinel."""
         return {"redis": subprocess.check_output(["redis-server", "-v"], text=True).split()[2][2:]}
 
 

@@ -45,9 +45,9 @@ class Writer(NamedTuple):
 
 
 class LabTrial:
-    """A chain on a new cluster; raises ValueError, before it starts anything, if it cannot.
+    """A chain on a new cluster; raises ValueError, before starting anything, if unsupported.
 
-    ``name`` seeds the times at which programs and the script start.
+    ``name`` seeds the start times of the programs and the script.
     """
 
     def __init__(self, chain: Chain, name: str = "") -> None:
@@ -67,11 +67,13 @@ class LabTrial:
         if not self.writers:
             raise ValueError(f"no application writes to {store}")
         names = names_of(design)
-        self.faults = [Fault(one, names, self.hosts, self.cluster) for one in chain.order().faults]
-        struck = {fault.target.text for fault in self.faults}
+        self.faults = [
+            Fault(command, names, self.hosts, self.cluster) for command in chain.order().faults
+        ]
+        targets = {fault.target.text for fault in self.faults}
         halted = {host for fault in self.faults for host in fault.halted}
         for writer, host, _ in self.writers:
-            if host in halted or f"{writer}@{host}" in struck:
+            if host in halted or f"{writer}@{host}" in targets:
                 raise ValueError(f"the lab cannot stop the writer {writer} or its host")
         self.zero_s = 0.0
         self.acks: list[Ack] = []
@@ -79,7 +81,7 @@ class LabTrial:
         self._numbers = itertools.count()
 
     async def run(self) -> dict[str, object]:
-        """Set the cluster up, play the chain, and return the truth."""
+        """Set up the cluster, inject the faults, and return the observations."""
         self.hosts.network.build()
         versions = self.cluster.versions()
         async with asyncio.TaskGroup() as group:
@@ -96,7 +98,7 @@ class LabTrial:
                 for host, name in self.lookups.items()
             ]
             tasks += map(group.create_task, clients)
-            tasks += [group.create_task(fault.strike(self.zero_s)) for fault in self.faults]
+            tasks += [group.create_task(fault.inject(self.zero_s)) for fault in self.faults]
             await asyncio.sleep(self.chain.until_s - self._now_s())
             late_s, seen = self.hosts.late_s, await self._observations()
             for task in tasks:
@@ -130,7 +132,7 @@ class LabTrial:
         return Observations(until_s, writers, acks, probes, stored, await self.cluster.masters())
 
     async def _write(self, writer: Writer) -> None:
-        """Write numbers, and connect again after silence, a reset or a read-only error."""
+        """Write numbers, and reconnect after a timeout, a reset or a read-only error."""
         use = writer.use
         with self.hosts.write(writer.host, f"{writer.name}.log", "").open("a", 1) as log:
             while True:
@@ -168,7 +170,7 @@ class LabTrial:
             await asyncio.sleep(due_s - time.time())
 
     async def _observe(self, server: str) -> None:
-        """Note when a server accepts a write; all servers are asked at the same moments."""
+        """Record when a server accepts a write. All servers are probed at the same times."""
         while True:
             await asyncio.sleep(PROBE_S - (time.time() - self.zero_s) % PROBE_S)
             with suppress(ServerError, *NO_ANSWER):
@@ -203,7 +205,7 @@ def main(out: Path) -> None:
     try:
         truth = asyncio.run(trial.run())
     finally:
-        trial.hosts.keep_files(out)
+        trial.hosts.save_files(out)
     (out / "truth.json").write_text(json.dumps(truth) + "\n", encoding="utf-8")
 
 

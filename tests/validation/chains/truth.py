@@ -25,9 +25,10 @@ class Ack(NamedTuple):
 
 
 class Observations(NamedTuple):
-    """All that was seen. ``probes``: when each server accepted the observer's write.
+    """The observations of a trial.
 
-    ``stored``: the numbers that each running server holds at the end.
+    ``probes`` has the times at which each server accepted the observer's write, and ``stored`` the
+    numbers on each running server at the end.
     """
 
     until_s: float
@@ -39,30 +40,33 @@ class Observations(NamedTuple):
 
     @property
     def accepting(self) -> dict[str, list[Interval]]:
-        """When each server accepted writes."""
+        """The intervals in which each server accepted writes."""
         return {server: merge(map(_around, times)) for server, times in self.probes.items()}
 
     @property
     def two_masters(self) -> list[Interval]:
-        """When two servers accepted writes."""
+        """The intervals in which two servers accepted writes."""
         pairs = combinations(self.accepting.values(), 2)
         return merge(both for first, second in pairs for both in intersect(first, second))
 
     @property
     def gaps(self) -> list[Interval]:
-        """When a writer got no acknowledgement."""
-        found: list[Interval] = []
+        """The intervals in which a writer got no acknowledgement."""
+        intervals: list[Interval] = []
         for writer in self.writers:
             times = [0.0, *(ack.at_s for ack in self.acks if ack.writer == writer), self.until_s]
-            found += [(start, end) for start, end in pairwise(times) if end - start > _GAP_S]
-        return merge(found)
+            intervals += [(start, end) for start, end in pairwise(times) if end - start > _GAP_S]
+        return merge(intervals)
 
     @property
     def lost(self) -> list[Ack]:
-        """The writes that the best master lacks; without a running one, that all servers lack."""
+        """The writes missing from the best master or, if none is running, from all servers."""
         holders = [self.stored[server] for server in self.masters if server in self.stored]
-        kept = holders or [set[int]().union(*self.stored.values())]
-        return min(([ack for ack in self.acks if ack.number not in held] for held in kept), key=len)
+        candidates = holders or [set[int]().union(*self.stored.values())]
+        return min(
+            ([ack for ack in self.acks if ack.number not in numbers] for numbers in candidates),
+            key=len,
+        )
 
     @property
     def outcome(self) -> Outcome:
@@ -75,7 +79,7 @@ class Observations(NamedTuple):
 
 
 def merge(intervals: Iterable[Interval]) -> list[Interval]:
-    """Return the union of intervals; the jitter of a probe makes no hole."""
+    """Return the union of intervals, bridging the jitter of a probe."""
     merged: list[Interval] = []
     for start_s, end_s in sorted(intervals):
         if merged and start_s <= merged[-1][1] + PROBE_S / 2:
@@ -86,8 +90,10 @@ def merge(intervals: Iterable[Interval]) -> list[Interval]:
 
 
 def intersect(first: Iterable[Interval], second: Sequence[Interval]) -> list[Interval]:
-    """Return the times that both have."""
-    shared = ((max(one[0], two[0]), min(one[1], two[1])) for one in first for two in second)
+    """Return the intersection of two sets of intervals."""
+    shared = (
+        (max(left[0], right[0]), min(left[1], right[1])) for left in first for right in second
+    )
     return [(start_s, end_s) for start_s, end_s in shared if start_s < end_s]
 
 

@@ -22,7 +22,11 @@ from tests.validation.chains.outcomes import Chain, chain_of
 from tests.validation.real_programs.hit_rule import describe, is_hit
 
 DATA: Final = Path(__file__).parents[2] / "fidelity" / "data" / "compressed-years"
-METRICS: Final = {"down_s": "downtime (s)", "two_masters_s": "split brain (s)", "lost": "lost writes"}
+METRICS: Final = {
+    "down_s": "downtime (s)",
+    "two_masters_s": "split brain (s)",
+    "lost": "lost writes",
+}
 
 _COLOURS: Final = (palette.DOWN, palette.SPLIT_BRAIN, palette.LOST_WRITES)
 _WRITES_PER_S: Final = 20.0
@@ -57,7 +61,9 @@ def scenario_misses(predicted: Samples, measured: Samples) -> Iterator[tuple[str
     """Yield the (scenario, metric) pairs that miss under the rule of ``hit_rule``."""
     for name, metrics in measured.items():
         for metric, values in metrics.items():
-            if not is_hit(predicted[name][metric], values, _WRITES_PER_S if metric == "lost" else 1):
+            if not is_hit(
+                predicted[name][metric], values, _WRITES_PER_S if metric == "lost" else 1
+            ):
                 yield name, metric
 
 

@@ -1,7 +1,7 @@
-"""What ``sengu check`` tells users of database clients to write, and what came of it.
+"""The client settings that ``sengu check`` recommends, tested with real clients.
 
-Each case is a file with one connection, and the client that takes the advice for it, as it is
-written. The trials take ten minutes, so their results are kept.
+Each case is a file with one connection, and a client that applies the recommendation verbatim. The
+trials take ten minutes, so their results are saved.
 """
 
 from __future__ import annotations
@@ -27,14 +27,14 @@ FOLDER: Final = Path("tests/fidelity/data/clients-advised")
 WORK: Final = Path(tempfile.gettempdir()) / "sengu-client-advice"
 
 PROMISED_S: Final = 150.0
-"""When users are served again at the latest, if a server falls silent: it is 15 min without."""
+"""The limit for recovery from a silent server; without the advice it takes 15 min."""
 
 AGED_S: Final = 310.0
-"""And with connections that live for 5 min, if it turns read-only."""
+"""The limit for recovery from a read-only server, with connections that live for 5 min."""
 
 
 class Case(NamedTuple):
-    """A connection in a file, who reads it if the file does not say it, and what a user takes."""
+    """A file with a connection, its client if the file does not name it, and the advice applied."""
 
     text: str
     takes: tuple[str, ...]
@@ -59,12 +59,12 @@ _KERNEL: Final = "net.ipv4.tcp_retries2 = 8"
 _AGE: Final = "pool_recycle=300"
 
 
-def _engine(url: str, more: str = "") -> str:
-    return f'from sqlalchemy import create_engine\ncreate_engine("{url}"{more})'
+def _engine(url: str, options: str = "") -> str:
+    return f'from sqlalchemy import create_engine\ncreate_engine("{url}"{options})'
 
 
-def _django(engine: str, hosts: str = "db1", more: str = "") -> str:
-    entries = f'"ENGINE": "django.db.backends.{engine}", "HOST": "{hosts}"{more}'
+def _django(engine: str, hosts: str = "db1", options: str = "") -> str:
+    entries = f'"ENGINE": "django.db.backends.{engine}", "HOST": "{hosts}"{options}'
     return f'DATABASES = {{"default": {{{entries}}}}}'
 
 
@@ -233,40 +233,40 @@ CASES: Final[dict[str, Case]] = {
         file="application.yml",
     ),
 }
-"""By the client at the server; ``_hosts`` has several in its URL, and ``_age`` one that stays."""
+"""The cases by client and server; ``_hosts`` has several hosts, and ``_age`` a lifetime."""
 
 
 ONE_ADDRESS: Final = "one address that leads to the primary"
-"""No option, but what all trials have whose name does not end in ``_hosts``."""
+"""Advice that is not an option; it holds in all trials whose name does not end in ``_hosts``."""
 
 
-class Said(NamedTuple):
-    """Whom advice is for, its driver, and what stands behind ``Write instead``."""
+class Advice(NamedTuple):
+    """The client and driver that advice is for, and the sentences after ``Write instead``."""
 
     client: str
     driver: str
     sentences: tuple[str, ...]
 
 
-def said(text: str, client: str = "", file: str = "shop.env") -> Said:
-    """What ``sengu check`` says of the one connection in a file."""
+def advice_for(text: str, client: str = "", file: str = "shop.env") -> Advice:
+    """Return the advice of ``sengu check`` for the single connection in a file."""
     deployment = Deployment(read_by(parse_configs(text, file), [client] if client else []))
-    (one,) = connections(deployment)
-    found = (rule.look(deployment) for rule in vars(rules).values() if isinstance(rule, Rule))
-    sentences = (breach.instead for breaches in found for breach in breaches)
-    return Said(one.name, one.directive.words[1], tuple(sentences))
+    (connection,) = connections(deployment)
+    findings = (rule.look(deployment) for rule in vars(rules).values() if isinstance(rule, Rule))
+    sentences = (breach.instead for breaches in findings for breach in breaches)
+    return Advice(connection.name, connection.directive.words[1], tuple(sentences))
 
 
 @cache
-def kept() -> dict[str, dict[str, str]]:
-    """The results of the trials, by client."""
+def saved_results() -> dict[str, dict[str, str]]:
+    """Return the saved trial results, by client."""
     with (FOLDER / "trials.csv").open(encoding="utf-8", newline="") as file:
         return {row["client"]: row for row in csv.DictReader(file)}
 
 
 def outcome(key: str) -> Fact:
-    """Whether a client that took the advice did what was promised."""
-    case, row = CASES[key], kept().get(key, {})
+    """Return whether a client that applied the advice recovered in time."""
+    case, row = CASES[key], saved_results().get(key, {})
     advice = " + ".join(case.takes)
     if row.get("advice") != advice:
         return Fact(
@@ -274,26 +274,26 @@ def outcome(key: str) -> Fact:
         )
     limits = {"silent_one_s": PROMISED_S, "silent_many_s": PROMISED_S, "demoted_s": AGED_S}
     times = {name: row[name] for name in limits if row[name]}
-    held = row["idle_failed"] == "0" and all(
+    has_recovered = row["idle_failed"] == "0" and all(
         time.replace(".", "").isdecimal() and float(time) <= limits[name]
         for name, time in times.items()
     )
-    found = ", ".join(f"{name} {time}" for name, time in times.items())
-    return Fact(f"{row['program']}, {advice}: {found}", held and bool(times))
+    summary = ", ".join(f"{name} {time}" for name, time in times.items())
+    return Fact(f"{row['program']}, {advice}: {summary}", has_recovered and bool(times))
 
 
-def try_again() -> None:
-    """Let the real clients take the advice; raises CalledProcessError if a program fails."""
+def repeat_trials() -> None:
+    """Repeat the trials with real clients; raises CalledProcessError if a program fails."""
     WORK.mkdir(exist_ok=True)
     advice = {key: case.takes for key, case in CASES.items()}
     (WORK / "advice.json").write_text(json.dumps(advice), encoding="utf-8")
     program = [sys.executable, str(FOLDER / "again.py"), str(WORK / "advice.json"), str(WORK)]
     subprocess.run(program, check=True)
-    kept.cache_clear()
+    saved_results.cache_clear()
 
 
 def validate_client_advice() -> list[Report]:
-    """Try it again where that is possible, as root on Debian; and compare."""
+    """Repeat the trials if running as root on Debian, and report the results."""
     if os.geteuid() == 0 and Path("/etc/debian_version").exists():
-        try_again()
+        repeat_trials()
     return [Report("Advice for applications", facts=[outcome(key) for key in CASES])]

@@ -1,8 +1,8 @@
-"""Clients of a server that moves: does each come back by itself, and when, measured and simulated.
+"""Recovery of database clients whose server moves, measured and simulated.
 
-Source: ``tests/fidelity/data/clients-real``, README "Set-up" and "Columns". A simulated trial does
-to one pool what the harness did to all. Only what a setting changes is given; the rest is that of
-``client``.
+Source: "Set-up" and "Columns" in the README of ``tests/fidelity/data/clients-real``. A simulated
+trial does to one pool what the harness did to all. A setting lists only the options that it
+changes; the others come from ``client``.
 """
 
 from __future__ import annotations
@@ -24,9 +24,10 @@ DATA: Final = Path(__file__).parents[2] / "fidelity" / "data" / "clients-real" /
 
 _FAULT_S: Final = 10.0
 WATCHED_S: Final = 75.0
-"""For how long after the fault most clients were watched."""
+"""The time after the fault for which most clients were observed."""
 _HOSTS: Final = {"resolver": "hosts"}
-# Linux ends a connection at the first retransmission after tcp_user_timeout: with 10 s, after 11.2.
+# Linux closes a connection at the first retransmission after tcp_user_timeout: after 11.2 s for 10
+# s.
 _TCP: Final = {"read-timeout": "11.2s", "connect-timeout": "5s"}
 
 # HikariCP 2.7.9, HikariPool.java, PoolEntryCreator.
@@ -55,7 +56,7 @@ SETTINGS: Final[dict[tuple[str, str], dict[str, Any]]] = {
     ("Django", "pool"): {"client": "psycopg"},
     ("ActiveRecord", "default"): {"client": "activerecord"},
     ("asyncpg", "default"): {"client": "asyncpg"},
-    # It waits as long again for the connection to be reset.
+    # It waits for the same time again while the connection is reset.
     ("asyncpg", "command_timeout=10"): {"client": "asyncpg", "read-timeout": "20s"},
     ("database/sql, lib/pq", "default"): {"client": "lib-pq"},
     ("database/sql, go-sql-driver", "default"): {"client": "go-sql-driver"},
@@ -97,7 +98,7 @@ SETTINGS: Final[dict[tuple[str, str], dict[str, Any]]] = {
         **_TCP,
     },
     ("redis", "default"): {"client": "node-redis"},
-    # It ends a connection on which nothing at all happens, and then connects no more.
+    # It closes a connection that is completely idle, and never reconnects.
     ("redis", "socketTimeout=5000"): {"client": "node-redis"},
     ("redis-py", "default"): {"client": "redis-py"},
     ("redis-py", "socket_timeout=5, health_check_interval=30"): {"client": "redis-py"},
@@ -105,25 +106,25 @@ SETTINGS: Final[dict[tuple[str, str], dict[str, Any]]] = {
     ("sequelize", "default"): {"client": "sequelize"},
     ("typeorm", "default"): {"client": "typeorm"},
 }
-"""What a design says for each measured setting, by how the client's name begins."""
+"""The design options for each measured setting, by prefix of the client's name."""
 
 
 def key_of(client: str, setting: str) -> tuple[str, str]:
-    """Return the key in ``SETTINGS`` of a client, given with its version, and a setting."""
+    """Return the key in ``SETTINGS`` for a client, named with its version, and a setting."""
     return next(
-        (name, said)
-        for name, said in SETTINGS
-        if said == setting and client.startswith((f"{name} ", f"{name}.", f"{name},"))
+        (name, setting_name)
+        for name, setting_name in SETTINGS
+        if setting_name == setting and client.startswith((f"{name} ", f"{name}.", f"{name},"))
     )
 
 
 def settings_of(client: str, setting: str) -> dict[str, Any]:
-    """Return what a design says for them."""
+    """Return the design options for a client and a setting."""
     return SETTINGS[key_of(client, setting)]
 
 
 class Case(NamedTuple):
-    """A client, its setting, and what was done to it."""
+    """A client, its setting, and the fault."""
 
     client: str
     setting: str
@@ -134,18 +135,18 @@ class Case(NamedTuple):
 
     @property
     def name(self) -> str:
-        """How tables call it."""
-        what = f"{self.client}, {self.setting}; {self.situation}, {self.writer}"
-        return f"{what}, {self.period_s:g} s, watched for {self.watched_s:g} s"
+        """Its label in tables."""
+        label = f"{self.client}, {self.setting}; {self.situation}, {self.writer}"
+        return f"{label}, {self.period_s:g} s, watched for {self.watched_s:g} s"
 
     @property
     def options(self) -> dict[str, Any]:
-        """What a design says of the store."""
-        return {**settings_of(self.client, self.setting), **self.given}
+        """The design options of the store."""
+        return {**settings_of(self.client, self.setting), **self.request_options}
 
     @property
-    def given(self) -> dict[str, Any]:
-        """What a design says of the requests."""
+    def request_options(self) -> dict[str, Any]:
+        """The design options of the requests."""
         workers = 1 if self.writer == "one" else None
         return {"write-rate": 1.0 / self.period_s, "workers": workers}
 
@@ -153,7 +154,7 @@ class Case(NamedTuple):
 @cache
 def measured() -> dict[Case, list[dict[str, str]]]:
     """Return the measured trials by case."""
-    found: dict[Case, list[dict[str, str]]] = {}
+    trials: dict[Case, list[dict[str, str]]] = {}
     with DATA.open(newline="", encoding="utf-8") as file:
         for row in csv.DictReader(file):
             soon = bool(row["back"]) and float(row["back"]) < WATCHED_S
@@ -166,11 +167,11 @@ def measured() -> dict[Case, list[dict[str, str]]]:
                 float(row["period"]),
                 watched_s,
             )
-            found.setdefault(case, []).append(row)
-    return found
+            trials.setdefault(case, []).append(row)
+    return trials
 
 
-# What was done to the servers ------------------------------------------------------------
+# Faults --------------------- ------------------------------------------------------------
 
 
 def _demote(world: PoolWorld) -> None:
@@ -218,9 +219,9 @@ def back_s(
     seed: int = 1,
     open_for_s: float | None = None,
 ) -> float | None:
-    """Simulate a trial; returns how long after the fault a write succeeds at the new server, s.
+    """Simulate a trial, and return the seconds until a write succeeds on the new server.
 
-    ``open_for_s``: how old the connections are by then, if that is known.
+    ``open_for_s`` is the age of the connections at the fault, if known.
     """
     world = PoolWorld(options=options, seed=seed)
     lifetime_ns, ageing = world.pool.spec.max_lifetime, world.pool.ageing
@@ -229,31 +230,31 @@ def back_s(
         ageing.regrid(Regular(opened_ns + lifetime_ns, lifetime_ns))
     reached: list[float] = []
 
-    def note(there: bool) -> None:
-        if there:
+    def on_change(is_connected: bool) -> None:
+        if is_connected:
             reached.append(to_seconds(world.kernel.now) - _FAULT_S)
 
     new = world.servers[1]
-    Watch(world.kernel, "trial/back", lambda: world.pool.writes_to is new, note, initial=False)
+    Watch(world.kernel, "trial/back", lambda: world.pool.writes_to is new, on_change, initial=False)
     _DONE[situation](world)
     world.run_until(_FAULT_S + watched_s)
     return reached[0] if reached else None
 
 
-# Side by side ----------------------------------------------------------------------------
+# Comparison -- ----------------------------------------------------------------------------
 
 
-def _close(simulated_s: float, times_s: Sequence[float]) -> bool:
-    """Whether a time lies within the measured ones, but for 1.5 s or a tenth."""
+def _is_close(simulated_s: float, times_s: Sequence[float]) -> bool:
+    """Return whether a time is within 1.5 s or a tenth of the measured range."""
     slack_s = max(1.5, 0.1 * median(times_s))
     return min(times_s) - slack_s <= simulated_s <= max(times_s) + slack_s
 
 
 def compare(case: Case, rows: Sequence[Mapping[str, str]]) -> Fact:
-    """Hold one simulated trial against the measured ones.
+    """Compare one simulated trial with the measured ones.
 
-    What psycopg_pool's own check costs is not simulated: there, only the answer is judged. Who is
-    back just before the end may as well be back just after it.
+    The cost of psycopg_pool's own check is not simulated, so only its outcome is judged. A recovery
+    just before the end of the observation also matches one just after it.
     """
     times_s = [float(row["back"]) for row in rows if row["back"]]
     open_for_s = median(float(row["open_for"]) for row in rows)
@@ -261,10 +262,12 @@ def compare(case: Case, rows: Sequence[Mapping[str, str]]) -> Fact:
     late = simulated_s is None or simulated_s > 0.9 * case.watched_s
     holds = late and len(times_s) < len(rows)
     if simulated_s is not None and times_s:
-        holds = holds or "check_connection" in case.setting or _close(simulated_s, times_s)
-    shown = f"{min(times_s):.1f} to {max(times_s):.1f} s" if times_s else "never"
+        holds = holds or "check_connection" in case.setting or _is_close(simulated_s, times_s)
+    measured_text = f"{min(times_s):.1f} to {max(times_s):.1f} s" if times_s else "never"
     never = len(rows) - len(times_s)
-    measured_ = f"{shown}, {never} of {len(rows)} never" if times_s and never else shown
+    measured_ = (
+        f"{measured_text}, {never} of {len(rows)} never" if times_s and never else measured_text
+    )
     own = "never" if simulated_s is None else f"{simulated_s:.1f} s"
     return Fact(f"{case.name}: back after {measured_}; simulated {own}", holds)
 

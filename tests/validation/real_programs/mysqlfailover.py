@@ -1,9 +1,9 @@
-"""mysqlfailover against runs of the tool's own loop: detection times, and false failovers.
+"""mysqlfailover against runs of its real loop: detection times and false failovers.
 
-The reference figures stand in this file and in ``mysqlfailover_outages.py``. For most of them the
-loops of mysqlfailover 1.6.2 and 1.6.5 were run against stub servers on a virtual clock, with 4000
-crashes spread over the cycle. The others come from a simulation of the daemon of 1.5.3. Both are
-samples themselves: a figure that is off by no more than their own sampling error says ``sample``.
+The reference figures are in this file and in ``mysqlfailover_outages.py``. Most come from running
+the loops of mysqlfailover 1.6.2 and 1.6.5 against stub servers on a virtual clock, with 4000
+crashes spread over the cycle. The others come from a simulation of the 1.5.3 daemon. Both are
+samples, so a figure within their sampling error gets the verdict ``sample``.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ from tests.validation.report import Report
 
 TRIALS: Final = 4000
 EXECUTED: Final = 4000
-"""Crash phases behind each row of the published table."""
+"""The number of crash phases behind each row of the published table."""
 
 WITHIN_SHARE: Final = 0.02
 WITHIN_S: Final = 0.5
@@ -43,7 +43,7 @@ _ARTEFACT: Final = "not what the formula gives: see Row in tests/validation/mysq
 
 
 class Published(NamedTuple):
-    """The figures of one row: exits without a failover, then times from the fault on."""
+    """The figures of one row: exits without a failover, and times since the fault."""
 
     exits_percent: float
     min_s: float
@@ -56,13 +56,13 @@ class Published(NamedTuple):
 
 @dataclass(frozen=True)
 class Row:
-    """A row of the table: the set-up, and the reference figures.
+    """A row of the table: the setup and the reference figures.
 
-    ``least_s`` and ``average_s`` are a minimum and a mean by formula, where the reference does not
-    agree with it; they are judged instead. The minima of silent servers are one connect short of
-    the formula, because on that bench a crash during a connect made it fail at once. The daemon's
-    mean of 27.4 s is below 28.0 s; the simulation of 1.5.3 gives 28.4 s, and so does the model when
-    it is set up like that.
+    ``least_s`` and ``average_s`` are the minimum and mean by formula. Where the reference disagrees
+    with the formula, they are used instead. The reference minima for silent servers are one connect
+    too short, because on that bench a crash failed a connect in progress at once. The daemon's mean
+    of 27.4 s is below the formula's 28.0 s; the simulation of 1.5.3 gives 28.4 s, as does the model
+    with the same setup.
     """
 
     title: str
@@ -73,7 +73,7 @@ class Row:
 
 
 def _spec(**options: Any) -> MysqlFailoverSpec:
-    # Mode fail: the verdict comes at the same moment, and the trial ends there.
+    # In mode `fail` the verdict comes at the same time, and ends the trial.
     return MysqlFailoverSpec(master="master", slaves=("slave",), failover_mode="fail", **options)
 
 
@@ -114,7 +114,7 @@ ROWS: Final = (
         least_s=7 * 127 + 24,
     ),
     Row(
-        "if 10 s connect and read time-outs existed",
+        "if 10 s connect and read timeouts existed",
         Bench(_spec(connector_timeout=10 * NS_PER_S), "silence", routed=True),
         Published(0.8, 49, 93, 100, 108, 109),
     ),
@@ -122,7 +122,7 @@ ROWS: Final = (
 
 
 def validate_mysqlfailover(trials: int = TRIALS, *, workers: int = 1) -> list[Report]:
-    """Run ``trials`` evenly spread phases of every set-up and compare with what is published."""
+    """Run ``trials`` evenly spread phases of each setup, and compare with the reference."""
     if workers <= 1:
         return _reports(trials, None)
     with process_pool(workers) as pool:
@@ -136,34 +136,36 @@ def _reports(trials: int, pool: Executor | None) -> list[Report]:
 
 
 def compare(row: Row, outcomes: Sequence[Outcome]) -> Report:
-    """Return one row of the table, figure by figure."""
-    found = np.sort([one.detected_s for one in outcomes if one.detected_s is not None])
-    exits = [one.exited for one in outcomes]
+    """Compare one row of the table, figure by figure."""
+    detected_s = np.sort(
+        [outcome.detected_s for outcome in outcomes if outcome.detected_s is not None]
+    )
+    exits = [outcome.exited for outcome in outcomes]
     figures = [
         _share("exits without failover", row.published.exits_percent, exits, EXITS_WITHIN_POINTS),
-        *_extremes(row, found),
-        *_means(row, found),
-        _quantile("p50", row.published.p50_s, found, 0.5),
-        _quantile("p95", row.published.p95_s, found, 0.95),
+        *_extremes(row, detected_s),
+        *_means(row, detected_s),
+        _quantile("p50", row.published.p50_s, detected_s, 0.5),
+        _quantile("p95", row.published.p95_s, detected_s, 0.95),
     ]
     if row.published.over_300_percent is not None:
-        over = [one.detected_s is not None and one.detected_s > 300 for one in outcomes]
+        over = [outcome.detected_s is not None and outcome.detected_s > 300 for outcome in outcomes]
         figures.append(
             _share("more than 300 s", row.published.over_300_percent, over, EXITS_WITHIN_POINTS)
         )
     return Report(f"From the fault to the verdict: {row.title}", figures=figures)
 
 
-def _extremes(row: Row, found: np.ndarray[Any, Any]) -> list[Figure]:
-    """Minimum and maximum; that of a sample lies in the outermost 5.3 / n of the law (99 %).
+def _extremes(row: Row, detected_s: np.ndarray[Any, Any]) -> list[Figure]:
+    """Compare minimum and maximum, which lie in the outer 5.3 / n of the distribution (99 %).
 
-    The longest detections begin in the few ms of the alive check: fewer phases than the table
-    was executed with may miss them all, and are not judged by them.
+    The longest detections begin within the few milliseconds of the alive check. Fewer phases than
+    in the reference may miss them all, so such a run is not judged by them.
     """
     outermost = -np.log(0.005) / EXECUTED
-    low, high = (float(q) for q in np.quantile(found, (outermost, 1 - outermost)))
-    least, most = float(found[0]), float(found[-1])
-    published, enough = row.published, len(found) > 0.9 * EXECUTED
+    low, high = (float(q) for q in np.quantile(detected_s, (outermost, 1 - outermost)))
+    least, most = float(detected_s[0]), float(detected_s[-1])
+    published, enough = row.published, len(detected_s) > 0.9 * EXECUTED
     longest = Figure(
         "max",
         published.max_s,
@@ -189,14 +191,14 @@ def _allowed(real_s: float) -> float:
     return max(WITHIN_S, WITHIN_SHARE * real_s)
 
 
-def _means(row: Row, found: np.ndarray[Any, Any]) -> list[Figure]:
-    mean_s = float(np.mean(found))
+def _means(row: Row, detected_s: np.ndarray[Any, Any]) -> list[Figure]:
+    mean_s = float(np.mean(detected_s))
     if row.average_s is not None:
         return [
             Figure("mean", row.published.mean_s, mean_s, 0.0, judged=False, note=_ARTEFACT),
             Figure("mean, closed form", row.average_s, mean_s, _allowed(row.average_s)),
         ]
-    error_s = _Z99 * float(np.std(found)) / EXECUTED**0.5
+    error_s = _Z99 * float(np.std(detected_s)) / EXECUTED**0.5
     sampling = (mean_s - error_s, mean_s + error_s)
     return [
         Figure(
@@ -205,9 +207,11 @@ def _means(row: Row, found: np.ndarray[Any, Any]) -> list[Figure]:
     ]
 
 
-def _quantile(name: str, real_s: float, found: np.ndarray[Any, Any], p: float) -> Figure:
+def _quantile(name: str, real_s: float, detected_s: np.ndarray[Any, Any], p: float) -> Figure:
     error = _Z99 * (p * (1 - p) / EXECUTED) ** 0.5
-    low, middle, high = (float(q) for q in np.quantile(found, (p - error, p, min(p + error, 1.0))))
+    low, middle, high = (
+        float(q) for q in np.quantile(detected_s, (p - error, p, min(p + error, 1.0)))
+    )
     return Figure(name, real_s, middle, _allowed(real_s), sampling=(low, high))
 
 
@@ -222,7 +226,7 @@ def _outage_report(outages: Outages, trials: int, pool: Executor | None) -> Repo
     figures = []
     for lasts_s, percent in outages.false_percent:
         outcomes = stratified(outages.bench(lasts_s), max(trials // 4, 20), pool)
-        share = sum(one.detected_s is not None for one in outcomes) / len(outcomes)
+        share = sum(outcome.detected_s is not None for outcome in outcomes) / len(outcomes)
         name = f"failover after {lasts_s:g} s"
         allowed = OUTAGES_WITHIN_POINTS + 100 * outages.rounding_share
         figures.append(Figure(name, percent, 100 * share, allowed, "%"))
@@ -232,11 +236,13 @@ def _outage_report(outages: Outages, trials: int, pool: Executor | None) -> Repo
 def _deck_detection(trials: int, pool: Executor | None) -> Report:
     """Compare the detection of a killed mysqld with the simulation of 1.5.3."""
     outcomes = stratified(Bench(DECK_SPEC, "crash", delay_s=DECK.delay_s), trials, pool)
-    found = np.sort([one.detected_s for one in outcomes if one.detected_s is not None])
+    detected_s = np.sort(
+        [outcome.detected_s for outcome in outcomes if outcome.detected_s is not None]
+    )
     minimum_s, mean_s, maximum_s = DECK_DETECTION
     figures = [
-        Figure("min", minimum_s, float(found[0]), _allowed(minimum_s)),
-        Figure("mean", mean_s, float(np.mean(found)), _allowed(mean_s)),
-        Figure("max", maximum_s, float(found[-1]), _allowed(maximum_s)),
+        Figure("min", minimum_s, float(detected_s[0]), _allowed(minimum_s)),
+        Figure("mean", mean_s, float(np.mean(detected_s)), _allowed(mean_s)),
+        Figure("max", maximum_s, float(detected_s[-1]), _allowed(maximum_s)),
     ]
     return Report("From the fault to the verdict: the talk's 1.5.3 daemon", figures=figures)

@@ -1,8 +1,8 @@
-"""A bench for mysqlfailover: one tool, a master and a slave, and one thing that goes wrong.
+"""A test bench for mysqlfailover: the tool, a master, a replica and one fault.
 
 The reference figures come from the tool's own loop, run against stub servers on a virtual clock.
-This is the same bench around the model. A trial begins in the calm state, a given way into a cycle,
-and costs a handful of events.
+This is the same bench around the model. A trial starts in the steady state at a given phase of the
+cycle, and takes only a few events.
 """
 
 from __future__ import annotations
@@ -36,10 +36,11 @@ _CHUNK: Final = 200
 
 @dataclass(frozen=True)
 class Bench:
-    """One set-up: the tool's options, whether the servers are far away, and what goes wrong.
+    """A setup: the tool's options, the distance of the servers, and the fault.
 
-    ``lasts_s``: how long it lasts; None for ever. ``delay_s``: of the network, one way. ``real``:
-    under a Linux of 2026, which has the servers in its ARP table; the stub servers were in none.
+    ``lasts_s`` is the fault's duration, or None if it is permanent. ``delay_s`` is the one-way
+    network delay. ``real`` selects a Linux of 2026 with the servers in its ARP table; the stub
+    servers were in none.
     """
 
     spec: MysqlFailoverSpec
@@ -51,14 +52,14 @@ class Bench:
 
 
 class Outcome(NamedTuple):
-    """What became of one trial: seconds from the trouble to the verdict, None without one."""
+    """The result of a trial: seconds from the fault to the verdict, or None without one."""
 
     detected_s: float | None
     exited: bool
 
 
 def stratified(bench: Bench, trials: int, pool: Executor | None = None) -> list[Outcome]:
-    """Return the outcomes of trouble at ``trials`` moments spread evenly over one cycle."""
+    """Return the outcomes of faults at ``trials`` times spread evenly over one cycle."""
     chunks = [range(at, min(at + _CHUNK, trials)) for at in range(0, trials, _CHUNK)]
     work = partial(_outcomes, bench, trials)
     parts = map(work, chunks) if pool is None else map_in_order(pool, work, chunks)
@@ -70,39 +71,41 @@ def _outcomes(bench: Bench, trials: int, numbers: Sequence[int]) -> list[Outcome
 
 
 def trial(bench: Bench, phase_share: float, number: int = 0) -> Outcome:
-    """Run one trial, the trouble striking at this share of the cycle. Each number has its luck."""
+    """Run one trial with the fault at this share of the cycle; ``number`` seeds it."""
     kernel, trace = Kernel(replication=number), Trace()
     hosts = {name: Host(kernel, name, trace, 0) for name in ("admin", "master", "slave")}
     sites = {name: "far" if bench.routed and name != "admin" else "here" for name in hosts}
     delay_ns = from_seconds(bench.delay_s)
-    # The kernels of the stubs' time had no linear SYN time-outs.
+    # The kernels of the stub runs had no linear SYN timeouts.
     syns_ns = SYNS_LINEAR_NS if bench.real else SYNS_DOUBLING_NS
     network = Network(kernel, sites, lambda *_: delay_ns, lambda *_: Fixed(0.0), syns_ns)
     master, slave = (_StubServer(hosts[name]) for name in ("master", "slave"))
     slave.master = master
     process = Process(kernel, "mysqlfailover@admin", hosts["admin"], supervisor=None, boot=_BOOT)
-    # What the tool asks of a server is all that the stubs have.
+    # The stubs implement only what the tool asks of a server.
     servers = cast("dict[str, MySqlServer]", {"master": master, "slave": slave})
     tool = MysqlFailover(process, network, bench.spec, servers)
     process.start()
     period_ns = tool.cycle_now().period_ns
-    # The trouble comes a nanosecond from now, so that even a tick of the grid is not a tie.
+    # Inject the fault a nanosecond from now, so that it never ties with a tick.
     tool.settle(round(phase_share * period_ns))
     if not bench.real:
         for link in tool.links.values():
             link.arp_stale_ns = None
     rank = kernel.claim_rank("trouble")
-    kernel.call_at(1, rank, lambda: _strike(bench, network, master, +1))
+    kernel.call_at(1, rank, lambda: _apply_fault(bench, network, master, +1))
     if bench.lasts_s is not None:
         until_ns = 1 + from_seconds(bench.lasts_s)
-        kernel.call_at(until_ns, rank, lambda: _strike(bench, network, master, -1))
+        kernel.call_at(until_ns, rank, lambda: _apply_fault(bench, network, master, -1))
     kernel.run_until(from_seconds(_PATIENCE_S))
-    found = [one.time_ns for one in trace.records if one.event == "master-is-confirmed-down"]
-    detected_s = to_seconds(found[0]) if found else None
+    confirmed_ns = [
+        record.time_ns for record in trace.records if record.event == "master-is-confirmed-down"
+    ]
+    detected_s = to_seconds(confirmed_ns[0]) if confirmed_ns else None
     return Outcome(detected_s, detected_s is None and not process.alive)
 
 
-def _strike(bench: Bench, network: Network, master: _StubServer, by: int) -> None:
+def _apply_fault(bench: Bench, network: Network, master: _StubServer, by: int) -> None:
     process = master.process
     match bench.trouble:
         case "crash" if by > 0:
@@ -120,7 +123,7 @@ _BOOT: Final = Fixed(0.0)
 
 
 class _StubServer(Entity):
-    """A mysqld without data: always eligible, never behind."""
+    """A mysqld without data, which is always eligible and never lags."""
 
     process: Final[Process]
     master: _StubServer | None = state(None)
@@ -137,7 +140,7 @@ class _StubServer(Entity):
 
     @property
     def errant_inputs(self) -> None:
-        """Nobody writes to it."""
+        """Always None, because there are no writes."""
 
     @property
     def address(self) -> str:

@@ -1,7 +1,7 @@
-"""How long an outage must last to cause a needless failover: the reference probabilities.
+"""Reference probabilities of a needless failover, by length of the outage.
 
-The first tables come from runs of the tool's own loop (console, interval 15 s), ``DECK`` from a
-simulation of the daemon of 1.5.3, whose errors come at once and whose queries take 0.05 s.
+The first tables come from runs of the tool's own loop (console, interval 15 s). ``DECK`` comes from
+a simulation of the 1.5.3 daemon, with immediate errors and queries of 0.05 s.
 """
 
 from __future__ import annotations
@@ -16,9 +16,9 @@ from tests.validation.real_programs.mysqlfailover_bench import Bench, Trouble
 
 @dataclass(frozen=True)
 class Outages:
-    """One kind of outage: pairs of (length in s, percent of the moments that fail over).
+    """A kind of outage, with pairs of (length in seconds, percent of phases that fail over).
 
-    ``rounding_share``: half the last digit of the reference, where a difference may depend on it.
+    ``rounding_share`` is half the last digit of the reference, where a comparison depends on it.
     """
 
     title: str
@@ -29,7 +29,7 @@ class Outages:
     rounding_share: float = 0.0
 
     def bench(self, lasts_s: float) -> Bench:
-        """Return the set-up with an outage of that length."""
+        """Return the setup for an outage of this length."""
         routed = self.trouble == "silence"
         return Bench(self.spec, self.trouble, routed=routed, lasts_s=lasts_s, delay_s=self.delay_s)
 
@@ -40,8 +40,8 @@ def _spec(retries: int = 6) -> MysqlFailoverSpec:
     )
 
 
-# A connect that fails after 3 s is one with a single SYN retry: that is what the published closed
-# form reckons with, and not ARP, whose third request comes 1 s later than the last SYN.
+# A connect that fails after 3 s has a single SYN retry. The published closed form assumes that, and
+# not ARP, whose third request comes 1 s after the last SYN.
 OUTAGES: Final = (
     Outages(
         "mysqld restarts, its port refuses meanwhile",
@@ -72,9 +72,9 @@ OUTAGES: Final = (
     ),
 )
 
-# The simulation took 0.05 s a query, also for one that fails (its least detection is 9.2 s: a query
-# and three connects). How many there were is assumed: two in the alive check, two for errant
-# transactions, four on the master and two on the slave.
+# The simulation took 0.05 s for each query, even a failed one: its fastest detection, 9.2 s, is one
+# query and three connects. The number of queries is assumed: two in the alive check, two for errant
+# transactions, four on the master and two on the replica.
 DECK_SPEC: Final = MysqlFailoverSpec(
     master="master",
     slaves=("slave",),
@@ -100,4 +100,4 @@ DECK: Final = Outages(
 )
 
 DECK_DETECTION: Final = (9.2, 28.4, 39.5)
-"""Least, mean and longest time from a killed mysqld to the verdict, s."""
+"""The minimum, mean and maximum seconds from a killed mysqld to the verdict."""

@@ -1,4 +1,4 @@
-"""Patroni against measured failures of real clusters, setting by setting and fault by fault."""
+"""Patroni against measured failures of real clusters, for each setting and fault."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ _CHUNK: Final = 20
 
 _WITHIN: Final = Tolerance(0.05, 0.3, 0.10, 0.6)
 _LOST_WITHIN: Final = Tolerance(0.05, 6.0, 0.10, 12.0)
-"""20 writes a second: 0.3 s and 0.6 s are 6 and 12 of them."""
+"""At 20 writes a second, 0.3 s and 0.6 s are 6 and 12 writes."""
 
 _FEWEST: Final = 10
-"""So many of the ten to fourteen trials must have a milestone."""
+"""The minimum number of the ten to fourteen trials that must have a milestone."""
 
 _STALL_S: Final = 2.0
-"""Shorter gaps are those of the disk: they come where nothing stops the writes, too."""
+"""Shorter gaps are caused by the disk, and also occur without a fault."""
 
 _COLUMNS: Final = (
     "demote_decided",
@@ -58,26 +58,30 @@ def validate_patroni(trials: int = TRIALS, *, seed: int = 0, workers: int = 1) -
     return reports
 
 
-def compare(setting: Setting, fault: str, rows: Sequence[Row], own: Sequence[Milestones]) -> Report:
+def compare(
+    setting: Setting, fault: str, rows: Sequence[Row], simulated_rows: Sequence[Milestones]
+) -> Report:
     """Return the comparison of one setting and fault."""
     comparisons = []
     for column in _COLUMNS:
-        found = numbers(rows, column)
-        if found and _tells_something(column, rows):
+        values = numbers(rows, column)
+        if values and _is_informative(column, rows):
             writes = column == "lost_direct"
             tolerance = _LOST_WITHIN if writes else _WITHIN
-            simulated_ = numbers(own, column)
-            comparisons.append(Comparison(column, found, simulated_, writes, tolerance, _FEWEST))
+            simulated_ = numbers(simulated_rows, column)
+            comparisons.append(Comparison(column, values, simulated_, writes, tolerance, _FEWEST))
     facts = [
-        _share("another server takes over", rows, own, "moved", 0.5),
-        _share("acknowledged writes are lost", rows, own, "lost_direct", 2.0),
-        _share(f"no write for {_STALL_S:.0f} s or longer", rows, own, "gap_direct", _STALL_S),
+        _share("another server takes over", rows, simulated_rows, "moved", 0.5),
+        _share("acknowledged writes are lost", rows, simulated_rows, "lost_direct", 2.0),
+        _share(
+            f"no write for {_STALL_S:.0f} s or longer", rows, simulated_rows, "gap_direct", _STALL_S
+        ),
     ]
     return Report(f"Patroni {setting.patroni}, {setting.name}: {fault}", comparisons, facts)
 
 
-def _tells_something(column: str, rows: Rows) -> bool:
-    """Whether the column is about what the fault did, and not about the disk."""
+def _is_informative(column: str, rows: Rows) -> bool:
+    """Return whether the column reflects the fault rather than the disk."""
     if column == "old_last_write":
         return float(np.median(numbers(rows, column))) > 0.1
     if column in ("gap_direct", "first_write"):
@@ -88,15 +92,15 @@ def _tells_something(column: str, rows: Rows) -> bool:
 
 
 def _share(
-    what: str, rows: Sequence[Row], own: Sequence[Milestones], column: str, above: float
+    label: str, rows: Sequence[Row], simulated_rows: Sequence[Milestones], column: str, above: float
 ) -> Fact:
-    """Whether something happens as often as measured, by the 99 % interval of the measured."""
+    """Compare a frequency with the 99 % interval of the measured one."""
     often = sum(value > above for value in numbers(rows, column))
     known = proportion(often, len(rows), confidence=0.99)
-    share = sum(value > above for value in numbers(own, column)) / len(own)
+    share = sum(value > above for value in numbers(simulated_rows, column)) / len(simulated_rows)
     low, high = known.low or 0.0, 1.0 if known.high is None else known.high
-    rounding = 0.5 / len(own)
-    text = f"{what}: measured {often} of {len(rows)}, simulated {share:.2f}"
+    rounding = 0.5 / len(simulated_rows)
+    text = f"{label}: measured {often} of {len(rows)}, simulated {share:.2f}"
     return Fact(
         f"{text} (99 % interval {low:.2f} to {high:.2f})",
         low - rounding <= share <= high + rounding,

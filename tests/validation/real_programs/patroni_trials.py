@@ -1,8 +1,8 @@
-"""Measured failovers of Patroni, and how each fault is simulated.
+"""Measured Patroni failovers, and the simulation of each fault.
 
-Source: ``tests/fidelity/data/patroni-real``, README "Set-up", "Faults" and "Columns of trials.csv".
-A simulated trial repeats what the harness did: which member led etcd, how long a silence lasted,
-when a killed Patroni came back.
+Source: "Set-up", "Faults" and "Columns of trials.csv" in the README of
+``tests/fidelity/data/patroni-real``. A simulated trial repeats the harness's conditions: the etcd
+leader, the length of a partition, and the restart time of a killed Patroni.
 """
 
 from __future__ import annotations
@@ -33,64 +33,65 @@ FAULT_S: Final = 1.0
 _OBSERVED_S: Final = 130.0
 _LEADER: Final = "a"
 _STANDBY: Final = "b"
-"""The synchronous one, if there is one: the first by name."""
+"""The first replica by name, which is the synchronous one if there is one."""
 
 
 class Setting(NamedTuple):
-    """One of the measured settings of a version."""
+    """A measured setting of one version."""
 
     patroni: str
     name: str
 
     @property
     def overrides(self) -> tuple[str, ...]:
-        """The values of the design that differ."""
-        found = [f"patroni.pg.version={self.patroni.rpartition('.')[0]}"]
-        found += [_START[self.patroni], _CRASH_RECOVERY[self.patroni], _RATE]
+        """The design values that differ from the default."""
+        values = [f"patroni.pg.version={self.patroni.rpartition('.')[0]}"]
+        values += [_START[self.patroni], _CRASH_RECOVERY[self.patroni], _RATE]
         if self.name != "default":
-            found += [
+            values += [
                 "patroni.pg.ttl=20s",
                 "patroni.pg.loop-wait=5s",
                 "patroni.pg.retry-timeout=5s",
             ]
         if self.name == "fast-sync":
-            found.append("patroni.pg.synchronous-mode=yes")
-        return tuple(found)
+            values.append("patroni.pg.synchronous-mode=yes")
+        return tuple(values)
 
 
 _FAST: Final = ("ttl=20s", "loop-wait=5s", "retry-timeout=5s")
 
-# How long a restarted Patroni took on that machine: ``demote_decided`` after ``returned`` of the
-# trials in which it was killed. Quartiles 2.5, 3.2, 4.8 s, and 7.5, 8.7, 10.8 s.
+# Patroni's start-up time on the lab machine: ``demote_decided`` minus ``returned`` in the trials
+# that killed it. The quartiles are 2.5, 3.2 and 4.8 s, and 7.5, 8.7 and 10.8 s.
 _START: Final = {
     "3.0.2": "patroni.pg.start={law: lognormal, median: 3.3s, log-sd: 0.45}",
     "4.1.5": "patroni.pg.start={law: lognormal, median: 8.7s, log-sd: 0.35}",
 }
-# A writer waits 50 ms, and for the answer: ``acked_old_direct`` by ``old_last_write`` of partition.
+# A writer waits 50 ms plus the response time: ``acked_old_direct`` / ``old_last_write`` in the
+# partition trials.
 _RATE: Final = "applications.app.stores.pg.write-rate=18.6/s"
-# The same of a PostgreSQL that was killed: ``first_write`` of postgres-killed, less the time until
-# the first cycle that could notice it (from ``since_loop``), a second for the start, and what
-# ``_SLOWNESS`` makes of it.
+# Crash recovery of a killed PostgreSQL: ``first_write`` of postgres-killed, minus the wait for the
+# first cycle that could notice (from ``since_loop``), a second for the start, and the effect of
+# ``_SLOWNESS``.
 _CRASH_RECOVERY: Final = {
     "3.0.2": "postgresql.pg.crash-recovery={law: lognormal, median: 4.1s, log-sd: 0.6}",
     "4.1.5": "postgresql.pg.crash-recovery={law: lognormal, median: 6.1s, log-sd: 0.45}",
 }
-# So long after its death a process was still there, because that machine's init looked for dead
-# ones once a second. Patroni takes such a PostgreSQL for a running one (README, "Doubts").
+# The time for which a dead process remained a zombie, because the lab's init reaped once a second.
+# Patroni treats such a PostgreSQL as running (README, "Doubts").
 _STILL_THERE: Final = Uniform(1.0, 2.0)
-# How much the time of Patroni's own steps varied from trial to trial: the steps of a switchover.
+# The variation of Patroni's own step times between trials, from the steps of a switchover.
 _SLOWNESS: Final = Lognormal(median_s=1.0, log_sd=0.35)
 
 
 @cache
 def measured() -> dict[tuple[Setting, str], list[Row]]:
     """Return the measured trials by setting and fault."""
-    found: dict[tuple[Setting, str], list[Row]] = {}
+    trials: dict[tuple[Setting, str], list[Row]] = {}
     with DATA.open(newline="", encoding="utf-8") as file:
         for row in csv.DictReader(file):
             key = Setting(row["patroni"], row["setting"]), row["fault"]
-            found.setdefault(key, []).append(row)
-    return found
+            trials.setdefault(key, []).append(row)
+    return trials
 
 
 def _silent(host: str, lasts_s: float) -> tuple[str, ...]:
@@ -98,16 +99,16 @@ def _silent(host: str, lasts_s: float) -> tuple[str, ...]:
 
 
 def _etcd_leader(fault: str, row: Row, replication: int) -> str:
-    """Return the host whose member leads etcd: where it did, or any of those where it may have."""
+    """Return the host of etcd's leader: the measured one, or any that is consistent with it."""
     if fault == "etcd-leader-silent":
         return _STANDBY if row["sync_standby_hit"] == "1" else "c"
-    struck = _STANDBY if fault == "standby-silent" else _LEADER
-    others = [host for host in ("a", "b", "c") if host != struck]
-    return struck if row["etcd_leader_hit"] == "1" else others[replication % 2]
+    target = _STANDBY if fault == "standby-silent" else _LEADER
+    others = [host for host in ("a", "b", "c") if host != target]
+    return target if row["etcd_leader_hit"] == "1" else others[replication % 2]
 
 
 def _script(fault: str, row: Row, etcd_leader: str) -> tuple[str, ...]:
-    """Return the faults of a trial; a switchover and a late restart are done by hand."""
+    """Return the faults of a trial. A switchover and a late restart are scheduled separately."""
     if fault == "host-silent":
         return _silent(_LEADER, float(row["returned"]))
     if fault == "blip":
@@ -127,7 +128,7 @@ def _script(fault: str, row: Row, etcd_leader: str) -> tuple[str, ...]:
 
 
 def simulated(setting: Setting, fault: str, replications: range, seed: int = 0) -> list[Milestones]:
-    """Simulate trials; returns a row for each replication, in the measured columns."""
+    """Simulate trials, and return a row with the measured columns for each replication."""
     rows = measured()[setting, fault]
     _, design = load_design("patroni-3-hosts", setting.overrides)
     return [_simulate(design, fault, rows[n % len(rows)], n, seed) for n in replications]
@@ -155,7 +156,7 @@ def _prepare(trial: Trial, fault: str, row: Row, etcd_leader: str) -> None:
     for host in trial.world.hosts.values():
         host.slow_factor = slowness
     if row["sync_live"] == "0":
-        # An earlier restart of Patroni has taken the name out.
+        # An earlier restart of Patroni has removed the name.
         cluster.store.first_master.set_synchronous_standby_names(())
     old = cluster.patronis[_LEADER]
     rank = kernel.claim_rank("inject/harness")
@@ -170,18 +171,18 @@ def _prepare(trial: Trial, fault: str, row: Row, etcd_leader: str) -> None:
             old.process.enabled = True
             old.process.start()
 
-        def taken_over(moved: bool) -> None:
+        def on_takeover(moved: bool) -> None:
             if moved:
                 kernel.call_at(kernel.now + wait_ns, rank, restart)
 
         def moved() -> bool:
-            return any(one.process.host.name != _LEADER for one in cluster.store.accepting)
+            return any(server.process.host.name != _LEADER for server in cluster.store.accepting)
 
-        Watch(kernel, "inject/harness/moved", moved, taken_over, False)
+        Watch(kernel, "inject/harness/moved", moved, on_takeover, False)
 
 
 def _move_etcd(etcd: EtcdCluster, host: str) -> None:
-    """``etcdctl move-leader``"""
+    """Move etcd's leadership, like ``etcdctl move-leader``."""
     chosen, leader = etcd.members[host], etcd.leader
     if leader is not None and leader is not chosen:
         leader.step_down("moved")
@@ -189,11 +190,11 @@ def _move_etcd(etcd: EtcdCluster, host: str) -> None:
         chosen.lead()
 
 
-# What was seen -------------------------------------------------------------------------------
+# Observations - -------------------------------------------------------------------------------
 
 
 class _Writes:
-    """When the writers that go to each server directly had their writes acknowledged, s."""
+    """The times at which each server acknowledged the writes of its direct writer."""
 
     def __init__(self, trial: Trial, faults: Sequence[FaultCommand]) -> None:
         self._trial = trial
@@ -212,7 +213,7 @@ class _Writes:
     def _reached(
         self, host: str, start_ns: int, end_ns: int, faults: Sequence[FaultCommand]
     ) -> list[tuple[float, float]]:
-        """Cut out the time in which the host was silent."""
+        """Remove the time during which the host was silent."""
         start_s, end_s = self._since_fault_s(start_ns), self._since_fault_s(end_ns)
         for fault in faults:
             if fault.kind == "isolate" and fault.target == host:
@@ -222,7 +223,7 @@ class _Writes:
         return [(start_s, end_s)]
 
     def longest_gap(self) -> tuple[float, float]:
-        """Return the longest time without a write that ends after the fault, and its end."""
+        """Return the longest write gap that ends after the fault, and its end."""
         spans = sorted(span for spans in self.by_host.values() for span in spans)
         gaps, until_s = [(0.0, 0.0)], -FAULT_S
         for start_s, end_s in spans:
@@ -235,43 +236,45 @@ class _Writes:
 def _milestones(trial: Trial, fault: str, faults: Sequence[FaultCommand]) -> Milestones:
     zero_ns = trial.start_ns + from_seconds(FAULT_S)
     log, writes = EventLog(trial.world.trace.records, zero_ns), _Writes(trial, faults)
-    taken = [event for event in log.all("acquired-lock") if event.entity != f"patroni@{_LEADER}"]
-    gone = [event for event in log.all("lease-expired") if "leader" in str(event.words["keys"])]
-    gone += log.all("released-lock")
-    found = {
+    acquisitions = [
+        event for event in log.all("acquired-lock") if event.entity != f"patroni@{_LEADER}"
+    ]
+    releases = [event for event in log.all("lease-expired") if "leader" in str(event.words["keys"])]
+    releases += log.all("released-lock")
+    events = {
         "demote_decided": log.first("demoting-self", entity=f"patroni@{_LEADER}"),
         "old_stopping": log.first("shutdown", entity=f"postgresql@{_LEADER}"),
-        "key_gone": min(gone, key=lambda event: event.at_s, default=None),
-        "key_taken": next(iter(taken), None),
+        "key_gone": min(releases, key=lambda event: event.at_s, default=None),
+        "key_taken": next(iter(acquisitions), None),
     }
-    row: Milestones = {column: event.at_s for column, event in found.items() if event is not None}
+    row: Milestones = {column: event.at_s for column, event in events.items() if event is not None}
     gap_s, back_s = writes.longest_gap()
     row |= {
-        "moved": int(bool(taken)),
+        "moved": int(bool(acquisitions)),
         "gap_direct": gap_s,
         "lost_direct": _cluster(trial).store.lost,
     }
-    if taken:
-        new = taken[0].entity.partition("@")[2]
+    if acquisitions:
+        new = acquisitions[0].entity.partition("@")[2]
         if promoted := log.first("promoted", entity=f"patroni@{new}"):
             row["promoted"] = promoted.at_s
         first = [start for start, _ in writes.by_host[new] if start > 0]
         if first:
             row["first_write"] = first[0]
-        until_s = max(taken[0].at_s, float(row.get("old_stopping", 0.0)))
+        until_s = max(acquisitions[0].at_s, float(row.get("old_stopping", 0.0)))
         last = [end for start, end in writes.by_host[_LEADER] if end > 0 and start < until_s]
         if last:
             row["old_last_write"] = last[-1]
     elif gap_s > 1.0:
         row["first_write"] = back_s
-        if again := log.first("promoted", entity=f"patroni@{_LEADER}"):
-            row["promoted"] = again.at_s
+        if repromotion := log.first("promoted", entity=f"patroni@{_LEADER}"):
+            row["promoted"] = repromotion.at_s
     if fault == "postgres-killed":
         draws = trial.world.kernel.stream("inject", "still-there")
         late_s = _STILL_THERE.sample_ns(draws) / NS_PER_S
         row |= {name: float(row[name]) + late_s for name in ("gap_direct", "first_write")}
     if fault == "switchover" and WAITS_FOR_REPLICAS.holds(_cluster(trial).spec.version):
-        # Then Patroni waits a second for replicas before it gives the key away.
+        # Patroni then waits a second for replicas before it releases the key.
         late = ("key_gone", "key_taken", "promoted", "first_write", "gap_direct")
         row |= {name: float(row[name]) + 1.0 for name in late}
     return row

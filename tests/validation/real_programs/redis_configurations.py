@@ -1,7 +1,7 @@
-"""The measured configurations of Redis Sentinel, and how each is simulated.
+"""The measured Redis Sentinel configurations, and the simulation of each.
 
-Source: ``tests/fidelity/data/redis-real``, README "Set-up" and "Headline"; of `OWN_CONFIGURATIONS`,
-``tests/fidelity/data/own``, README.
+Source: "Set-up" and "Headline" in the README of ``tests/fidelity/data/redis-real``; for
+`OWN_CONFIGURATIONS`, the README of ``tests/fidelity/data/own``.
 """
 
 from __future__ import annotations
@@ -29,11 +29,11 @@ from tests.validation.real_programs.redis_measurements import (
 
 @dataclass(frozen=True)
 class Configuration:
-    """One configuration: its data (``table``), and the design, faults and set-up that repeat it.
+    """A configuration: its data (``table``), and the design, faults and setup that repeat it.
 
-    ``restarts``: the harness restarted the old master some time after it had seen the switch.
-    ``settled_briefly``: in most trials the cluster settled for 16 to 19 s, so that INFO was in one
-    part of its cycle of 10 s; elsewhere it was anywhere, as in a simulated trial.
+    ``restarts`` means that the harness restarted the old master some time after the switch.
+    ``settled_briefly`` means that most clusters settled for 16 to 19 s, which restricts the phase
+    of the 10 s INFO cycle; otherwise the phase is random, as in a simulated trial.
     """
 
     name: str
@@ -51,8 +51,8 @@ class Configuration:
 _SLOW_WRITER: Final = "applications.app.stores.foo.write-rate=20/s"
 
 CONFIGURATIONS: Final[dict[str, Configuration]] = {
-    one.name: one
-    for one in (
+    configuration.name: configuration
+    for configuration in (
         Configuration(
             "C1",
             "C1_crash_da5",
@@ -60,7 +60,8 @@ CONFIGURATIONS: Final[dict[str, Configuration]] = {
             "sentinel-3-hosts",
             ("kill redis@a at 1s",),
             observed_s=31,
-            # The writer that returns to the restarted master: 20/s, and it retries at once.
+            # The writer that returns to the restarted master: 20 writes a second, with immediate
+            # retries.
             overrides=(_SLOW_WRITER, "applications.app.stores.foo.retry-interval=50ms"),
             restarts=True,
             settled_briefly=True,
@@ -136,18 +137,18 @@ _KILLED: Final = replace(
     CONFIGURATIONS["C1"], observed_s=40, overrides=(), restarts=False, settled_briefly=False
 )
 _LOGGED: Final = Setup(role_poll_s=0.01)
-"""A change of role is read in the server's own log."""
+"""Role changes are read from the server's own log."""
 _APART: Final = ("sentinel.foo.started-apart=null", "sentinel.foo.started-ago=0s")
 
 OWN_CONFIGURATIONS: Final[dict[str, Configuration]] = {
-    one.name: one
-    for one in (
+    configuration.name: configuration
+    for configuration in (
         replace(
             _STOPPED,
             name="C6, 6 s, started together",
             table="C6_stop6_started_together",
             title=f"{_STOPPED.title}; Sentinels started 50 ms after each other",
-            # 50 ms and what a process takes to start; some 25 s before the fault.
+            # 50 ms plus the start-up time of a process, about 25 s before the fault.
             overrides=("sentinel.foo.started-apart=60ms", "sentinel.foo.started-ago=25s"),
         ),
         replace(
@@ -162,7 +163,7 @@ OWN_CONFIGURATIONS: Final[dict[str, Configuration]] = {
                 _KILLED,
                 name=f"C1, down-after {seconds} s",
                 table=f"C1_kill_da{seconds}",
-                title="3 hosts, the master's process killed for good",
+                title="3 hosts, the master's process killed, no restart",
                 overrides=(*_APART, f"sentinel.foo.down-after-milliseconds={seconds}s"),
             )
             for seconds in (1, 30)
@@ -199,15 +200,16 @@ OWN_CONFIGURATIONS: Final[dict[str, Configuration]] = {
         Configuration(
             "M7",
             "M7_five",
-            "5 hosts, quorum 3, 4 replicas told one by one, the master's process killed",
+            "5 hosts, quorum 3, 4 replicas reconfigured in turn, the master's process killed",
             str(OWN / "five-hosts.yaml"),
             ("kill redis@a at 1s",),
             observed_s=20,
         ),
     )
 }
-"""What we measured ourselves: C6 again, as its 47 failovers told too little, other timers, other
-faults, and more Sentinels."""
+"""The project's own measurements: C6 again, because 47 failovers were too few, and other timers,
+other faults and more Sentinels.
+"""
 
 _OF_2015: Final = (
     'redis.foo.version="2015"',
@@ -218,8 +220,8 @@ _OF_2015: Final = (
 _THIRD_HOST: Final = ("hosts.c={site: lan, boot: 30s}", "sentinel.foo.processes.s3=c")
 
 CONFIGURATIONS_OF_2015: Final[dict[str, Configuration]] = {
-    one.name: one
-    for one in (
+    configuration.name: configuration
+    for configuration in (
         Configuration(
             "F1",
             "F1_hostA_silent",
@@ -265,16 +267,16 @@ MEASURED: Final[dict[Configuration, Path]] = {
     **dict.fromkeys(OWN_CONFIGURATIONS.values(), OWN),
     **dict.fromkeys(CONFIGURATIONS_OF_2015.values(), OF_2015),
 }
-"""All of them, each with the folder that holds its measurements."""
+"""All configurations, each with the directory of its measurements."""
 
 _FAULT_S: Final = 1.0
-"""When the first fault of every script above strikes."""
+"""The time of the first fault in all scripts above."""
 
 
 def simulated(
     configuration: Configuration, measured: Measured, replications: range, seed: int = 0
 ) -> list[Milestones]:
-    """Simulate trials of a configuration; returns a row of milestones for each replication."""
+    """Simulate a configuration, and return a row of milestones for each replication."""
     _, design = load_design(configuration.design, (*AS_MEASURED, *configuration.overrides))
     faults = parse_script(design, configuration.faults)
     until_ns = from_seconds(_FAULT_S + configuration.observed_s)

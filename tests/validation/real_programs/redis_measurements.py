@@ -1,7 +1,6 @@
-"""Measured failovers of Redis Sentinel, and what their harness did besides the fault.
+"""Measured Redis Sentinel failovers, and the harness actions that simulated trials repeat.
 
-Source: ``tests/fidelity/data/redis-real``, README "Set-up" and "Caveats". Simulated trials repeat
-what the harness did.
+Source: "Set-up" and "Caveats" in the README of ``tests/fidelity/data/redis-real``.
 """
 
 from __future__ import annotations
@@ -19,23 +18,23 @@ from sengu.sim.clock import from_seconds
 from sengu.sim.watch import Watch
 
 DATA: Final = Path(__file__).parents[2] / "fidelity" / "data" / "redis-real"
-"""The copy in the repository (it is not part of an installed package)."""
+"""The copy in the repository; it is not part of an installed package."""
 
 OWN: Final = DATA.parent / "own"
-"""What we measured ourselves, in the same form."""
+"""The project's own measurements, in the same format."""
 
 
 OF_2015: Final = DATA.parent / "redis-2.8-real"
-"""The same of Redis 2.8.19, the version of the talk."""
+"""The measurements of Redis 2.8.19, the version of the talk."""
 
 
 class MeasurementsMissing(Exception):
-    """There are no measurements where they were looked for; the message says where."""
+    """The measurements are not at the path that the message names."""
 
 
-def read_measured(folder: Path, table: str) -> list[dict[str, str]]:
+def read_measured(directory: Path, table: str) -> list[dict[str, str]]:
     """Return the rows of a configuration's CSV; raises MeasurementsMissing without the file."""
-    path = folder / f"{table}.csv"
+    path = directory / f"{table}.csv"
     try:
         with path.open(newline="", encoding="utf-8") as file:
             return list(csv.DictReader(file))
@@ -46,45 +45,46 @@ def read_measured(folder: Path, table: str) -> list[dict[str, str]]:
 
 
 Rows = Sequence[Mapping[str, str]] | Sequence[Mapping[str, Value]]
-"""Measured or simulated rows; empty or absent: it did not happen."""
+"""Measured or simulated rows. An empty or absent value means that the event did not occur."""
 
 
 def numbers(rows: Rows, column: str) -> list[float]:
-    """Return the values of a column where there is one."""
-    found = (row.get(column, "") for row in rows)
-    return [float(value) for value in found if value != ""]
+    """Return the non-empty values of a column."""
+    values = (row.get(column, "") for row in rows)
+    return [float(value) for value in values if value != ""]
 
 
 def lapses(rows: Rows, later: str, earlier: str) -> list[float]:
     """Return the differences of two columns where both have a value."""
-    found = ((row.get(later, ""), row.get(earlier, "")) for row in rows)
-    return [float(end) - float(start) for end, start in found if end != "" and start != ""]
+    pairs = ((row.get(later, ""), row.get(earlier, "")) for row in rows)
+    return [float(end) - float(start) for end, start in pairs if end != "" and start != ""]
 
 
 Measured = Sequence[Mapping[str, str]]
 """The rows of a configuration's CSV."""
 
 _STRIDE: Final = 61
-"""The measured trials are taken in steps of this, coprime to their number: any number of simulated
-trials then has the mixture of the measured ones."""
+"""The stride through the measured trials. It is coprime to their number, so any number of simulated
+trials has the same mixture.
+"""
 
 _INFO_AFTER_S: Final = (16.5, 17.5)
-"""From the end of the wait for a cluster that is complete to an INFO of its Sentinels, s.
+"""The seconds from the end of the wait for a complete cluster to an INFO of its Sentinels.
 
-A trial waited until every Sentinel knew the replicas, which it learns by INFO; then for the time
-in column ``settle``; then 3 to 4 s for the writer. So how long it settled says where in its cycle
-of 10 s an INFO was when the fault struck. The 17.0 s are read off C1_crash_da5 and C3_hostA_down:
-+promoted-slave comes early where an INFO fell between the fault and +odown (C1, settled for 16 to
-17 s and for more than 21.7 s) or in the last second before it (C3, for 21.0 to 22.9 s) and nowhere
-else. The second is that of the writer.
+A trial waited until every Sentinel had learned of the replicas by INFO, then for the time in the
+column ``settle``, and then 3 to 4 s for the writer. So the settling time determines the phase of
+the 10 s INFO cycle at the fault. The 17.0 s are fitted to C1_crash_da5 and C3_hostA_down. There,
++promoted-slave is early only if an INFO fell between the fault and +odown (C1: settled for 16 to 17
+s, or over 21.7 s), or in the last second before it (C3: 21.0 to 22.9 s). The extra second is the
+writer's.
 """
 
 
 def restarter(measured: Measured) -> Attach:
-    """Restart the old master as the harness did, one measured trial after another.
+    """Restart the old master as the harness did, following the measured trials in turn.
 
-    A fixed 4 s after it had seen the switch in trials 0 to 99, a random time after it in 100 to
-    159 (README "Caveats"): the same time after the simulated run's own first switch.
+    The delay after the switch was 4 s in trials 0 to 99, and random in trials 100 to 159 (README,
+    "Caveats"). The same delay is applied after the simulated run's first switch.
     """
 
     def attach(trial: Trial) -> None:
@@ -95,19 +95,19 @@ def restarter(measured: Measured) -> Attach:
         row = _row_of(trial, measured)
         wait_ns = from_seconds(float(row["t_restart"]) - float(row["switch_first"]))
 
-        def switched() -> bool:
-            return any(one.master != old.address for one in sentinels_of(trial))
+        def has_switched() -> bool:
+            return any(sentinel.master != old.address for sentinel in sentinels_of(trial))
 
         def restart(_: bool) -> None:
             kernel.call_at(kernel.now + wait_ns, rank, old.process.start)
 
-        Watch(kernel, "inject/harness/switched", switched, restart, initial=False)
+        Watch(kernel, "inject/harness/switched", has_switched, restart, initial=False)
 
     return attach
 
 
 def info_after_settling(measured: Measured) -> Attach:
-    """Let INFO be where the measured trial's settling time puts it when the fault strikes."""
+    """Set the phase of INFO at the fault from the measured trial's settling time."""
 
     def attach(trial: Trial) -> None:
         stream = trial.world.kernel.stream("inject", "harness", "info")

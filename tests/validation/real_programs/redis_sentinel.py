@@ -1,4 +1,4 @@
-"""Redis Sentinel against measured failovers, configuration by configuration."""
+"""Redis Sentinel against measured failovers, for each configuration."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ _BY_SENTINEL: Final = (
 )
 _WRITES: Final = ("w_acked_after_fault", "lost_after_fault", "ret_lost")
 
-# (later, earlier): how long a stage takes, apart from when the one before it happened to end.
+# (later, earlier) pairs: the duration of a stage, independent of when the previous one ended.
 _STAGES: Final = (
     ("elected", "try_first"),
     ("slaveof_noone_sent", "try_first"),
@@ -91,31 +91,39 @@ _COLUMNS: Final = (
 def validate_redis_sentinel(
     trials: int = TRIALS, data: Path = DATA, *, seed: int = 0, workers: int = 1
 ) -> list[Report]:
-    """Simulate ``trials`` of every configuration and compare them with the measurements.
+    """Simulate ``trials`` of each configuration, and compare them with the measurements.
 
-    Those that we measured ourselves are added to those of the folder in the repository.
-
-    Raises MeasurementsMissing if the measurements are not in ``data``.
+    With the repository's own directory, the project's measurements are included. Raises
+    MeasurementsMissing if ``data`` has none.
     """
-    folders = MEASURED if data == DATA else dict.fromkeys(CONFIGURATIONS.values(), data)
-    asked = [(one, read_measured(folder, one.table)) for one, folder in folders.items()]
+    directories = MEASURED if data == DATA else dict.fromkeys(CONFIGURATIONS.values(), data)
+    cases = [
+        (configuration, read_measured(directory, configuration.table))
+        for configuration, directory in directories.items()
+    ]
     if workers <= 1:
         return [
-            compare(one, measured, simulated(one, measured, range(trials), seed))
-            for one, measured in asked
+            compare(
+                configuration, measured, simulated(configuration, measured, range(trials), seed)
+            )
+            for configuration, measured in cases
         ]
     with process_pool(workers) as pool:
         return [
-            compare(one, measured, _spread(pool, one, measured, trials, seed))
-            for one, measured in asked
+            compare(configuration, measured, _submit(pool, configuration, measured, trials, seed))
+            for configuration, measured in cases
         ]
 
 
-def _spread(
-    pool: Executor, one: Configuration, measured: list[dict[str, str]], trials: int, seed: int
+def _submit(
+    pool: Executor,
+    configuration: Configuration,
+    measured: list[dict[str, str]],
+    trials: int,
+    seed: int,
 ) -> list[Milestones]:
     chunks = [range(at, min(at + _CHUNK, trials)) for at in range(0, trials, _CHUNK)]
-    parts = map_in_order(pool, partial(simulated, one, measured, seed=seed), chunks)
+    parts = map_in_order(pool, partial(simulated, configuration, measured, seed=seed), chunks)
     return [row for part in parts for row in part]
 
 
@@ -133,7 +141,7 @@ def compare(
         if real:
             comparisons.append(Comparison(f"{later} - {earlier}", real, own))
     title = f"{configuration.name} ({configuration.table}): {configuration.title}"
-    facts = [_failover_share(measured, rows), *_particulars(configuration, measured, rows)]
+    facts = [_failover_share(measured, rows), *_stated_facts(configuration, measured, rows)]
     return Report(title, comparisons, facts)
 
 
@@ -149,22 +157,23 @@ def _failover_share(measured: list[dict[str, str]], rows: Sequence[Milestones]) 
     return Fact(text, low <= share <= high)
 
 
-def _particulars(
+def _stated_facts(
     configuration: Configuration, measured: list[dict[str, str]], rows: list[Milestones]
 ) -> list[Fact]:
-    """Return what is stated of a configuration in words: C9 loses everything, C10 never writes."""
+    """Return the facts that are stated in words: C9 loses everything, and C10 never writes."""
     if configuration.name == "C9":
-        gone = [
+        lost_all = [
             abs(float(row["lost_before_fault"]) - float(row["w_acked_before_fault"])) < 0.5
             for row in rows
         ]
         quiet = [row["n_sdown"] == row["n_switch"] == 0 for row in rows]
-        real_gone = [row["lost_before_fault"] == row["w_acked_pre"] for row in measured]
+        measured_lost_all = [row["lost_before_fault"] == row["w_acked_pre"] for row in measured]
         return [
             Fact(
-                f"everything acknowledged before the fault is lost: measured in {sum(real_gone)} "
-                f"of {len(measured)}, simulated in {sum(gone)} of {len(rows)}",
-                all(gone),
+                "everything acknowledged before the fault is lost: measured in "
+                f"{sum(measured_lost_all)} of {len(measured)}, "
+                f"simulated in {sum(lost_all)} of {len(rows)}",
+                all(lost_all),
             ),
             Fact(
                 f"no Sentinel logs anything: simulated in {sum(quiet)} of {len(rows)}", all(quiet)

@@ -1,7 +1,7 @@
-"""Run-sheets of ``sengu plan``, followed word for word on real servers.
+"""Runbooks from ``sengu plan``, executed verbatim on real servers.
 
-``tests/fidelity/data/run-sheets`` has the script that types them, and what came of it. Each sheet
-stays there, so that a test finds commands which nobody has typed on a server.
+``tests/fidelity/data/run-sheets`` has the script that executes them, and the results. Each runbook
+is saved there, so that a test can find commands that were never run.
 """
 
 from __future__ import annotations
@@ -29,24 +29,27 @@ _PATIENCE_S: Final = 900
 
 
 class Round(NamedTuple):
-    """A sheet to follow: what stands there (``stands.py``), its design, and what is planned."""
+    """A runbook to execute: its lab setup (``stands.py``), its design, and the planned work."""
 
     stands: str
     design: Path
     asks: Mapping[str, Any]
 
     def plan(self, trials: int = 8) -> Plan:
-        """Return what sengu plans."""
+        """Return sengu's plan."""
         return sengu.plan(str(self.design), trials=trials, **self.asks)
 
 
 _DBS: Final = ("db1", "db2", "db3")
 _PATRONI: Final = _MEASURED / "patroni.yaml"
-# A host of the lab is silent for 8 to 18 s.
+# A lab host is silent for 8 to 18 s.
 _LB_BOOTS: Final = ("hosts.lb1.boot={law: uniform, low: 8s, high: 18s}",)
 _OWN_NAMES: Final = (
-    *(f"hosts.{one}.boot={{law: uniform, low: 8s, high: 18s}}" for one in _DBS),
-    *(f"applications.app.stores.redis.{one}" for one in ("read-timeout=1s", "retry-interval=50ms")),
+    *(f"hosts.{host}.boot={{law: uniform, low: 8s, high: 18s}}" for host in _DBS),
+    *(
+        f"applications.app.stores.redis.{option}"
+        for option in ("read-timeout=1s", "retry-interval=50ms")
+    ),
 )
 
 ROUNDS: Final[dict[str, Round]] = {
@@ -73,40 +76,40 @@ ROUNDS: Final[dict[str, Round]] = {
 
 
 ADVICE: Final = ("sentinel", "watchdog", "semi-sync")
-"""Advice of ``sengu improve`` that needs a second step (``advice.py``)."""
+"""Recommendations of ``sengu improve`` that need a second step (``advice.py``)."""
 
 COLUMNS: Final = ("round", "foretold_s", "measured_s", "writes_lost", "took_s")
 
 
 def validate_run_sheets() -> list[Report]:
-    """Follow each sheet and each advice, and write the tables.
+    """Execute each runbook and recommendation, and write the tables.
 
-    ``SENGU_SHEETS`` may name some of them, with blanks between; the other rows stay.
+    ``SENGU_SHEETS`` may select some by name, separated by spaces; the other rows are kept.
     """
-    title = "Run-sheets, typed on real servers"
+    title = "Runbooks, executed on real servers"
     if os.geteuid() or shutil.which("mmdebstrap") is None:
-        why = "not tried: this needs root on Debian, and mmdebstrap"
-        return [Report(title, facts=[Fact(why, holds=False)])]
+        reason = "not tried: this needs root on Debian, and mmdebstrap"
+        return [Report(title, facts=[Fact(reason, holds=False)])]
     cache = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "sengu-hosts"
     if not (cache / "image" / "opt" / "next" / "consul_1.7.3_all.deb").exists():
         subprocess.run([DATA / "image.sh", cache], check=True, stdout=subprocess.DEVNULL)
-    wanted = os.environ.get("SENGU_SHEETS", "").split() or [*ROUNDS, *ADVICE]
+    selected = os.environ.get("SENGU_SHEETS", "").split() or [*ROUNDS, *ADVICE]
     figures, facts = [], []
-    for name in wanted:
+    for name in selected:
         if name in ADVICE:
-            trials = _told(cache, "advice.py", name)
-            _keep(ADVICE_TABLE, ("advice", "whole", "works"), name, trials)
-            holds = [one["works"] for one in trials] == [False, True]
-            facts.append(Fact(f"{name}: works with all that the advice names, not without", holds))
+            trials = _run_script(cache, "advice.py", name)
+            _replace_rows(ADVICE_TABLE, ("advice", "whole", "works"), name, trials)
+            holds = [trial["works"] for trial in trials] == [False, True]
+            facts.append(Fact(f"{name}: works only if the advice is applied in full", holds))
             continue
         plan = ROUNDS[name].plan()
         (DATA / f"{name}.md").write_text(plan.sheet(), encoding="utf-8")
-        steps = _told(cache, "follow.py", ROUNDS[name].stands, DATA / f"{name}.md")
-        _keep(TABLE, COLUMNS, name, [{"round": name, **one} for one in steps[-1:]])
+        steps = _run_script(cache, "follow.py", ROUNDS[name].stands, DATA / f"{name}.md")
+        _replace_rows(TABLE, COLUMNS, name, [{"round": name, **step} for step in steps[-1:]])
         if not steps:
             facts.append(Fact(f"{name}: broken off", holds=False))
             continue
-        spread_s = max(one.at_worst_s - one.writes_stop_s for one in plan.steps)
+        spread_s = max(step.at_worst_s - step.writes_stop_s for step in plan.steps)
         allowed_s = max(1.5, 0.2 * plan.writes_stop_s, spread_s)
         figures.append(Figure(name, steps[-1]["measured_s"], plan.writes_stop_s, allowed_s))
         lost = steps[-1]["writes_lost"]
@@ -114,8 +117,8 @@ def validate_run_sheets() -> list[Report]:
     return [Report(title, figures=figures, facts=facts)]
 
 
-def _told(cache: Path, script: str, *words: str | Path) -> list[dict[str, Any]]:
-    """Return what a script has seen; nothing if it broke off, as its output then says."""
+def _run_script(cache: Path, script: str, *words: str | Path) -> list[dict[str, Any]]:
+    """Return a script's observations; none if it aborted, as its output then shows."""
     command = [sys.executable, DATA / script, *words, "--work", cache]
     done = subprocess.run(
         command, stdout=subprocess.PIPE, text=True, timeout=_PATIENCE_S, check=False
@@ -123,8 +126,10 @@ def _told(cache: Path, script: str, *words: str | Path) -> list[dict[str, Any]]:
     return [] if done.returncode else [json.loads(line) for line in done.stdout.splitlines()]
 
 
-def _keep(table: Path, columns: Sequence[str], name: str, new: list[dict[str, Any]]) -> None:
-    """Put these rows in the place of those with that name in the first column."""
+def _replace_rows(
+    table: Path, columns: Sequence[str], name: str, new: list[dict[str, Any]]
+) -> None:
+    """Replace the rows that have this name in the first column."""
     lines = table.read_text(encoding="utf-8").splitlines() if table.exists() else []
     rows = [*(row for row in csv.DictReader(lines) if row[columns[0]] != name), *new]
     with table.open("w", encoding="utf-8", newline="") as file:

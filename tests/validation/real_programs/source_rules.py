@@ -1,8 +1,8 @@
-"""The functions of the real programs that decide something, and where the models have them.
+"""The decision functions of the real programs, and their counterparts in the models.
 
-One table a program stands in ``rules/``, with a line a function: ``model`` is the place in
-``models/``, and empty for what is left out. ``remark`` says what is not the same, or why it is left
-out.
+``rules/`` has a table for each program, with a row for each function. ``model`` is the location in
+``models/``, or empty if the function is left out. ``remark`` describes the difference, or the
+reason for the omission.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ VERSIONS: Final = {
     "keepalived": "keepalived 2.2.7",
     "sentinel": "Sentinel of Redis 2.8.0 to 7.0.15",
 }
-"""The programs, by the names of their tables, with the releases that were compared."""
+"""The compared releases of each program, by the name of its table."""
 
 
 class SourceRule(NamedTuple):
@@ -36,12 +36,12 @@ class SourceRule(NamedTuple):
 
     @property
     def exists(self) -> bool:
-        """Whether the place in ``models/`` exists."""
+        """Whether the location in ``models/`` exists."""
         module, _, names = self.model.partition(":")
         place = import_module(f"sengu.models.{module}")
         *owners, last = names.split(".")
         owner = reduce(getattr, owners, place)
-        # State of an entity has an annotation and no value.
+        # An entity's state has an annotation but no value.
         return hasattr(owner, last) or last in getattr(owner, "__annotations__", {})
 
 
@@ -52,17 +52,17 @@ def read_rules(program: str) -> list[SourceRule]:
 
 
 def validate_source_rules() -> list[Report]:
-    """Count them, program by program: compared, agree, left out."""
-    return [_report(program, said) for program, said in VERSIONS.items()]
+    """Count each program's functions that were compared, agree, or are left out."""
+    return [_report(program, releases) for program, releases in VERSIONS.items()]
 
 
-def _report(program: str, said: str) -> Report:
+def _report(program: str, releases: str) -> Report:
     rules = read_rules(program)
-    held = [one for one in rules if one.model]
-    same = [one for one in held if not one.remark]
-    facts = [Fact(f"{one.function}: {one.model} exists", one.exists) for one in held]
+    modelled = [rule for rule in rules if rule.model]
+    identical = [rule for rule in modelled if not rule.remark]
+    facts = [Fact(f"{rule.function}: {rule.model} exists", rule.exists) for rule in modelled]
     title = (
-        f"{said}: {len(rules)} functions compared, {len(same)} agree, "
-        f"{len(held) - len(same)} agree in part, {len(rules) - len(held)} left out"
+        f"{releases}: {len(rules)} functions compared, {len(identical)} agree, "
+        f"{len(modelled) - len(identical)} agree in part, {len(rules) - len(modelled)} left out"
     )
     return Report(title, facts=[fact for fact in facts if not fact.holds])

@@ -1,4 +1,4 @@
-"""How long each value of a reading held in a trial."""
+"""The time that a reading spent at each value during a trial."""
 
 from __future__ import annotations
 
@@ -13,38 +13,39 @@ from sengu.sim.metering import StateMeter
 T = TypeVar("T")
 
 
-class Held(Generic[T]):
-    """``seconds`` by value, ``begun`` how often each began; from ``after_s`` past the first fault.
+class Durations(Generic[T]):
+    """A histogram of a reading, from ``after_s`` after the first fault.
 
-    Made before the trial begins, closed when it has ended.
+    ``seconds`` has the time at each value, and ``starts`` how often each began. Create it before
+    the trial starts, and close it afterwards.
     """
 
     def __init__(
         self, trial: Trial, name: str, read: Callable[[], T], initial: T, after_s: float = 0.0
     ) -> None:
         self.seconds: defaultdict[T, float] = defaultdict(float)
-        self.begun: Counter[T] = Counter()
+        self.starts: Counter[T] = Counter()
         self._from_ns = trial.fault_ns + from_seconds(after_s)
         self._meter = StateMeter(trial.world.kernel, f"deck/{name}", read, initial=initial)
-        self._meter.listen(self._heard)
+        self._meter.listen(self._on_interval)
 
-    def _heard(self, value: T, start_ns: int, end_ns: int) -> None:
+    def _on_interval(self, value: T, start_ns: int, end_ns: int) -> None:
         held_ns = end_ns - max(start_ns, self._from_ns)
         if held_ns > 0:
             self.seconds[value] += held_ns / NS_PER_S
-            self.begun[value] += start_ns >= self._from_ns
+            self.starts[value] += start_ns >= self._from_ns
 
     def close(self) -> None:
         """Finish the open interval."""
         self._meter.close()
 
-    def add(self, other: Held[T]) -> None:
-        """Take in what another trial has held."""
+    def add(self, other: Durations[T]) -> None:
+        """Add the durations of another trial."""
         for value, held_s in other.seconds.items():
             self.seconds[value] += held_s
-        self.begun += other.begun
+        self.starts += other.starts
 
     def shares(self) -> dict[T, float]:
-        """Return the share of the time that each value held."""
+        """Return the share of the time at each value."""
         total = sum(self.seconds.values())
         return {value: held_s / total for value, held_s in self.seconds.items()}
