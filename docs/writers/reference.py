@@ -6,6 +6,7 @@ markers is replaced; that includes the levels of evidence in the README and the 
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from pathlib import Path
@@ -78,6 +79,7 @@ def pages() -> dict[Path, str]:
             raise LookupError(f"no page has the marker {name!r}")
     return {
         **{page: fill(text, parts) for page, text in texts.items()},
+        **_model_cards(),
         **{SYSTEM_PAGES / f"{name}.md": f"{design.text(name)}\n" for name in design.systems},
     }
 
@@ -327,6 +329,17 @@ def _evidence() -> dict[str, str]:
         for level, meaning in meanings.items()
     )
     return {"evidence": table(("model", "level", "basis"), known), "levels": "\n".join(levels)}
+
+
+def _model_cards() -> dict[Path, str]:
+    """Return each model card with its level of evidence in the label of its validation."""
+    cards = {}
+    for system in SYSTEMS:
+        if system.evidence is not None:
+            card = CARDS / f"{system.name}.md"
+            label = f"**Validation ({system.evidence.level}):**"
+            cards[card] = re.sub(r"\*\*Validation[^*]*\*\*", label, card.read_text("utf-8"))
+    return cards
 
 
 def write() -> None:

@@ -19,6 +19,8 @@ NAMES: Final = {
     "failovers (within 3 points), against the real program.",
     "patroni": "measured trials of several kinds of fault. *ok* if the medians differ by at most "
     "5 % or 0.3 s, and the 90th percentiles by at most 10 % or 0.6 s.",
+    "consul": "237 quantities from failovers and partitions of a real Consul cluster with "
+    "consul-template and dnsmasq. *ok* within 1 s of the simulated range, and with a similar mean.",
     "clients": "whether and when connection pools recover after their server moves. *ok* within "
     "1.5 s or a tenth of the measured times.",
     "client-advice": "real clients with the settings that `sengu check` recommends recover within "

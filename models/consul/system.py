@@ -17,9 +17,9 @@ CONSUL: Final = System(
     name="consul",
     evidence=Evidence(
         "Consul",
-        Level.SOURCE_ONLY,
-        "No whole Consul was measured; only elections and gossip are compared, with its Raft and "
-        "Serf libraries.",
+        Level.PREDICTED,
+        "Failovers, partitions and compressed years on 1.7.3, simulated before they were measured. "
+        "Versions before 0.7, such as the talk's, are source only.",
     ),
     omits="Several datacenters, ACLs, TCP and TTL checks are left out.",
     process="consul",

@@ -12,7 +12,11 @@ CONSUL_TEMPLATE: Final = System(
     plural="consul-template",
     role="consul-template, which writes names into the hosts file",
     name="consul_template",
-    evidence=Evidence("consul-template", Level.SOURCE_ONLY, "Never run."),
+    evidence=Evidence(
+        "consul-template",
+        Level.PREDICTED,
+        "Hosts files rendered by 0.19.5 in Consul's trials. Version 0.10 is source only.",
+    ),
     omits="Keys in templates, splay and dedup are left out.",
     process="consul-template",
     selector="consul-templates",

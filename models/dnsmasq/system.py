@@ -13,7 +13,10 @@ DNSMASQ: Final = System(
     role="dnsmasq, which answers from the hosts file",
     name="dnsmasq",
     evidence=Evidence(
-        "dnsmasq", Level.SOURCE_ONLY, "Only the length of a restart is measured, with 2.90."
+        "dnsmasq",
+        Level.PREDICTED,
+        "Answers and forwarding of 2.90 in Consul's trials. Restarts by an init system are not "
+        "measured.",
     ),
     omits="AAAA queries and the cloud's own name servers are left out.",
     process="dnsmasq",

@@ -6,7 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from tests.validation.chains import __main__ as lab
+from tests.validation.chains.name_metrics import name_metrics
 from tests.validation.chains.outcomes import Chain, Outcome, differences
+from tests.validation.chains.resolver import parse_answer
 from tests.validation.chains.trial import LabTrial, main
 from tests.validation.chains.truth import Ack, Observations
 
@@ -24,6 +27,7 @@ def test_no_server_starts_outside_the_labs_namespaces(tmp_path: Path) -> None:
         ("redis-durable", "cut a-b at 5s refuse", "cannot do this: cut a-b"),
         ("redis-durable", "down w at 5s", "cannot stop the writer"),
         ("patroni-sync", "down postgresql@db1 at 5s", "cannot do this: down postgresql@db1"),
+        ("consul-5s", "kill dnsmasq@app1 at 5s", "cannot do this: kill dnsmasq@app1"),
         ("galera-haproxy", "down a at 5s", "Redis or PostgreSQL"),
     ],
 )
@@ -69,3 +73,42 @@ def test_a_contradiction_is_reported() -> None:
     assert differences([lossy], [quiet] * 5) == ["lost-writes was not predicted"]
     assert differences([quiet._replace(down_s=30)], [quiet]) == ["down for 30 s, not 10 to 10 s"]
     assert not differences([quiet, lossy], [lossy] * 5)
+
+
+def test_missing_programs_are_named(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """If this fails, a machine without Consul gets a traceback instead of the reason."""
+    arguments = ["consul-5s", "--fault", "down redis1 at 5s", "--out", str(tmp_path)]
+    monkeypatch.setattr("sys.argv", ["lab", *arguments])
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(SystemExit):
+        lab.main()
+    assert "not on the PATH: consul, consul-template, dnsmasq" in capsys.readouterr().err
+
+
+def test_dns_responses_are_parsed() -> None:
+    """If this fails, the lab's probe misreads Consul's answers."""
+    question = b"\x01a\x00\x00\x01\x00\x01"
+    records = [
+        name + bytes.fromhex("0001 0001 00000000 0004") + bytes([192, 0, 2, last])
+        for name, last in ((b"\xc0\x0c", 2), (b"\x01a\x00", 1))
+    ]
+
+    def parse(code: int, count: int) -> tuple[str, list[str]]:
+        header = bytes([0, 1, 0x81, code, 0, 1, 0, count, 0, 0, 0, 0])
+        return parse_answer(header + question + b"".join(records[:count]), 12 + len(question))
+
+    assert parse(0, 2) == ("noerror", ["192.0.2.1", "192.0.2.2"])
+    assert [parse(code, 0)[0] for code in (0, 2, 3)] == ["empty", "servfail", "nxdomain"]
+
+
+def test_name_metrics_separate_failed_from_empty_answers() -> None:
+    """If this fails, a timeout counts as an empty name, or as a change of the address."""
+    answers = [(2, "nxdomain", ""), (5, "noerror", "b"), (6, "timeout", ""), (8, "noerror", "b")]
+    events = [
+        {"time_s": at_s, "entity": "consul@w", "event": "dns-answer", "status": status}
+        | {"addresses": addresses}
+        for at_s, status, addresses in answers
+    ]
+    assert [*name_metrics(events, ["w"], 10).values()] == [2, 3, 5, 0]

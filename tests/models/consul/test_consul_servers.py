@@ -150,3 +150,26 @@ def test_an_era_that_contradicts_the_version_is_refused() -> None:
     """If this fails, one of the two keys is silently ignored."""
     with pytest.raises(sengu.SpecError, match="leave era out"):
         load_design("deck-names", ["consul={era: new, version: 0.5.2, servers: [consul01]}"])
+
+
+@pytest.mark.parametrize(
+    ("version", "multiplier", "allows_stale", "max_stale_s", "suspicion"),
+    [
+        ("0.6.4", 1, False, 5, 5),
+        ("0.7.0", 5, True, 5, 5),
+        ("0.7.1", 5, True, 87600 * 3600, 5),
+        ("0.9.3", 5, True, 87600 * 3600, 4),
+    ],
+)
+def test_each_version_has_its_own_defaults(
+    version: str, multiplier: int, allows_stale: bool, max_stale_s: int, suspicion: int
+) -> None:
+    """If this fails, Consul 0.7 to 0.9 get the defaults of 0.5, or their stored era changes."""
+    consul = load_design("deck-names", [f"consul.version={version}"])[1].consul
+    assert consul is not None
+    assert (consul.multiplier, consul.allows_stale) == (multiplier, allows_stale)
+    assert (to_seconds(consul.max_stale_ns), consul.suspicion_multiplier) == (
+        max_stale_s,
+        suspicion,
+    )
+    assert consul.era == "2015"
