@@ -110,7 +110,7 @@ CASES: Final[dict[str, Case]] = {
         _django("postgresql", "db1,db2"), _dicts('"OPTIONS"'), file="settings.py"
     ),
     "c_django_age": Case(
-        _django("postgresql", more=f', "CONN_MAX_AGE": None, "OPTIONS": {_LIBPQ_DICT}'),
+        _django("postgresql", options=f', "CONN_MAX_AGE": None, "OPTIONS": {_LIBPQ_DICT}'),
         ('"CONN_MAX_AGE": 300',),
         file="settings.py",
     ),
@@ -197,7 +197,7 @@ CASES: Final[dict[str, Case]] = {
     "m_django": Case(_django("mysql"), (f'"OPTIONS": {_MYSQL_DICT}',), file="settings.py"),
     "m_django_url": Case(_MYSQL, ("connect_timeout=5&read_timeout=30",), "django"),
     "m_django_age": Case(
-        _django("mysql", more=f', "CONN_MAX_AGE": None, "OPTIONS": {_MYSQL_DICT}'),
+        _django("mysql", options=f', "CONN_MAX_AGE": None, "OPTIONS": {_MYSQL_DICT}'),
         ('"CONN_MAX_AGE": 300',),
         file="settings.py",
     ),

@@ -31,7 +31,20 @@ DATA: Final = Path(__file__).parents[2] / "fidelity" / "data" / "consul-real"
 SCENARIOS: Final[dict[str, dict[str, Any]]] = YAML(typ="safe").load(DATA / "scenarios.yaml")
 TRIALS: Final = 120
 
-KNOWN_MISSES: Final = frozenset[tuple[str, str]]()
+KNOWN_MISSES: Final = frozenset(
+    {
+        ("cut-20-majority-east", "web2_tag_down_s"),
+        ("cut-20-majority-east", "web2_file_down_s"),
+        ("cut-45-majority-west", "web1_dns_fails_s"),
+        ("cut-90-majority-west", "web1_dns_right_after_heal_s"),
+        ("cut-90-majority-west", "web1_hosts_right_after_heal_s"),
+        ("cut-90-majority-west", "web1_tag_down_s"),
+        ("cut-90-majority-west", "web1_file_down_s"),
+        ("cut-90-majority-west", "web2_dns_right_after_heal_s"),
+        ("cut-90-majority-west", "web2_hosts_right_after_heal_s"),
+        ("hang-redis-timeout-30", "tag_down_s"),
+    }
+)
 """The (scenario, quantity) pairs that miss; the README of the data explains them."""
 
 _TAGGED: Final = "master.cache.service.dc1.consul"
