@@ -88,7 +88,7 @@ def outcome(client: str, more: Mapping[str, Any]) -> list[float | None]:
     """Return for each way when users are served again, s, the median; None: never."""
     found: list[float | None] = []
     for situation, writer in WAYS.values():
-        given = Case("", "", situation, writer, _PERIOD_S).given
+        given = Case("", "", situation, writer, _PERIOD_S).request_options
         options = {**given, "client": client, **more}
         times = [back_s(situation, options, _WATCHED_S, seed) or _WATCHED_S for seed in _SEEDS]
         middle_s = median(times)
