@@ -253,7 +253,7 @@ def test_the_time_is_that_of_the_simulated_client(client: str) -> None:
     """A finding would tell another time than `sengu faults` and the page about clients."""
     (config,) = read_by(parse_configs("URL=postgres://db1/shop", "x.env"), [client])
     (one,) = connections(Deployment([config]))
-    one_worker = Case("", "", "silent", "one", 0.5).given
+    one_worker = Case("", "", "silent", "one", 0.5).request_options
     simulated_s = back_s("silent", {"client": client, **one_worker}, 3 * 3600.0)
     assert one.hangs_s == pytest.approx(simulated_s, rel=0.1)
 
