@@ -98,7 +98,7 @@ def test_a_graceful_stop_loses_nothing() -> None:
 def up_at(*faults: str, sets: tuple[str, ...] = (), replication: int) -> dict[str, float]:
     """Return when each replica completed a full resync, in seconds since the first fault."""
     log = log_of(trial(*faults, until_s=100, sets=sets, replication=replication))
-    return {event.entity: event.at_s for event in log.all("link-up", resync_kinds="full-resync")}
+    return {event.entity: event.at_s for event in log.all("link-up", how="full-resync")}
 
 
 NO_BACKLOG = "redis.foo.repl-backlog-size=1"

@@ -68,7 +68,7 @@ def overload(command: Command, n: int) -> tuple[float, list[float]]:
         durations.close()
         shares = durations.shares()
         failing += sum(part for overloaded, part in shares.items() if any(overloaded)) / n
-        turns = sum(durations.new_trial.values()) - durations.new_trial[False, False, False]
+        turns = sum(durations.starts.values()) - durations.starts[False, False, False]
         periods.append(sum(durations.seconds.values()) / turns if turns else float("inf"))
     return failing, periods
 
