@@ -25,10 +25,10 @@ applications: {shop: {instances: [app1, app2], stores: [sessions]}}
 
 def write() -> None:
     """Drag the witness to the second region, partition the regions, and take the screenshot."""
-    with TemporaryDirectory() as folder:
-        server = Server((LOOPBACK, 0), BoardState("shop", DESIGN, Path(folder) / "shop.yaml"))
+    with TemporaryDirectory() as directory:
+        server = Server((LOOPBACK, 0), BoardState("shop", DESIGN, Path(directory) / "shop.yaml"))
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        with Tab(server.address, Path(folder) / "profile", height=800) as tab:
+        with Tab(server.address, Path(directory) / "profile", height=800) as tab:
             tab.wait("!!document.querySelector('[data-fault]')", 60)
             tab.drag("[data-host=witness]", "[data-site=ber]")
             tab.wait("document.body.dataset.phase == 'year'", 300)

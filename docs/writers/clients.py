@@ -12,14 +12,14 @@ from tests.validation.real_programs.clients import Case, back_s, measured, setti
 
 PAGE: Final = ROOT / "docs/reference/clients.md"
 
-WAYS: Final[dict[str, tuple[str, str]]] = {
+SCENARIOS: Final[dict[str, tuple[str, str]]] = {
     "turns read-only": ("demoted", "many"),
     "the same, and a proxy ends its sessions after 4 s": ("proxy", "many"),
     "stops": ("closed", "many"),
     "falls silent": ("silent", "many"),
     "falls silent, one worker": ("silent", "one"),
 }
-"""How a server goes away, by situation and writer of the measured trials."""
+"""The ways in which a server fails, each as the situation and writer of the measured trials."""
 
 _LIFETIME: Final = {"max-lifetime": "5min"}
 _SHORT: Final = {"read-timeout": "30s", "connect-timeout": "5s"}
@@ -27,7 +27,7 @@ _TCP: Final = {"tcp-user-timeout": "30s", "connect-timeout": "5s"}
 # tcp_retries2 8 adds up to 102.2 s, as 15 does to 924.6 s.
 _KERNEL: Final = ("`net.ipv4.tcp_retries2 = 8` in the sysctl", {"tcp-user-timeout": "102200ms"})
 
-HELP: Final[dict[str, tuple[str, dict[str, Any]]]] = {
+REMEDIES: Final[dict[str, tuple[str, dict[str, Any]]]] = {
     "hikaricp": (
         "`maxLifetime=300000`; in the URL `socketTimeout=30&connectTimeout=5`",
         {**_LIFETIME, **_SHORT},
@@ -44,7 +44,7 @@ HELP: Final[dict[str, tuple[str, dict[str, Any]]]] = {
     "django": ("`OPTIONS`: `connect_timeout` 5, `tcp_user_timeout` 30000", _TCP),
     "activerecord": ("`database.yml`: `connect_timeout: 5`, `tcp_user_timeout: 30000`", _TCP),
     "pdo": ("`tcp_user_timeout=30000` in the DSN", {"tcp-user-timeout": "30s"}),
-    # It waits as long again for the connection to be reset.
+    # asyncpg waits as long again for the connection to be reset.
     "asyncpg": ("`command_timeout=30` for `create_pool`", {"read-timeout": "60s"}),
     "node-postgres": (
         "`query_timeout=30000` in the URL; `connectionTimeoutMillis: 2000`",
@@ -55,7 +55,7 @@ HELP: Final[dict[str, tuple[str, dict[str, Any]]]] = {
         {**_LIFETIME, "connect-timeout": "2s", "read-timeout": "35s"},
     ),
     "sequelize": ("`dialectOptions: { query_timeout: 30000 }`", {"read-timeout": "30s"}),
-    "knex": ("`.timeout(30000)` behind each query", {"read-timeout": "30s"}),
+    "knex": ("`.timeout(30000)` on each query", {"read-timeout": "30s"}),
     "prisma": ("`query_timeout: 30000` for `PrismaPg`, version 7", {"read-timeout": "30s"}),
     "typeorm": _KERNEL,
     "pgx": (
@@ -77,41 +77,41 @@ HELP: Final[dict[str, tuple[str, dict[str, Any]]]] = {
     "node-redis": _KERNEL,
     "lettuce": _KERNEL,
 }
-"""By client, the settings that help, as its users write them and as a design has them."""
+"""The settings that help each client, in its own syntax and as design options."""
 
 _PERIOD_S: Final = 0.5
 _WATCHED_S: Final = 3 * 3600.0
 _SEEDS: Final = range(1, 10)
 
 
-def outcome(client: str, more: Mapping[str, Any]) -> list[float | None]:
-    """Return for each way when users are served again, s, the median; None: never."""
-    found: list[float | None] = []
-    for situation, writer in WAYS.values():
-        given = Case("", "", situation, writer, _PERIOD_S).request_options
-        options = {**given, "client": client, **more}
+def outcome(client: str, overrides: Mapping[str, Any]) -> list[float | None]:
+    """Return the median recovery time in each scenario, s; None if the client never recovers."""
+    medians: list[float | None] = []
+    for situation, writer in SCENARIOS.values():
+        case_options = Case("", "", situation, writer, _PERIOD_S).request_options
+        options = {**case_options, "client": client, **overrides}
         times = [back_s(situation, options, _WATCHED_S, seed) or _WATCHED_S for seed in _SEEDS]
-        middle_s = median(times)
-        found.append(None if middle_s >= _WATCHED_S else round(middle_s, 1))
-    return found
+        median_s = median(times)
+        medians.append(None if median_s >= _WATCHED_S else round(median_s, 1))
+    return medians
 
 
-def _time(time_s: float) -> str:
+def _format_time(time_s: float) -> str:
     return f"{time_s:.0f} s" if time_s < 100.0 else f"{time_s / 60.0:.0f} min"
 
 
-def _said(time_s: float | None) -> str:
+def _format_cell(time_s: float | None) -> str:
     if time_s is None:
         return "**never**"
-    return _time(time_s) if time_s < 100.0 else f"**{_time(time_s)}**"
+    return _format_time(time_s) if time_s < 100.0 else f"**{_format_time(time_s)}**"
 
 
-def _measured(client: str, way: tuple[str, str]) -> str:
-    """Return what was measured with the client's defaults in the longest trials, if it was."""
+def _format_measured(client: str, scenario: tuple[str, str]) -> str:
+    """Format the longest measurement with the client's defaults, if there is one."""
     cases = [
         case
         for case in measured()
-        if (case.situation, case.writer) == way and case.period_s == _PERIOD_S
+        if (case.situation, case.writer) == scenario and case.period_s == _PERIOD_S
         if settings_of(case.client, case.setting) == {"client": client}
     ]
     if not cases:
@@ -120,23 +120,32 @@ def _measured(client: str, way: tuple[str, str]) -> str:
     rows = [row for case in cases if case.watched_s == watched_s for row in measured()[case]]
     times = sorted(float(row["back"] or "inf") for row in rows)
     middle = times[(len(times) - 1) // 2]
-    return f" (> {_time(watched_s)})" if middle == float("inf") else f" ({_time(middle)})"
+    return (
+        f" (> {_format_time(watched_s)})"
+        if middle == float("inf")
+        else f" ({_format_time(middle)})"
+    )
 
 
 def page() -> str:
     """Simulate every client, and return the page with its tables."""
     defaults = []
     for client in CLIENTS:
-        results = zip(outcome(client, {}), WAYS.values(), strict=True)
-        cells = [_said(time_s) + _measured(client, way) for time_s, way in results]
+        results = zip(outcome(client, {}), SCENARIOS.values(), strict=True)
+        cells = [
+            _format_cell(time_s) + _format_measured(client, scenario)
+            for time_s, scenario in results
+        ]
         defaults.append([f"`{client}`", *cells])
     helped = []
-    for client, (advice, options) in HELP.items():
+    for client, (advice, options) in REMEDIES.items():
         read_only_s, _, _, silent_s, one_worker_s = outcome(client, options)
-        helped.append([f"`{client}`", advice, *map(_said, (read_only_s, silent_s, one_worker_s))])
+        helped.append(
+            [f"`{client}`", advice, *map(_format_cell, (read_only_s, silent_s, one_worker_s))]
+        )
     heads = ["`client`", "write", "turns read-only", "falls silent", "falls silent, one worker"]
     parts = {
-        "defaults": table(["the old server …", *WAYS], defaults),
+        "defaults": table(["the old server …", *SCENARIOS], defaults),
         "helped": table(heads, helped),
     }
     return fill(PAGE.read_text(encoding="utf-8"), parts)

@@ -51,23 +51,23 @@ def parse_commands(script: str) -> Iterator[Command]:
             yield Command(words[1:-2], words[-1]) if ">" in words else Command(words[1:], None)
 
 
-def save_files(text: str, folder: Path) -> None:
+def save_files(text: str, directory: Path) -> None:
     """Save the files that a page shows; blocks of the same name are parts of one file."""
     for block in BLOCK.finditer(text):
         if named := re.fullmatch(r"yaml (\S+\.yaml)", block["info"]):
-            with (folder / named[1]).open("a", encoding="utf-8") as file:
+            with (directory / named[1]).open("a", encoding="utf-8") as file:
                 file.write(block["text"])
 
 
-def run_examples(text: str, folder: Path) -> str:
+def run_examples(text: str, directory: Path) -> str:
     """Run a page's commands in ``folder``, and return the page with their current output."""
-    save_files(text, folder)
+    save_files(text, directory)
     printed = ""
 
     def update(block: re.Match[str]) -> str:
         nonlocal printed
         if block["info"] == "sh":
-            printed = "".join(_run(command, folder) for command in parse_commands(block["text"]))
+            printed = "".join(_run(command, directory) for command in parse_commands(block["text"]))
         elif block["info"].startswith("text output"):
             selector = block["info"].removeprefix("text output").strip()
             return fenced(block["info"], _excerpt(printed, selector))
@@ -78,30 +78,30 @@ def run_examples(text: str, folder: Path) -> str:
 
 def write(page: Path) -> None:
     """Bring the output and the figures of a page up to date."""
-    with TemporaryDirectory() as folder:
-        text = run_examples(page.read_text(encoding="utf-8"), Path(folder))
+    with TemporaryDirectory() as directory:
+        text = run_examples(page.read_text(encoding="utf-8"), Path(directory))
         page.write_text(text, encoding="utf-8")
         for link in LINK.finditer(text):
             image = page.parent / link["target"]
-            if image.suffix == ".png" and (drawn := Path(folder) / image.name).exists():
+            if image.suffix == ".png" and (drawn := Path(directory) / image.name).exists():
                 _compress(drawn, image)
 
 
-def _run(command: Command, folder: Path) -> str:
-    done = subprocess.run(
+def _run(command: Command, directory: Path) -> str:
+    process = subprocess.run(
         [sys.executable, "-m", "sengu", *command.arguments],
-        cwd=folder,
+        cwd=directory,
         env={**os.environ, "COLUMNS": _COLUMNS},
         capture_output=True,
         encoding="utf-8",
         check=False,
     )
-    # Exit code 1 is also an answer, such as "a chain of faults was found".
-    if done.returncode not in (0, 1) or "Traceback" in done.stderr:
-        raise RuntimeError(f"sengu {shlex.join(command.arguments)}: {done.stderr}")
+    # Exit code 1 reports a finding, such as a chain of faults, and is not an error.
+    if process.returncode not in (0, 1) or "Traceback" in process.stderr:
+        raise RuntimeError(f"sengu {shlex.join(command.arguments)}: {process.stderr}")
     if command.target is None:
-        return done.stdout
-    (folder / command.target).write_text(done.stdout, encoding="utf-8")
+        return process.stdout
+    (directory / command.target).write_text(process.stdout, encoding="utf-8")
     return ""
 
 

@@ -1,6 +1,6 @@
 """The reference pages, generated from the code that defines keys, columns, options and faults.
 
-The pages in ``docs/reference/design/`` are generated whole. In the others, only the text between
+The pages in ``docs/reference/design/`` are generated entirely. In the others, only the text between
 markers is replaced; that includes the levels of evidence in the README and the validation page.
 """
 
@@ -38,13 +38,13 @@ from sengu.models.etcd.commands import ETCD_COMMANDS
 from sengu.models.patroni.commands import PATRONI_COMMANDS
 from sengu.models.sentinel.commands import SENTINEL_COMMANDS
 
-FOLDER: Final = ROOT / "docs/reference"
-SYSTEM_PAGES: Final = FOLDER / "design"
-EXAMPLE: Final = FOLDER / "shop.yaml"
+REFERENCE_DIR: Final = ROOT / "docs/reference"
+SYSTEM_PAGES: Final = REFERENCE_DIR / "design"
+EXAMPLE: Final = REFERENCE_DIR / "shop.yaml"
 CARDS: Final = ROOT / "docs/models"
 
 _SHARED_BY: Final = 4
-"""An option that so many commands have is explained once, above them."""
+"""An option that at least this many commands have is listed once, under common options."""
 
 Schema = Mapping[str, Any]
 
@@ -60,7 +60,7 @@ class _Place(NamedTuple):
 
 def pages() -> dict[Path, str]:
     """Return the current text of every reference page."""
-    design = _File(json_schema(DesignSpec), parts_of(EXAMPLE.read_text(encoding="utf-8")), True)
+    design = _File(json_schema(DesignSpec), split_by_key(EXAMPLE.read_text(encoding="utf-8")), True)
     parts = {
         "design": design.text(""),
         "profile": _File(json_schema(ProfileSpec), {}, False).text(""),
@@ -69,10 +69,10 @@ def pages() -> dict[Path, str]:
         "commands": _commands(),
         "faults": _faults(),
         "rules": _rules(),
-        "asks": _asks(),
+        "asks": _script_commands(),
         **_evidence(),
     }
-    marked = [*sorted(FOLDER.glob("*.md")), ROOT / "README.md", ROOT / "docs/validation.md"]
+    marked = [*sorted(REFERENCE_DIR.glob("*.md")), ROOT / "README.md", ROOT / "docs/validation.md"]
     texts = {page: page.read_text(encoding="utf-8") for page in marked}
     for name in parts:
         if not any(f"<!-- {name} -->\n" in text for text in texts.values()):
@@ -87,15 +87,15 @@ def pages() -> dict[Path, str]:
 # Files: designs and profiles ------------------------------------------------------------------
 
 
-def parts_of(text: str) -> dict[str, str]:
-    """Return the part of a YAML file under each key of its first level."""
-    found: dict[str, str] = {}
+def split_by_key(text: str) -> dict[str, str]:
+    """Split a YAML file into the text under each top-level key."""
+    sections: dict[str, str] = {}
     for line in text.splitlines(keepends=True):
         if line[0].isalpha():
             key = line.partition(":")[0]
-            found[key] = ""
-        found[key] += line
-    return found
+            sections[key] = ""
+        sections[key] += line
+    return sections
 
 
 class _File:
@@ -114,7 +114,7 @@ class _File:
 
     @property
     def systems(self) -> list[str]:
-        """The names of the pages beside the main one."""
+        """The names of the pages other than the main one."""
         return [title for title, place in self.places.items() if place.page == title]
 
     def text(self, page: str) -> str:
@@ -125,7 +125,7 @@ class _File:
     def _place(self, place: _Place) -> None:
         self.places[place.block["title"]] = place
         for key, field in place.block["properties"].items():
-            for nested in self._held(field):
+            for nested in self._nested_blocks(field):
                 if nested["title"] in self.places:
                     continue
                 example = self.examples.get(key, "")
@@ -162,64 +162,64 @@ class _File:
         path = "" if home == page else f"{'' if page else 'design/'}{home}.md"
         return f"[{title}]({path}{'' if path and home == title else f'#{title}'})"
 
-    def _definition(self, one: Schema) -> Schema:
-        found: Schema = self.schema["$defs"][one["$ref"].rpartition("/")[2]]
-        return found
+    def _definition(self, field: Schema) -> Schema:
+        definition: Schema = self.schema["$defs"][field["$ref"].rpartition("/")[2]]
+        return definition
 
-    def _held(self, one: Schema) -> list[Schema]:
-        """The blocks that a value is made of."""
-        if "$ref" in one:
-            return [self._definition(one)]
-        inner = [*one.get("anyOf", ()), *one.get("patternProperties", {}).values()]
-        return [held for part in inner for held in self._held(part)]
+    def _nested_blocks(self, field: Schema) -> list[Schema]:
+        """Return the blocks that a field may contain."""
+        if "$ref" in field:
+            return [self._definition(field)]
+        inner = [*field.get("anyOf", ()), *field.get("patternProperties", {}).values()]
+        return [block for part in inner for block in self._nested_blocks(part)]
 
-    def _value(self, one: Schema, page: str) -> str:
-        """What may be written there, in words."""
-        if "$ref" in one:
-            return self._link(self._definition(one)["title"], page)
-        if "title" in one:
-            return str(one["title"])
-        if "anyOf" in one:
-            arms = [self._value(arm, page) for arm in one["anyOf"] if arm.get("type") != "null"]
+    def _value(self, field: Schema, page: str) -> str:
+        """Describe the values that a field accepts."""
+        if "$ref" in field:
+            return self._link(self._definition(field)["title"], page)
+        if "title" in field:
+            return str(field["title"])
+        if "anyOf" in field:
+            arms = [self._value(arm, page) for arm in field["anyOf"] if arm.get("type") != "null"]
             return " or ".join(arms)
-        if "enum" in one or "const" in one:
-            return ", ".join(f"`{_flow(word)}`" for word in one.get("enum", [one.get("const")]))
-        if one["type"] == "object":
-            (inner,) = one["patternProperties"].values()
+        if "enum" in field or "const" in field:
+            return ", ".join(f"`{_flow(word)}`" for word in field.get("enum", [field.get("const")]))
+        if field["type"] == "object":
+            (inner,) = field["patternProperties"].values()
             return f"name: {self._value(inner, page)}"
-        if one["type"] == "array":
+        if field["type"] == "array":
             return "list of names"
-        if one["type"] in ("integer", "number"):
-            return _number(one)
-        if one.get("pattern") == NAME_PATTERN:
+        if field["type"] in ("integer", "number"):
+            return _number(field)
+        if field.get("pattern") == NAME_PATTERN:
             return "name"
-        return f"text such as `{one['examples'][0]}`" if "examples" in one else "text"
+        return f"text such as `{field['examples'][0]}`" if "examples" in field else "text"
 
 
-def _number(one: Schema) -> str:
-    kind = "whole number" if one["type"] == "integer" else "number"
-    low = one.get("minimum", one.get("exclusiveMinimum", -1) + 1)
-    if "maximum" in one:
-        return f"{kind}, {low} to {one['maximum']}"
+def _number(field: Schema) -> str:
+    kind = "whole number" if field["type"] == "integer" else "number"
+    low = field.get("minimum", field.get("exclusiveMinimum", -1) + 1)
+    if "maximum" in field:
+        return f"{kind}, {low} to {field['maximum']}"
     return f"{kind}, {low} or more" if low else kind
 
 
-def _default(one: Schema) -> str:
-    """The default as a file would say it."""
-    if "default" not in one:
+def _default(field: Schema) -> str:
+    """Format the default of a field as in a design file."""
+    if "default" not in field:
         return "see there"
-    default = one["default"]
+    default = field["default"]
     if isinstance(default, bool):
         return "yes" if default else "no"
     return f"`{_flow(default)}`" if default not in (None, "", [], {}) else "none"
 
 
 def _flow(value: object) -> str:
-    """A value in one line of YAML."""
+    """Format a value as one line of YAML."""
     if isinstance(value, Mapping):
-        return "{" + ", ".join(f"{key}: {_flow(one)}" for key, one in value.items()) + "}"
+        return "{" + ", ".join(f"{key}: {_flow(item)}" for key, item in value.items()) + "}"
     if isinstance(value, list):
-        return "[" + ", ".join(_flow(one) for one in value) + "]"
+        return "[" + ", ".join(_flow(item) for item in value) + "]"
     if isinstance(value, float):
         return f"{value:.4g}"
     # A version such as 2015 is text: without quotes it would be a number.
@@ -230,11 +230,13 @@ def _flow(value: object) -> str:
 
 
 def _columns() -> str:
-    """The columns that every table begins with, then those of each table."""
+    """Render the columns that all tables share, then those of each table."""
     parts = []
     for name, columns in {"": POINT, **TABLES}.items():
         own = columns if columns is POINT else columns[len(POINT) :]
-        rows = [(f"`{one.name}`", one.unit or one.kind, one.description) for one in own]
+        rows = [
+            (f"`{column.name}`", column.unit or column.kind, column.description) for column in own
+        ]
         heading = "Columns of all tables" if columns is POINT else f"Table `{name}`"
         parts.append(f"## {heading}\n\n{table(('column', 'unit', 'meaning'), rows)}")
     return "\n\n".join(parts)
@@ -260,8 +262,8 @@ def _rules() -> str:
     return table(("rule", "level", "finds", "why"), rows)
 
 
-def _asks() -> str:
-    """What scripts can ask of each kind of program, and of hosts."""
+def _script_commands() -> str:
+    """Render the commands that scripts can send to each kind of program, and to hosts."""
     tables = {
         **{f"{kind.block}@a": kind.commands for kind in STORES},
         "patroni@a": PATRONI_COMMANDS,
@@ -273,43 +275,49 @@ def _asks() -> str:
         "any program": (CONNECT,),
     }
     rows = (
-        (f"`{whom}`" if "@" in whom or whom == "a" else whom, f"`{one.words}`", one.returns)
-        for whom, commands in tables.items()
-        for one in commands
+        (
+            f"`{target}`" if "@" in target or target == "a" else target,
+            f"`{command.words}`",
+            command.returns,
+        )
+        for target, commands in tables.items()
+        for command in commands
     )
-    return table(("whom", "what", "answer"), rows)
+    return table(("target", "command", "answer"), rows)
 
 
 def _commands() -> str:
-    """All commands with their options; those that many have come first."""
+    """Render all commands with their options, starting with the common options."""
     commands = getattr(typer.main.get_command(application()), "commands", {})
     options = {name: [*_options(command)] for name, command in commands.items()}
-    counted = Counter(option for several in options.values() for option in several)
-    shared = [option for option, commands_with in counted.items() if commands_with >= _SHARED_BY]
+    counted = Counter(option for command_options in options.values() for option in command_options)
+    shared = [option for option, uses in counted.items() if uses >= _SHARED_BY]
     parts = ["## Common options", table(("option", "meaning"), shared)]
-    for name, mine in options.items():
+    for name, command_options in options.items():
         parts += [f"## {name}", str(commands[name].help)]
-        if own := [option for option in mine if option not in shared]:
+        if own := [option for option in command_options if option not in shared]:
             parts.append(table(("argument or option", "meaning"), own))
-        if others := [option[0] for option in mine if option in shared]:
+        if others := [option[0] for option in command_options if option in shared]:
             parts.append(f"[Common options](#common-options): {', '.join(others)}.")
     return "\n\n".join(parts)
 
 
 def _options(command: Any) -> Iterator[tuple[str, str]]:
-    """Each argument and option of a command as it is written, and what it means."""
-    for one in command.params:
-        if getattr(one, "hidden", False):
-            # For those who develop sengu.
+    """Yield the syntax and the help text of each argument and option."""
+    for parameter in command.params:
+        if getattr(parameter, "hidden", False):
+            # Hidden options are for developers.
             continue
-        flags = [word for word in one.opts if word.startswith("--")][:1]
-        if not getattr(one, "is_flag", False):
-            is_number = isinstance(one.default, int)
-            flags.append((one.metavar or "N" * is_number or one.name.upper()).strip("'"))
-        said = " Required." if one.required else ""
-        if one.default not in (None, "") and one.default is not False:
-            said = f" Default: `{one.default}`."
-        yield f"`{' '.join(flags)}`", f"{one.help}{said}"
+        flags = [word for word in parameter.opts if word.startswith("--")][:1]
+        if not getattr(parameter, "is_flag", False):
+            is_number = isinstance(parameter.default, int)
+            flags.append(
+                (parameter.metavar or "N" * is_number or parameter.name.upper()).strip("'")
+            )
+        suffix = " Required." if parameter.required else ""
+        if parameter.default not in (None, "") and parameter.default is not False:
+            suffix = f" Default: `{parameter.default}`."
+        yield f"`{' '.join(flags)}`", f"{parameter.help}{suffix}"
 
 
 # Evidence -------------------------------------------------------------------------------------
