@@ -17,11 +17,11 @@ ZONE: Final = "topology.kubernetes.io/zone"
 NODE: Final = "kubernetes.io/hostname"
 _ZONES: Final = (ZONE, "failure-domain.beta.kubernetes.io/zone", "topology.gke.io/zone")
 
-Firmness = Literal["required", "preferred"]
-Apart = tuple[tuple[str, Firmness], ...]
+Strictness = Literal["required", "preferred"]
+Spread = tuple[tuple[str, Strictness], ...]
 """The topology keys across which pods are spread, each required or preferred."""
 
-PREFERS_NODES: Final[Apart] = ((NODE, "preferred"),)
+PREFERS_NODES: Final[Spread] = ((NODE, "preferred"),)
 
 _COMMON_KEYS: Final = (
     r"\w*(?:[iI]mage|[lL]abels|[aA]nnotations|[sS]ecurityContext|[sS]ecret|[pP]ort)\w*"
@@ -67,7 +67,7 @@ class PodSet:
     pods: tuple[str, ...]
     mark: Mark
     called: str
-    apart: Apart = ()
+    apart: Spread = ()
     zones: tuple[Directive, ...] = ()
     remedy: str = f"podAntiAffinity that is required, with topologyKey: {NODE}"
     more: str = ""
@@ -87,17 +87,17 @@ class PodSet:
         return any(key in _ZONES for key, _ in self.apart)
 
 
-def numbered(name: str, count: int, first: int = 0) -> tuple[str, ...]:
+def pod_names(name: str, count: int, first: int = 0) -> tuple[str, ...]:
     """Return the pod names of a StatefulSet."""
     return tuple(f"{name}-{number}" for number in range(first, first + count))
 
 
-def kept_apart(section: Directive | None) -> Apart:
+def read_spread(section: Directive | None) -> Spread:
     """Return the anti-affinity and spread constraints anywhere in a section."""
     return tuple(_read_constraints(section.everywhere())) if section is not None else ()
 
 
-def _read_constraints(lines: Iterable[Directive]) -> Iterator[tuple[str, Firmness]]:
+def _read_constraints(lines: Iterable[Directive]) -> Iterator[tuple[str, Strictness]]:
     for line in lines:
         name = "".join(line.words[:1])
         if name == "topologySpreadConstraints" and (key := line.last("topologyKey")):
@@ -109,7 +109,7 @@ def _read_constraints(lines: Iterable[Directive]) -> Iterator[tuple[str, Firmnes
                 yield key.value, "required" if is_required else "preferred"
 
 
-def pinned_to(section: Directive) -> tuple[Directive, ...]:
+def read_allowed_zones(section: Directive) -> tuple[Directive, ...]:
     """Return the zones that a ``nodeSelector`` or a required ``nodeAffinity`` allows."""
     zones: dict[str, Directive] = {}
     for line in section.everywhere():
@@ -123,7 +123,7 @@ def pinned_to(section: Directive) -> tuple[Directive, ...]:
     return tuple(label for zone, label in zones.items() if zone)
 
 
-def said(section: Directive, *paths: str) -> tuple[str, ...]:
+def enabled_paths(section: Directive, *paths: str) -> tuple[str, ...]:
     """Return the paths, such as ``spec.replica.enabled``, whose value is enabled."""
     values = ((path, section.at(*path.split("."))) for path in paths)
     off = ("", "false", "no", "off", "0", "null", "any")

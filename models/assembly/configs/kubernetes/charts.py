@@ -33,10 +33,10 @@ from sengu.models.kubernetes.pods import (
     NODE,
     PREFERS_NODES,
     ZONE,
-    Apart,
     PodSet,
-    numbered,
-    said,
+    Spread,
+    enabled_paths,
+    pod_names,
     unknown_keys,
 )
 
@@ -90,7 +90,7 @@ def _bitnami_pods(name: str, about: Directive, key: str, default: int) -> PodSet
     """An ``affinity`` of one's own takes the place of the preset."""
     pods = pods_named("redis", name, about, key, default)
     preset = about.last("podAntiAffinityPreset")
-    presets: dict[str, Apart] = {"soft": PREFERS_NODES, "hard": ((NODE, "required"),)}
+    presets: dict[str, Spread] = {"soft": PREFERS_NODES, "hard": ((NODE, "required"),)}
     apart = (
         () if about.inside_of("affinity") else presets.get(preset.value if preset else "soft", ())
     )
@@ -113,14 +113,14 @@ def _bitnami_redis(values: Directive, release: str) -> Iterator[PodFile]:
     common = lines_in(values.last("commonConfiguration") or defaults)
     sections = (values, values.section(first), replica, sentinel)
     unknown = [key for section in sections for key in unknown_keys(section, _OF_BITNAMI)]
-    unknown += said(values, "sentinel.persistence.enabled", "sentinel.configuration")
+    unknown += enabled_paths(values, "sentinel.persistence.enabled", "sentinel.configuration")
     is_alone = values.values("architecture") == ("standalone",)
     if is_alone or not on(sentinel.last("enabled")):
         master = _bitnami_pods(f"{name}-{first}", values.section(first), "count", 1)
         others = 0 if is_alone else min(number(replica.last("replicaCount"), 3), 99)
         pods = replace(
             master,
-            pods=(master.pods[0], *numbered(f"{name}-replicas", others)),
+            pods=(master.pods[0], *pod_names(f"{name}-replicas", others)),
             called=rf"(?:.+-)?{re.escape(name)}-(?:{first}|replicas)-\d+",
             more="architecture: replication, with sentinel.enabled: true",
             budget=None,
@@ -177,7 +177,7 @@ def _redis_ha(values: Directive, release: str) -> Iterator[PodFile]:
         guesses=(_NO_HAPROXY,) if on(values.at("haproxy", "enabled")) else (),
         unsimulated=(
             *unknown_keys(values, _OF_REDIS_HA),
-            *said(values, *_UNREAD_OF_REDIS_HA),
+            *enabled_paths(values, *_UNREAD_OF_REDIS_HA),
             *(() if volume is None or on(volume) else (_VOLATILE,)),
         ),
     )

@@ -16,7 +16,7 @@ from sengu.models.assembly.configs.kubernetes.pod_files import PodFile, copies, 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.values import on
 from sengu.models.haproxy.config import HAPROXY_FILES
-from sengu.models.kubernetes.pods import NODE, PodSet, numbered, unknown_keys
+from sengu.models.kubernetes.pods import NODE, PodSet, pod_names, unknown_keys
 from sengu.models.mysql_router.config import ROUTER_FILES
 from sengu.models.proxysql.config import PROXYSQL_FILES
 
@@ -48,7 +48,7 @@ def percona(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile
     pxc = spec.section("pxc")
     pods = pods_named("mysql", f"{name}-pxc", pxc, "size", 3)
     if not (on(spec.last("allowUnsafeConfigurations")) or on(spec.at("unsafeFlags", "pxcSize"))):
-        pods = replace(pods, pods=numbered(pods.group, 3 if len(pods.pods) < 4 else 5))
+        pods = replace(pods, pods=pod_names(pods.group, 3 if len(pods.pods) < 4 else 5))
     key = pxc.text("affinity", "antiAffinityTopologyKey") or NODE
     if key != "none" and not pxc.at("affinity", "advanced"):
         pods = replace(pods, apart=(*pods.apart, (key, "required")))

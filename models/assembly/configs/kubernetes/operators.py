@@ -31,12 +31,12 @@ from sengu.models.kubernetes.pods import (
     NODE,
     PREFERS_NODES,
     ZONE,
-    Apart,
     PodSet,
-    kept_apart,
-    numbered,
-    pinned_to,
-    said,
+    Spread,
+    enabled_paths,
+    pod_names,
+    read_allowed_zones,
+    read_spread,
     unknown_keys,
 )
 
@@ -65,7 +65,7 @@ def cloudnative_pg(resource: Directive, spec: Directive, name: str) -> Iterator[
     """Yield a CloudNativePG cluster, whose default is preferred anti-affinity by node."""
     pods = pods_named("postgresql", name, spec, "instances", 1, first=1)
     affinity = spec.section("affinity")
-    own: Apart = ()
+    own: Spread = ()
     if (switch := affinity.last("enablePodAntiAffinity")) is None or on(switch):
         is_firm = affinity.values("podAntiAffinityType") == ("required",)
         key = (NODE, *affinity.values("topologyKey"))[-1]  # a chart's default stands before
@@ -82,7 +82,7 @@ def cloudnative_pg(resource: Directive, spec: Directive, name: str) -> Iterator[
         hands_over="safely" if budget is None or on(budget) else "",
         more=pods.more and f"{pods.more}; or, only to drain its node, enablePDB: false",
         labels={"cnpg.io/cluster": name},
-        unsimulated=said(resource, *UNSIMULATED),
+        unsimulated=enabled_paths(resource, *UNSIMULATED),
     )
     yield PodFile(CLOUDNATIVE_PG_FILES, resource, pods)
 
@@ -133,18 +133,20 @@ def _crunchy(resource: Directive, spec: Directive, name: str) -> Iterator[PodFil
     dynamic = [item for item in written if item.words[0] not in own]
     for key, field in own.items():
         dynamic += (directive(line.mark, key, line.value) for line in patroni.each(field))
-    spread: Apart = (*PREFERS_NODES, (ZONE, "preferred"))
+    spread: Spread = (*PREFERS_NODES, (ZONE, "preferred"))
     pods = PodSet(
         "postgresql",
         name,
-        numbered(name, sum(pod_count(pod_set.last("replicas"), 1) for pod_set in sets)),
+        pod_names(name, sum(pod_count(pod_set.last("replicas"), 1) for pod_set in sets)),
         (sets[0].last("replicas") or sets[0]).mark,
         called=rf"{re.escape(name)}-(?!repo-host)[\w-]+-[a-z0-9]{{4}}-0",
         apart=(
-            *(pair for pod_set in sets for pair in kept_apart(pod_set)),
+            *(pair for pod_set in sets for pair in read_spread(pod_set)),
             *(() if on(spec.last("disableDefaultPodScheduling")) else spread),
         ),
-        zones=pinned_to(directive(spec.mark, inside=sets)) if all(map(pinned_to, sets)) else (),
+        zones=read_allowed_zones(directive(spec.mark, inside=sets))
+        if all(map(read_allowed_zones, sets))
+        else (),
         more="replicas: 3",
         is_guess=not all((own.text("replicas") or "1").isdecimal() for own in sets),
         labels={"postgres-operator.crunchydata.com/cluster": name},
@@ -195,7 +197,7 @@ def _opstree_redis(resource: Directive, spec: Directive, name: str) -> Iterator[
         pods_named("redis", name, own, "clusterSize", 1),
         hands_over="" if sentinel is None else "plain",
         more="a RedisReplication with clusterSize: 3, and Sentinels",
-        unsimulated=said(resource, "spec.redisConfig.additionalRedisConfig"),
+        unsimulated=enabled_paths(resource, "spec.redisConfig.additionalRedisConfig"),
     )
     yield from pod_files.redis(pods, ())
     if sentinel is not None:
@@ -222,11 +224,11 @@ def _opstree_watch(pods: PodSet, watched: str, name: str, config: Directive) -> 
 def _opstree_cluster(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     size = pod_count(spec.last("clusterSize"), 3)
     leaders, followers = (
-        numbered(f"{name}-{role.lower()}", pod_count(spec.at(f"redis{role}", "replicas"), size))
+        pod_names(f"{name}-{role.lower()}", pod_count(spec.at(f"redis{role}", "replicas"), size))
         for role in ("Leader", "Follower")
     )
     called = rf"{re.escape(name)}-(?:leader|follower)-\d+"
-    pods = PodSet("redis", name, (*leaders, *followers), spec.mark, called, kept_apart(spec))
+    pods = PodSet("redis", name, (*leaders, *followers), spec.mark, called, read_spread(spec))
     yield pod_files.redis_cluster(replace(pods, hands_over="safely"), len(leaders))
 
 

@@ -18,7 +18,7 @@ from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import MOST_HOSTS
 from sengu.models.base.files.values import number
-from sengu.models.kubernetes.pods import PodSet, kept_apart, numbered, pinned_to
+from sengu.models.kubernetes.pods import PodSet, pod_names, read_allowed_zones, read_spread
 from sengu.models.mysql.config import MYSQL_FILES
 from sengu.models.patroni.config import PATRONI_FILES
 from sengu.models.redis.config import REDIS_FILES
@@ -65,11 +65,11 @@ def pods_named(
     return PodSet(
         store,
         name,
-        numbered(name, pod_count(found, default), first),
+        pod_names(name, pod_count(found, default), first),
         (found or about).mark,
         called=rf"{re.escape(name)}-\d+",
-        apart=kept_apart(about),
-        zones=pinned_to(about),
+        apart=read_spread(about),
+        zones=read_allowed_zones(about),
         more=f"{key}: 3" if found is None or found.value.isdecimal() else "",
         is_guess=found is not None and not found.value.isdecimal(),
     )

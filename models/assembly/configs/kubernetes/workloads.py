@@ -18,7 +18,7 @@ from sengu.models.assembly.configs.paths import production_first
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.values import on
 from sengu.models.kubernetes.config import KUBECTL, MANIFESTS, listed_pods
-from sengu.models.kubernetes.pods import NODE, Apart, PodSet
+from sengu.models.kubernetes.pods import NODE, PodSet, Spread
 
 
 def resolve_pods(configs: Sequence[Config]) -> list[Config]:
@@ -52,7 +52,7 @@ def _as_zalando_is_set(configs: list[Config]) -> list[Config]:
     keys = {line.words[0]: line for root in roots for line in root.everywhere() if line.value}
     key = keys.get("pod_antiaffinity_topology_key")
     is_soft = on(keys.get("pod_antiaffinity_preferred_during_scheduling"))
-    apart: Apart = ((key.value if key else NODE, "preferred" if is_soft else "required"),)
+    apart: Spread = ((key.value if key else NODE, "preferred" if is_soft else "required"),)
     firm = "pod_antiaffinity_preferred_during_scheduling: false"
     sets = {own for config in configs if (own := config.pod_set) and own.remedy == ZALANDO_APART}
     changed = {
