@@ -34,7 +34,7 @@ PAGE = (ROOT / "docs/reference/limits.md").read_text()
         f"blocks {hcl._DEEPEST} deep; in YAML {yaml_document.MAX_CHARACTERS / 1e6:.0f} MB "
         f"and {mappings._MOST:,} values; {includes._MOST_INCLUDED} files",
         f"| {MOST_HOSTS} hosts |",
-        f"| {mapping._LARGEST_TRACE_BYTES / 1e6:.0f} MB: a million",
+        f"| {mapping._MAX_TRACE_BYTES / 1e6:.0f} MB: a million",
         f"| {LONGEST_NS // YEAR_NS} years |",
         f"| {MAX_POINTS:,} |",
         f"| {MOST_SAMPLES:,} |",
