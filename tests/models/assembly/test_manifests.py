@@ -92,7 +92,7 @@ def test_pods_are_drained_and_not_logged_in_to() -> None:
     sheet = str(sengu.plan(design, hosts=["redis-replicas-0"], trials=1))
     assert "kubectl drain $NODE" in sheet
     assert "ssh redis-" not in sheet
-    with pytest.raises(ValueError, match="a pod gets it with a new image"):
+    with pytest.raises(ValueError, match="upgrade it by changing the image"):
         sengu.plan(design, upgrade="redis", trials=1)
 
 
