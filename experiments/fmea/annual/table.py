@@ -10,7 +10,6 @@ from sengu.experiments.fmea.annual.estimate import HARM_OF, YearlyFault, YearlyT
 from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
 from sengu.experiments.results.formatting import (
     Formatter,
-    format_elapsed,
     format_percent,
     format_rate,
     format_seconds,
@@ -156,10 +155,10 @@ def yearly_table(year: YearlyTotal, title: str) -> Table:
     shown = {fault.name: fault for fault in [*harmful][:_MAX_ROWS]}
     others = [fault for fault in year.faults if fault.name not in shown]
     heads = ("frequency", "downtime each", "downtime a year", "split brain", "lost writes")
-    table = number_table(title, heads, "In brackets: 95 % confidence interval (CI).")
+    table = number_table(title, heads, "--json has a confidence interval for each figure.")
     for name, fault in shown.items():
         rate, down_s = fault.source.per_year, fault.mean_of("down_s")
-        each = format_elapsed(down_s / rate) if down_s else "-"
+        each = format_seconds(down_s / rate) if down_s else "-"
         table.add_row(name, format_rate(rate), each, *_cells(year.only([fault])))
     if others:
         table.add_row(f"{len(others)} others", "", "", *_cells(year.only(others)))
@@ -169,6 +168,4 @@ def yearly_table(year: YearlyTotal, title: str) -> Table:
 
 
 def _cells(year: YearlyTotal) -> Iterator[str]:
-    yield format_estimate(year, "down_s") if year.mean_of("down_s") else "-"
-    yield format_mean(year, "split_brain_s")
-    yield format_mean(year, "writes_lost")
+    return (format_mean(year, harm) for harm in HEADLINE)
