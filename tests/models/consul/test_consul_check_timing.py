@@ -1,4 +1,4 @@
-"""The timing of a check's runs around hangs, pauses of the agent and reloads."""
+"""The timing of health checks around hangs, pauses, reloads and a brief loss of quorum."""
 
 import pytest
 
@@ -69,3 +69,29 @@ def test_a_reload_discards_the_run_in_progress(checked: CheckedRedis) -> None:
     checked.kernel.run_until(checked.next_run_ns() + 1)
     checked.check.redraw()
     checked.assert_turns_critical_at(checked.next_run_ns() + checked.result_ns)
+
+
+def test_a_member_that_fails_while_the_leader_lacks_a_quorum_is_marked_afterwards() -> None:
+    """A failure during a brief loss of quorum would never reach the catalogue."""
+
+    def world_with_dead_client() -> ConsulWorld:
+        world = ConsulWorld("abcd", 3)
+        world.run(10)
+        world.hosts["d"].power_off()
+        return world
+
+    rehearsal = world_with_dead_client()
+    rehearsal.run(60)
+    failed_ns = rehearsal.events("EventMemberFailed")[0].time_ns
+    world = world_with_dead_client()
+    leader = world.cluster.leader
+    followers = [world.processes[host] for host in "abc" if host != leader.host]
+    world.kernel.run_until(failed_ns - NS_PER_S // 20)
+    for follower in followers:
+        follower.hang()
+    world.run(0.1)
+    for follower in followers:
+        follower.proceed()
+    world.run(60)
+    assert world.cluster.leader is leader
+    assert world.cluster.catalogue.node("d").serf == "critical"

@@ -88,3 +88,36 @@ def test_a_hung_go_program_does_not_reread_the_hosts_file() -> None:
     assert name.answer.addresses == ("db01",)
     world.run(5)
     assert name.answer.addresses == ("db02",)
+
+
+def test_a_service_that_disappears_during_its_fetch_is_dropped() -> None:
+    """The answer for a service that no longer exists would crash the simulation."""
+    template = {"version": "0.10", "fetch-delay": "15s"}
+    world = NamesWorld("abcd", {"app": "d"}, names={"consul-template": template})
+    world.run(60)
+    assert "app.service.dc1.consul" in world.in_file("a")
+    world.applications["app", "d"].health = "critical"
+    world.run(11)
+    world.process("consul@d").stop()
+    catalogue = world.consul.catalogue
+    catalogue.deregister(catalogue.node("d"))
+    world.run(60)
+    assert "app" not in dict(world.consul.catalogue.passing_services)
+    assert "app.service.dc1.consul" not in world.in_file("a")
+
+
+def test_a_new_restart_cancels_the_pending_start_of_an_earlier_one() -> None:
+    """A restart that hits the start limit would be followed by the earlier restart's start."""
+    world = NamesWorld(names={"dnsmasq": {"init": "systemd"}})
+    world.run(60)
+    dnsmasq, process = world.names.dnsmasqs["a"], world.process("dnsmasq@a")
+    exit_codes: list[int] = []
+    for _ in range(4):
+        dnsmasq.restart(exit_codes.append)
+        world.run(0.5)
+    dnsmasq.restart(exit_codes.append)
+    process.start()
+    dnsmasq.restart(exit_codes.append)
+    world.run(60)
+    assert exit_codes == [0, 0, 0, 0, 1]
+    assert not process.alive
