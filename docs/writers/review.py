@@ -28,7 +28,8 @@ def write() -> None:
     with TemporaryDirectory() as name:
         directory = Path(name)
         (directory / "my-design.yaml").write_text(DESIGN)
-        page = sengu.review(directory / "my-design.yaml", incidents=0, out=directory / "page.html")
+        design, out = directory / "my-design.yaml", directory / "page.html"
+        page = sengu.review(design, years=30, incidents=0, out=out)
         with Tab(page.as_uri(), directory / "measure", _WIDTH) as tab:
             height = round(tab.find(_FIRST_FINDING_END)) + 10
         with Tab(page.as_uri(), directory / "capture", _WIDTH, height) as tab:

@@ -34,7 +34,9 @@ TITLE_LINES = 3
 
 LINE = 1.45
 
-_NUMBER_AND_UNIT = re.compile(r"(?<=\d) (?=(ms|s|min|h|days?|million)\b|%)|(?<=\d h) (?=\d+ min)")
+_NUMBER_AND_UNIT = re.compile(
+    r"(?<=\d) (?=(ms|s|min|h|days?|years?|million)\b|%)|(?<=\d h) (?=\d+ min)"
+)
 """Matches the space between a number and its unit, where a line must not break."""
 
 _DURATIONS_S = (0.01, 0.1, 1, 3, 10, 30, 60, 180, 600, 1800, 3600, 10_800, 36_000, 86_400, 864_000)

@@ -31,12 +31,14 @@ def fault_rows(outcomes: Sequence[FaultOutcome], design: DesignSpec) -> Iterator
 
     The cells are the fault, the outage, the split brain, the lost writes and the recovery.
     """
-    for group in alike(outcome for outcome in outcomes if not outcome.harmless):
+    groups = alike(outcome for outcome in outcomes if not outcome.harmless)
+    # A hung application instance is a simplification of the model, so it gets no rank or colour.
+    for group in sorted(groups, key=lambda group: group[0].balanced.badness, reverse=True):
         row = fault_row(group[0])
         outage = row.unserved + f" ({row.who})" * bool(row.partly)
         yield [
             Cell(_describe(group, design)),
-            Cell(outage, "" if row.worst.is_brief else "down"),
+            Cell(outage, "" if fault_row(group[0].balanced).worst.is_brief else "down"),
             Cell(row.two_masters.text + row.rivals, "" if row.two_masters.is_brief else "split"),
             Cell(short_number(row.writes_lost) if row.writes_lost else ""),
             Cell(row.afterwards),

@@ -114,16 +114,16 @@ def _availability(year: YearlyTotal) -> HeadlineNumber:
 def describe_year(review: Review, design: str, profile: str) -> str:
     """Describe the split brains and the first year of a design, where there is anything to say."""
     year, sentences = review.annual[design, profile], []
-    if year.mean_of("split_brain_s"):
-        is_written = year.mean_of("split_written_s") > 0
-        written = f"for {format_mean(year, 'split_written_s')} a year" if is_written else ""
-        sentences.append(f"Clients {'' if written else 'never '}write to both masters {written}")
-        for summary in review.summaries(design):
-            if summary.profile == profile:
-                risk = probability_words(summary.numbers[SPLIT_BRAIN_RISK.number])
-                sentences.append(f"{summary.label_of(SPLIT_BRAIN_RISK.number)}: {risk}")
-    texts = [*(f"{sentence.rstrip()}." for sentence in sentences), describe_first_year(year)]
-    return " ".join(texts).rstrip()
+    if year.mean_of("split_written_s"):
+        written = format_mean(year, "split_written_s")
+        sentences.append(f"Clients write to both masters for {written} a year.")
+    elif year.mean_of("split_brain_s"):
+        sentences.append("No client was seen writing to both masters.")
+    for summary in review.summaries(design) if sentences else ():
+        if summary.profile == profile:
+            risk = probability_words(summary.numbers[SPLIT_BRAIN_RISK.number])
+            sentences.append(f"{summary.label_of(SPLIT_BRAIN_RISK.number)}: {risk}.")
+    return " ".join([*sentences, describe_first_year(year)]).rstrip()
 
 
 def describe_sample(review: Review) -> str:
