@@ -41,10 +41,10 @@ def candidate_fixes(design: DesignSpec, harms: Sequence[Harm]) -> list[ProposedC
     """Return the changes to try against some harms, in order of preference.
 
     First come the proposals for these harms, then options reset to their defaults, then
-    safeguards, then all other proposals. Within each group, a smaller change comes first.
+    safeguards, then all other proposals. Options come before changes to the topology.
     """
     proposed = [change for change in proposed_changes(design) if change.against != "hosts"]
-    proposed.sort(key=lambda change: len(change.settings))
+    proposed.sort(key=lambda change: (_changes_topology(change), len(change.settings)))
     blocks = _program_blocks(design)
     resets = [
         change
@@ -52,7 +52,7 @@ def candidate_fixes(design: DesignSpec, harms: Sequence[Harm]) -> list[ProposedC
         for change in _option_changes(path, _resets(block))
         if not _weakens(change, block)
     ]
-    specific = [change for change in proposed if change.against in harms]
+    specific = [change for harm in harms for change in proposed if change.against == harm]
     safeguards = [
         change for path, block in blocks for change in _option_changes(path, block.safeguards)
     ]
@@ -89,6 +89,11 @@ def affects(targets: str, names: Sequence[str]) -> bool:
         for target in targets.split(", ")
         for name in names
     )
+
+
+def _changes_topology(change: ProposedChange) -> bool:
+    """Return whether a change adds or moves a host, or alters a list of hosts."""
+    return any(setting.startswith("hosts.") or "=[" in setting for setting in change.settings)
 
 
 def _usable(design: DesignSpec, changes: Iterable[ProposedChange]) -> list[ProposedChange]:

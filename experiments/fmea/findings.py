@@ -215,11 +215,8 @@ def rank_findings(
     def rank(group: _Group) -> tuple[object, ...]:
         table, members = groups[group]
         annual_s = sum(rates.annual_harm_s(member, group.harm) for member in members)
-        return (
-            not group.is_assumed,
-            table.share * annual_s,
-            max(member.badness for member in members),
-        )
+        badness = max(member.badness for member in members)
+        return not group.is_assumed, table.share * annual_s, group.harm == "split brain", badness
 
     findings = [
         _merge(group, *groups[group], rates)._replace(

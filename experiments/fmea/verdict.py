@@ -103,7 +103,7 @@ def _describe_worst(findings: Sequence[Finding]) -> str:
 
 
 def _severity(finding: Finding) -> tuple[bool, ...]:
-    """Rank a finding whatever its rate: diverging data, a total outage, then many lost writes."""
+    """Rank a finding whatever its rate: diverging data, a total outage, then any split brain."""
     row = fault_row(finding.outcome)
     is_lossy = finding.harm != "outage" and row.writes_lost >= MANY_WRITES
     is_total = finding.harm == "outage" and not row.share
@@ -111,6 +111,7 @@ def _severity(finding: Finding) -> tuple[bool, ...]:
         not finding.assumed,
         finding.is_lasting and is_lossy,
         finding.is_lasting and is_total,
+        finding.is_lasting and finding.harm == "split brain",
         is_lossy,
         finding.is_lasting,
     )

@@ -171,8 +171,8 @@ class CauseRecorder:
             cause = self._describe_unreachable(blocker)
             if manager.store.accepting != (first,):
                 return cause, cause
-            obstacle = _describe_obstacle(manager, manager.awaits, "")
-            cause += f", and {obstacle}" * bool(obstacle)
+            if obstacle := _describe_obstacle(manager, manager.awaits, ""):
+                return (f"{cause}, and {obstacle}",) * 2
             return cause, _describe_delay("detect", manager)
         stalled = "" if manager.store.accepting else self._describe_stalled_master(manager)
         if stage in ("detect", "agree", "elect", "promote"):
@@ -197,6 +197,8 @@ class CauseRecorder:
                 if not (server.process.running and route(_host(server)).open)
             ]
 
+        if (first := manager.store.first_master).process.disk_full:
+            return f"the master on {_host(first)} has a full disk, and is not replaced"
         masters = [
             server
             for server in servers
@@ -208,8 +210,6 @@ class CauseRecorder:
             masters, key=lambda server: (manager.superseded(server), len(unreachable_from(server)))
         )
         name = f"the master on {_host(master)}"
-        if master.process.disk_full:
-            return f"{name} has a full disk, which does not trigger a failover"
         if hosts := unreachable_from(master):
             hint = f" ({manager.stall_option})" * bool(manager.stall_option)
             return f"{name} acknowledges no writes while it waits for {join_words(hosts)}{hint}"
