@@ -104,7 +104,7 @@ class Consequences:
 
     @property
     def service(self) -> Return:
-        """How service recovered from both the outage and the split brain."""
+        """The worse recovery of the outage and the split brain."""
         return max(self.serving, self.one_master, key=RETURNS.index)
 
     @property

@@ -29,7 +29,7 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S, format_duration
 
 AFTER_NS: Final = 600 * NS_PER_S
-"""How long a trial continues after the fault ends.
+"""The time for which a trial continues after the fault ends.
 
 Redis Sentinel retries a failed failover after twice ``failover-timeout``, 6 min by default.
 """

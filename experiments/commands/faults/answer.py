@@ -189,23 +189,23 @@ def estimate_yearly_faults(
     workers: int,
     dask: str | None,
 ) -> YearlyFaults:
-    """Estimate the yearly cost of each fault of a profile."""
+    """Estimate the annual cost of each fault of a profile."""
     for_design, for_profile = split_overrides(settings)
-    chosen, under = Design.of(of, for_design), Profile.of(profile, for_profile)
-    chosen.require_service()
+    design, rates = Design.of(of, for_design), Profile.of(profile, for_profile)
+    design.require_service()
     first, processes = read_integer("seed", seed), read_workers(workers)
-    build_study(chosen, under, years=1)  # reports faults that do not fit the design
+    build_study(design, rates, years=1)  # reports faults that do not fit the design
     with worker_map(processes if dask else 1, dask) as map_over:
-        (year,) = map_over(partial(estimate_year, profile=under.spec, seed=first), [chosen.spec])
-    return YearlyFaults(chosen, under, year)
+        (year,) = map_over(partial(estimate_year, profile=rates.spec, seed=first), [design.spec])
+    return YearlyFaults(design, rates, year)
 
 
 class YearlyFaults(Rows):
-    """The yearly cost of each fault: its rate times the mean harm of one incident.
+    """The annual cost of each fault: its rate times the mean harm of one incident.
 
     Attributes:
-        design, profile: what was tried, and how often things fail.
-        found: the faults, that with most downtime first.
+        design, profile: the design and its failure rates.
+        found: the faults, in descending order of downtime.
         year: their total.
         rows: the same as plain values, each mean with its 95 % confidence interval.
     """

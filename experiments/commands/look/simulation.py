@@ -53,7 +53,7 @@ class FirstLook:
         self._called = [word, *option_for(available_files())]
 
     def run(self, everything: bool) -> None:
-        """Print each part as soon as it is simulated; ``everything``: the tables, too."""
+        """Print each part as soon as it is simulated; with ``everything``, also the tables."""
         emit("")
         faults = analyse_design(self._design, workers=self._workers, called=self._called)
         self._print_findings(faults, everything)
