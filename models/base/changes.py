@@ -28,7 +28,7 @@ def free_site(design: DesignSpec) -> str:
 def at_site(design: DesignSpec, site: str) -> str:
     """Describe a placement: ``at east``, ``at a third site``."""
     if site in design.sites:
-        return f"at {site}"
+        return f"at {site}" if len(design.sites) > 1 else "at the same site"
     return f"at {'' if site == _ANOTHER else 'a '}{site.replace('-', ' ')}"
 
 

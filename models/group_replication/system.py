@@ -33,6 +33,15 @@ def propose_autorejoin(design: DesignSpec, system: System) -> Iterator[ProposedC
             yield ProposedChange(f"Let members of {name} rejoin by themselves", (path,))
 
 
+def propose_super_read_only(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose that a member without a group stays read-only."""
+    for name, group in design.group_replication.items():
+        if not group.super_read_only:
+            text = f"Set super_read_only in the my.cnf of each member of {name}"
+            settings = (f"group-replication.{name}.super-read-only=yes",)
+            yield ProposedChange(text, settings, "split_brain_s")
+
+
 def _mark_member(event: str, fields: Fields) -> str:
     """Label a mark on the lane of the member that acts, as in "expels a"."""
     verb = "expels" if event == "expelled" else "elects"
@@ -95,6 +104,7 @@ GROUP_REPLICATION: Final = System(
         propose_more_voters,
         propose_immediate_expulsion,
         propose_autorejoin,
+        propose_super_read_only,
         propose_supervisor,
     ),
 )

@@ -138,7 +138,11 @@ class CauseRecorder:
         return "; then ".join([*earlier, final])
 
     def _resolve(self, cause: _OutageCause, trial: Trial) -> str:
-        if self.failover_s(trial, cause.store) is not None:
+        failover_s = self.failover_s(trial, cause.store)
+        repair_ns = max(fault.at_ns + (fault.lasts_ns or 0) for fault in trial.config.faults)
+        lasts_ns = repair_ns - trial.config.first_fault_ns
+        # A failover after the repair of a long fault does not explain the wait.
+        if failover_s is not None and not _LONG_NS <= lasts_ns <= failover_s * NS_PER_S:
             return cause.with_failover
         if cause.without_failover:
             return cause.without_failover
@@ -177,7 +181,9 @@ class CauseRecorder:
         stalled = "" if manager.store.accepting else self._describe_stalled_master(manager)
         if stage in ("detect", "agree", "elect", "promote"):
             is_gone = stage == "detect" and not (first.is_master and first.process.running)
-            return stalled, (is_gone and stalled) or _describe_delay(stage, manager)
+            return stalled or _describe_hung_manager(manager), (
+                is_gone and stalled
+            ) or _describe_delay(stage, manager)
         if stage in _DELAYS:
             cause = (stage == "false-alarm" and stalled) or _describe_delay(stage, manager)
         else:
@@ -354,6 +360,17 @@ def _describe_split(manager: Manager, states: Sequence[_StoreState], settled: _S
     return f"{promotes} while {old} {condition}, and {gap}"
 
 
+def _describe_hung_manager(manager: Manager) -> str:
+    """Name the hung programs of a manager as the reason for no failover; empty without any."""
+    processes = (program.process for program in manager.programs)
+    hosts = sorted(
+        {process.host.name for process in processes if process.alive and not process.running}
+    )
+    if not hosts:
+        return ""
+    return f"no failover takes place while {manager.title} hangs on {join_words(hosts)}"
+
+
 def _describe_delay(stage: Stage, manager: Manager) -> str:
     text = _DELAYS[stage].format(manager=manager.title)
     if _DELAYS[stage] == _DETECTION and manager.detection_gap:
@@ -373,7 +390,7 @@ def _describe_obstacle(manager: Manager, stage: Stage, stalled: str) -> str:
     hosts = (server.process.host for server in store.servers.values())
     if manager.needs_bootstrap and all(host.running for host in hosts):
         return f"{manager.title} does not form again by itself: an operator must bootstrap it"
-    return "" if stalled else f"no replica of {store.name} is left that could be promoted"
+    return "" if stalled else f"no replica of {store.name} can be promoted"
 
 
 def _process_name(process: Process) -> str:

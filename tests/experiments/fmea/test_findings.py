@@ -32,6 +32,14 @@ patroni: {db: {tags: {pg2: {nofailover: yes}}}}
 etcd: [pg1, pg2, w]
 applications: {web: {instances: [w], stores: [db]}}
 """)
+TWO_SENTINELS = Design.of(REDIS, ["sentinel.shop={processes: [a, b]}"])
+ONE_ETCD = parse_design("""
+hosts: [pg1, pg2, w, app]
+postgresql: {db: [pg1, pg2]}
+patroni: [db]
+etcd: [w]
+applications: {web: {instances: [app], stores: [db]}}
+""")
 PROXY_IN_MINORITY = parse_design("""
 hosts: {db1: east, db2: east, db3: west, lb: west, app1: east, app2: west}
 galera: {orders: [db1, db2, db3]}
@@ -70,6 +78,8 @@ def ranked(design, outcomes, profile="two-regions"):
         (NEEDS_A_REPLICA, "isolate a", "waits for a (min-replicas-to-write)"),
         (TWO_ROOMS, "hang patroni@pg1", "(there is no watchdog)"),
         ("galera-haproxy", "stop-all db", "an operator must bootstrap it"),
+        (TWO_SENTINELS, "hang a", "no failover takes place while Sentinel hangs on a"),
+        (ONE_ETCD, "isolate w", "Patroni stops writes on pg1, although that server has not failed"),
         (PROXY_IN_MINORITY, "cut east-west", "haproxy on lb cannot reach the master on db1"),
         (ORCHESTRATED, "hang a", "to detect the failure (slave-net-timeout"),
     ],
