@@ -128,10 +128,7 @@ def faults(
 ) -> Faults | FaultChanges | YearlyFaults | FaultChains:
     """See what happens when each part of a design fails.
 
-    Each host goes down, hangs and is partitioned; each process is killed, restarted and hung; each
-    site is lost; and so on, one fault at a time. The worst come first, with a command that replays
-    them.
-
+    Each host, process, link and site fails in turn; the worst faults come first, with fixes.
     With ``--find``, search instead for the shortest chain of faults that causes a harm.
 
     Args:

@@ -34,7 +34,7 @@ def test_a_change_is_printed_and_written(
     assert main(["improve", str(design), *words, "--out", str(out)]) == 0
     captured = capsys.readouterr()
     assert "\n1. Let a supervisor restart Redis after a crash: " in captured.out
-    assert "It pays for itself" in captured.out
+    assert "It pays for itself" in " ".join(captured.out.split())
     # The first line has no number, since later replications could contradict it.
     assert captured.out.startswith("Most of the downtime is from crash redis@db.\n")
     assert captured.out.count("Today a year has ") == 1
